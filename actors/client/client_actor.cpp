@@ -59,6 +59,7 @@ struct client_state {
   std::deque<waiting_question> questions;
 
   link_table links;
+  std::set<std::string> dialling;                                       // addresses
   std::map<std::string, broker_handle> linked;                          // by address
   std::map<std::string, broker_name> masters;                           // by address
   std::map<broker_name, std::chrono::steady_clock::time_point> lost_at; // masters
@@ -187,44 +188,52 @@ struct client_state {
 
   void dial_due() {
     for (const auto& address : links.take_due(now())) {
-      if (auto known = lent.extract(address); !known.empty()) {
+      if (auto known = lent.extract(address); !known.empty())
         broker_linked(address, known.mapped());
-        continue;
-      }
-      self->request(connector, caf::infinite, connect_broker{address})
-        .then([=, this](const broker_link& link) { broker_linked(address, link.handle); },
-              [=, this](const caf::error& why) {
-                log::debug("broker-unreachable", sentence(why));
-                links.failed(address, now(), random());
-                dial_due();
-              });
+      else
+        dial(address);
     }
+  }
+
+  /// For topics and for tools, which share one link: when two nodes have a second connection, and
+  /// close one, what was said over it can be lost.
+  void dial(const std::string& address) {
+    if (!dialling.insert(address).second) return;
+    self->request(connector, caf::infinite, connect_broker{address})
+      .then(
+        [=, this](const broker_link& link) {
+          dialling.erase(address);
+          self->monitor(link.handle);
+          if (links.is_wanted(address))
+            broker_linked(address, link.handle);
+          else
+            lent[address] = link.handle;
+          answer_askers(address, link);
+        },
+        [=, this](const caf::error& why) {
+          dialling.erase(address);
+          log::debug("broker-unreachable", sentence(why));
+          answer_askers(address, why);
+          links.failed(address, now(), random());
+          dial_due();
+        });
   }
 
   template <class Answer>
   void answer_askers(const std::string& address, const Answer& answer) {
     auto waiting = lending.extract(address);
+    if (waiting.empty()) return;
     for (auto& one : waiting.mapped())
       one.deliver(answer);
   }
 
-  /// A link for tools. All share one: when two nodes have a second connection, and close one, what
-  /// was said over it can be lost.
+  /// A link for tools.
   caf::result<broker_link> lend(const std::string& address) {
     if (auto link = linked.find(address); link != linked.end()) return broker_link{link->second};
     if (auto link = lent.find(address); link != lent.end()) return broker_link{link->second};
-    auto& waiting = lending[address];
-    waiting.push_back(self->make_response_promise<broker_link>());
-    auto promise = waiting.back();
-    if (waiting.size() > 1) return promise;
-    self->request(connector, caf::infinite, connect_broker{address})
-      .then(
-        [=, this](const broker_link& link) {
-          self->monitor(link.handle);
-          lent[address] = link.handle;
-          answer_askers(address, link);
-        },
-        [=, this](const caf::error& why) { answer_askers(address, why); });
+    auto promise = self->make_response_promise<broker_link>();
+    lending[address].push_back(promise);
+    dial(address);
     return promise;
   }
 
@@ -239,7 +248,6 @@ struct client_state {
   void broker_linked(const std::string& address, const broker_handle& handle) {
     links.linked(address, now());
     linked[address] = handle;
-    self->monitor(handle);
     tell_connected(address);
     show_all();
   }

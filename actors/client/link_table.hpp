@@ -31,6 +31,7 @@ public:
 
   /// The addresses wanted now; others are forgotten, new ones are due at once.
   void want(const std::vector<std::string>& addresses, time_point now);
+  bool is_wanted(const std::string& address) const { return entries_.count(address) > 0; }
   /// Addresses to dial now; each is `dialling` afterwards.
   std::vector<std::string> take_due(time_point now);
   void linked(const std::string& address, time_point now);

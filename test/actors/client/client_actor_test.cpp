@@ -1,8 +1,11 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
 #include <doctest/doctest.h>
 #include <map>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "actors/client/client_actor.hpp"
 #include "messages/client_events.hpp"
@@ -20,11 +23,19 @@ struct network {
   std::map<std::string, broker_handle> brokers;
   std::map<std::string, topic_route> routes; // what every name server answers
   int route_requests = 0;
-  int dials = 0; // to brokers
+  int dials = 0;        // to brokers
+  bool is_slow = false; // dials wait until somebody asks for a controller
+  std::vector<caf::typed_response_promise<broker_link>> waiting;
+
+  caf::expected<broker_link> link_to(const std::string& address) const {
+    auto found = brokers.find(address);
+    if (found == brokers.end()) return make_error(errc::broker_not_exist);
+    return broker_link{found->second};
+  }
 };
 using network_ptr = std::shared_ptr<network>;
 
-connector_handle::behavior_type fake_connector(connector_handle::pointer, network_ptr net) {
+connector_handle::behavior_type fake_connector(connector_handle::pointer self, network_ptr net) {
   return {
     [=](const connect_name_server& to) -> caf::result<name_server_link> {
       auto found = net->name_servers.find(to.address);
@@ -33,11 +44,17 @@ connector_handle::behavior_type fake_connector(connector_handle::pointer, networ
     },
     [=](const connect_broker& to) -> caf::result<broker_link> {
       ++net->dials;
-      auto found = net->brokers.find(to.address);
-      if (found == net->brokers.end()) return make_error(errc::broker_not_exist);
-      return broker_link{found->second};
+      if (net->is_slow) {
+        net->waiting.push_back(self->make_response_promise<broker_link>());
+        return net->waiting.back();
+      }
+      auto link = net->link_to(to.address);
+      if (!link) return link.error();
+      return *link;
     },
-    [](const connect_controller&) -> caf::result<controller_link> {
+    [=](const connect_controller&) -> caf::result<controller_link> {
+      for (auto& one : std::exchange(net->waiting, {}))
+        one.deliver(*net->link_to("b:1"));
       return make_error(errc::broker_not_exist);
     },
   };
@@ -62,6 +79,7 @@ name_server_handle::behavior_type fake_name_server(name_server_handle::pointer, 
 struct fixture {
   deterministic_system system;
   network_ptr net = std::make_shared<network>();
+  connector_handle connector = system.spawn(fake_connector, net);
   test::probe broker = system.spawn_probe();
   test::probe watcher = system.spawn_probe();
   std::vector<client_event> events;
@@ -77,7 +95,7 @@ struct fixture {
     client_config config;
     config.namesrv_addr = {"n1:1", "n2:1"};
     client = spawn_client(
-      system.system(), config, system.spawn(fake_connector, net), [] { return std::uint64_t{0}; },
+      system.system(), config, connector, [] { return std::uint64_t{0}; },
       [this](const client_event& event) { events.push_back(event); });
     system.settle();
   }
@@ -370,6 +388,19 @@ TEST_CASE_FIXTURE(fixture, "client: all who ask for a broker share one link, unt
   net->brokers.clear();
   system.kill(broker);
   CHECK_FALSE(system.ask<broker_link>(client, connect_broker{"b:1"}));
+}
+
+TEST_CASE_FIXTURE(fixture, "client: a broker is dialled once for topics and tools together") {
+  net->is_slow = true;
+  const auto first = system.request<broker_link>(client, connect_broker{"b:1"});
+  system.send_from(watcher, client, watch_topic{{"orders"}, false});
+  const auto second = system.request<broker_link>(client, connect_broker{"b:1"});
+  REQUIRE(net->waiting.size() == 1);
+  system.ask<controller_link>(connector, connect_controller{});
+  CHECK(first.succeeded());
+  CHECK(second.succeeded());
+  CHECK(watcher.last<topic_view>()->brokers.contains({"broker-a"}));
+  CHECK(net->dials == 1);
 }
 
 TEST_CASE_FIXTURE(fixture, "client: a broker that was asked for and is gone is dialled again") {
