@@ -27,6 +27,15 @@ public class Features {
 
   static void check(boolean holds, String why) { if (!holds) throw new IllegalStateException(why); }
 
+  /** Tries again and again until it holds. */
+  static void until(Callable<Boolean> holds, Callable<String> otherwise) throws Exception {
+    long end = System.currentTimeMillis() + LIMIT_MS;
+    while (!holds.call()) {
+      check(System.currentTimeMillis() < end, otherwise.call());
+      Thread.sleep(20);
+    }
+  }
+
   static DefaultMQProducer producer() throws Exception {
     DefaultMQProducer made = new DefaultMQProducer(fresh("senders"), USER);
     made.setNamesrvAddr(NAME_SERVER);
@@ -61,13 +70,7 @@ public class Features {
     Reader start(String topic, String tags) throws Exception { consumer.subscribe(topic, tags); consumer.start(); return this; }
     void await(Collection<String> wanted) throws Exception {
       Set<String> missing = new TreeSet<>(wanted);
-      long end = System.currentTimeMillis() + LIMIT_MS;
-      while (true) {
-        missing.removeAll(got);
-        if (missing.isEmpty()) return;
-        check(System.currentTimeMillis() < end, "did not come: " + missing);
-        Thread.sleep(20);
-      }
+      until(() -> { missing.removeAll(got); return missing.isEmpty(); }, () -> "did not come: " + missing);
     }
     public void close() { consumer.shutdown(); }
   }
@@ -181,12 +184,20 @@ public class Features {
 
   static void broadcast() throws Exception {
     withProducer((p, topic) -> {
-      send(p, topic, 1);
+      List<String> first = send(p, topic, 1);
       String group = fresh("group");
       Reader one = new Reader(group), other = new Reader(group);
       set(one.consumer, "setMessageModel", "BROADCASTING");
       set(other.consumer, "setMessageModel", "BROADCASTING");
-      try { one.start(topic, "*"); other.start(topic, "*"); Thread.sleep(3_000); List<String> bodies = send(p, topic, 8); one.await(bodies); other.await(bodies); }
+      try {
+        one.start(topic, "*");
+        other.start(topic, "*");
+        one.await(first);
+        other.await(first);
+        List<String> bodies = send(p, topic, 8);
+        one.await(bodies);
+        other.await(bodies);
+      }
       finally { one.close(); other.close(); }
     });
   }
@@ -253,6 +264,16 @@ public class Features {
     });
   }
 
+  static boolean hasRoute(String topic) throws Exception {
+    DefaultMQAdminExt tool = new DefaultMQAdminExt(USER);
+    tool.setNamesrvAddr(NAME_SERVER);
+    tool.setInstanceName(fresh("tool"));
+    tool.start();
+    try { return tool.examineTopicRouteInfo(topic) != null; }
+    catch (org.apache.rocketmq.client.exception.MQClientException e) { return false; }
+    finally { tool.shutdown(); }
+  }
+
   static void deadLetter() throws Exception {
     withProducer((p, topic) -> {
       String group = fresh("group");
@@ -261,8 +282,8 @@ public class Features {
         reader.consumer.setMaxReconsumeTimes(1);
         reader.fails = m -> true;
         reader.start(topic, "*");
-        for (int i = 0; i < 600 && reader.failures.get() < 2; ++i) Thread.sleep(50);
-        Thread.sleep(1_000); // a route that does not exist yet is asked for again after half a minute
+        // A consumer asks again for a route that does not exist yet after half a minute.
+        until(() -> hasRoute("%DLQ%" + group), () -> "there are no dead letters after " + reader.failures + " failures");
         buried.start("%DLQ%" + group, "*").await(Arrays.asList("m0"));
       }
     });
@@ -272,11 +293,10 @@ public class Features {
     withProducer((p, topic) -> {
       long begin = System.currentTimeMillis() - 60_000;
       SendResult sent = p.send(new Message(topic, "a", "key-7", "found".getBytes()));
-      long end = System.currentTimeMillis() + LIMIT_MS;
-      while (true) {
-        try { check(new String(p.queryMessage(topic, "key-7", 10, begin, end).getMessageList().get(0).getBody()).equals("found"), "another message"); break; }
-        catch (org.apache.rocketmq.client.exception.MQClientException e) { if (System.currentTimeMillis() > end) throw e; Thread.sleep(100); }
-      }
+      until(() -> {
+        try { return new String(p.queryMessage(topic, "key-7", 10, begin, begin + 3_600_000).getMessageList().get(0).getBody()).equals("found"); }
+        catch (org.apache.rocketmq.client.exception.MQClientException e) { return false; } // it is not in the index yet
+      }, () -> "the key was not found");
       check(new String(p.viewMessage(topic, sent.getOffsetMsgId()).getBody()).equals("found"), "another message by its id");
     });
   }
@@ -307,8 +327,7 @@ public class Features {
     Queue<String> traces = new ConcurrentLinkedQueue<>();
     try (Reader reader = new Reader(fresh("group")).start("RMQ_SYS_TRACE_TOPIC", "*")) {
       p.send(new Message(topic, "traced".getBytes()));
-      long end = System.currentTimeMillis() + LIMIT_MS;
-      while (reader.got.stream().noneMatch(t -> t.contains(group))) { check(System.currentTimeMillis() < end, "no trace came"); Thread.sleep(50); }
+      until(() -> reader.got.stream().anyMatch(t -> t.contains(group)), () -> "no trace came");
     } finally { p.shutdown(); }
   }
 
@@ -333,8 +352,8 @@ public class Features {
   }
 
   /**
-   * The harness kills the broker when it reads the line. It starts it again, or another one takes over, which clients
-   * learn within half a minute.
+   * The harness kills the broker when it reads the line, and answers with a line when it has. It starts it again, or
+   * another one takes over, which clients learn within half a minute.
    */
   static void restart() throws Exception {
     withProducer((p, topic) -> {
@@ -342,10 +361,13 @@ public class Features {
       try (Reader reader = new Reader(fresh("group")).start(topic, "*")) {
         reader.await(sent);
         System.out.println("KILL THE BROKER");
-        long begin = System.currentTimeMillis(), now = begin;
-        for (int i = 0; now < begin + 60_000 && (sent.size() < 100 || now < begin + 3_000); ++i, now = System.currentTimeMillis())
-          try { p.send(new Message(topic, ("r" + i).getBytes()), 1_000); sent.add("r" + i); Thread.sleep(10); } catch (Exception e) { Thread.sleep(50); }
-        check(sent.size() >= 100, "only " + sent.size() + " messages could be sent");
+        int[] atDeath = {-1}; // how many had been sent
+        until(() -> {
+          String body = "r" + sent.size();
+          try { p.send(new Message(topic, body.getBytes()), 1_000); sent.add(body); } catch (Exception e) { } // nobody takes it now
+          if (atDeath[0] < 0 && System.in.available() > 0) atDeath[0] = sent.size();
+          return atDeath[0] >= 0 && sent.size() >= atDeath[0] + 100;
+        }, () -> "only " + sent.size() + " messages could be sent");
         reader.await(sent);
       }
     });
