@@ -97,6 +97,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: name-server, app.kubernetes.io/instance: cafmq-name-server}
     spec:
+      automountServiceAccountToken: false # CafMQ asks Kubernetes nothing
       terminationGracePeriodSeconds: 30 # a node ends by itself within 17
       topologySpreadConstraints:
         - maxSkew: 1
@@ -125,6 +126,8 @@ spec:
             - {name: name-server, containerPort: 9876}
             - {name: controller, containerPort: 9878}
             - {name: console, containerPort: 9880}
+          lifecycle: # serves on until no new client is sent here
+            preStop: {exec: {command: [sleep, "3"]}}
           startupProbe: # reading a long log after a crash may take its time
             httpGet: {path: /health, port: console}
             periodSeconds: 2
@@ -133,8 +136,9 @@ spec:
             httpGet: {path: /health, port: console}
             periodSeconds: 10
             timeoutSeconds: 5
-          readinessProbe:
+          readinessProbe: # clients come after the brokers, which look for the new address of a pod every few seconds
             httpGet: {path: /ready, port: console}
+            initialDelaySeconds: 15
             periodSeconds: 2
             timeoutSeconds: 2
           securityContext:
@@ -175,6 +179,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: broker, app.kubernetes.io/instance: cafmq-broker-a}
     spec:
+      automountServiceAccountToken: false # CafMQ asks Kubernetes nothing
       terminationGracePeriodSeconds: 30 # a node ends by itself within 17
       topologySpreadConstraints:
         - maxSkew: 1
