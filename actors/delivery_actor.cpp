@@ -44,7 +44,7 @@ void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
 
 } // namespace
 
-void deliver(caf::event_based_actor* self, const delay_host_handle& broker,
+void deliver(caf::event_based_actor* self, const delay_host_handle& broker, message_type type,
              std::vector<due_batch> batches, const std::function<void()>& then) {
   const auto open = std::make_shared<std::size_t>(batches.size() + 1);
   const auto end_one = [=] {
@@ -58,6 +58,7 @@ void deliver(caf::event_based_actor* self, const delay_host_handle& broker,
     due.batch.count = one.count;
     due.batch.drafts = byte_block{std::move(one.drafts)};
     due.batch.repeated = one.may_be_there;
+    due.batch.type = type;
     deliver_one(self, broker, due, end_one);
   }
   end_one();

@@ -21,8 +21,9 @@ struct refused_delivery {
 };
 
 /// Brings batches to their queues, and calls `then` when all of them are stored. A broker that
-/// takes none now is asked again; what it would refuse for ever is told of in the log.
-void deliver(caf::event_based_actor* self, const delay_host_handle& broker,
+/// takes none now is asked again; what it would refuse for ever is told of in the log. `type` is
+/// what they count as.
+void deliver(caf::event_based_actor* self, const delay_host_handle& broker, message_type type,
              std::vector<due_batch> batches, const std::function<void()>& then);
 void deliver_again(caf::event_based_actor* self, const delay_host_handle& broker,
                    const refused_delivery& refused);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "actors/broker/name_rules.hpp"
 #include "actors/traffic_table.hpp"
 #include "messages/consuming.hpp"
 
@@ -24,12 +25,17 @@ struct broker_counters {
   std::atomic<std::int64_t> log_synced{0};
   std::atomic<bool> accepts_messages{true};
 
-  void count_pulled(const pull_messages& pull, const pulled_messages& found) {
-    if (found.count == 0) return;
+  broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }
+
+  /// `topic`: where the messages are from; null: it was deleted. Tools only look, and count for
+  /// nothing.
+  void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic) {
+    if (found.count == 0 || is_tools_group(pull.group)) return;
     const auto bytes = static_cast<std::int64_t>(found.records.size());
     messages_out += found.count;
     bytes_out += bytes;
-    if (!pull.group.value.empty()) topics.of(pull.topic, pull.group)->add(found.count, bytes);
+    if (topic != nullptr && !pull.group.value.empty())
+      topic->count_out(pull.group, found.count, bytes);
   }
 };
 

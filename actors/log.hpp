@@ -69,7 +69,7 @@ struct one_message {
   std::string_view trace_id; ///< as `received_message::trace_id`
 };
 
-/// Facts that the sentence does not say.
+/// Facts of a line that its sentence does not mention.
 struct unsaid {
   std::vector<fact> facts;
 };
@@ -128,7 +128,7 @@ line line_of(level severity, event_id event, const Parts&... parts) {
   return {severity, event.text(), writer.take_text(), writer.take_facts()};
 }
 
-/// Names these in a line without saying them: `about(topic, as{"address", address})`.
+/// Adds facts to a line that its sentence does not mention: `about(topic, as{"address", address})`.
 template <class... Parts>
 unsaid about(const Parts&... parts) {
   detail::line_writer writer;

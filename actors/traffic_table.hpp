@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 #include "messages/figures.hpp"
 
@@ -23,19 +24,41 @@ struct traffic {
   }
 };
 
-/// What went into each topic, and out of it to each group. Any thread may use it.
+/// What went into one topic, and out of it to each group. Any thread may use it.
+class topic_meter {
+public:
+  explicit topic_meter(topic_name topic) : topic_(std::move(topic)) {}
+
+  traffic& in(message_type type) { return in_[static_cast<std::size_t>(type)]; }
+  void count_out(const group_name& group, std::int64_t messages, std::int64_t bytes);
+  void forget(const group_name& group);
+  /// What was stored comes first, then the groups, sorted.
+  void add_to(broker_traffic& sum) const;
+
+private:
+  const topic_name topic_;
+  std::array<traffic, static_cast<std::size_t>(message_type::priority) + 1> in_;
+  mutable std::mutex mutex_;
+  std::map<group_name, traffic> out_;
+};
+
+/// The meters of a broker's topics. Any thread may use it.
 class traffic_table {
 public:
-  /// Without a group: what was stored in the topic. It may be kept, and counts in vain once the
-  /// topic is forgotten.
-  std::shared_ptr<traffic> of(const topic_name& topic, const group_name& group = {});
+  /// It may be kept, and counts in vain once the topic is forgotten.
+  std::shared_ptr<topic_meter> of(const topic_name& topic);
+  /// Null: nobody has asked for it since the start, or since it was forgotten.
+  std::shared_ptr<topic_meter> find(const topic_name& topic) const;
   void forget(const topic_name& topic);
-  /// Sorted by topic and group.
+  void forget(const group_name& group);
+  /// Sorted by topic.
   broker_traffic all() const;
 
 private:
+  std::vector<std::shared_ptr<topic_meter>> meters() const;
+
   mutable std::mutex mutex_;
-  std::map<topic_name, std::map<group_name, std::shared_ptr<traffic>>> topics_;
+  std::map<topic_name, std::shared_ptr<topic_meter>> topics_;
 };
 
 /// Counts how long something took. Any thread may use it.

@@ -9,7 +9,7 @@ import time
 import stories
 from lib import ports
 from lib.machine import directory_bytes
-from lib.processes import BenchError, Child, memory_bytes, run_to_end, wait_until
+from lib.processes import BenchError, Child, memory_bytes, parsed, run_to_end, wait_until
 from ours import PROGRAM, CommandLines
 
 TOPIC = "orders"
@@ -17,15 +17,6 @@ BROKER = "broker-a"
 START_SECONDS = 60
 CATCH_UP_SECONDS = 300
 CONTROLLERS = 3
-
-
-def parsed(line):
-    """The JSON object of a line; {} when it is something else."""
-    try:
-        value = json.loads(line)
-    except ValueError:
-        return {}
-    return value if isinstance(value, dict) else {}
 
 
 class OurCluster:

@@ -1,4 +1,4 @@
-"""A node that bench/console, bench/delay, bench/filter and bench/retry start, stop and start again."""
+"""A node that several benchmarks start, stop and start again."""
 
 import json
 import time
@@ -16,7 +16,7 @@ class Node:
         self._program = str(program)
         self._directory = directory
         self._port = ports.free_port()
-        self._broker_port = ports.free_port()
+        self.broker_port = ports.free_port()
         self.name_server = f"{ports.LOOPBACK}:{self._port}"
         self.console = None  # its address, while it runs
         self.child = None
@@ -27,7 +27,7 @@ class Node:
         ready = []
         self.child = Child(
             [self._program, "standalone", "--data", f"{self._directory}/store", "--json",
-             "--set", f"namesrv.listenPort={self._port}", "--set", f"broker.listenPort={self._broker_port}",
+             "--set", f"namesrv.listenPort={self._port}", "--set", f"broker.listenPort={self.broker_port}",
              "--set", "console.listenPort=0"],
             cwd=self._directory, on_line=lambda _, line: ready.append(line) if '"ready"' in line else None)
         served = wait_until(lambda: ready, timeout_seconds=START_SECONDS, child=self.child, what="the broker")

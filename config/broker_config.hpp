@@ -57,7 +57,8 @@ struct broker_config {
   /// Longest time a pull may wait for messages; a client asks for 15 s.
   std::chrono::milliseconds long_polling_max{30'000};
   bool long_polling_enable = true;
-  /// A send or pull that takes longer is named in the log; 0: none is.
+  /// A send that is acknowledged later, or a pull that waits longer for the disk, is named in the
+  /// log; 0: none is.
   std::chrono::milliseconds slow_request{1'000};
   /// Limits; beyond each, errc::system_busy.
   std::int32_t pull_requests_waiting_max = 100'000; ///< parked pulls of one queue

@@ -56,8 +56,8 @@ void add_broker_behavior(field_builder<broker_config>& f) {
          "A pull waits until messages come. When off, it is answered at once.");
   f.number(
     "slowRequestMs", &config::slow_request, "ms", 0, day_ms,
-    "A send or pull that the broker answers later than this is named in the log, at most one "
-    "every few seconds. 0 names none.");
+    "A send that is acknowledged later than this, or a pull that waits longer for the disk, is "
+    "named in the log, at most one every few seconds. 0 names none.");
   f.number("pullRequestsWaitingMax", &config::pull_requests_waiting_max, "", 1, int32_max,
            "Most pulls that may wait at one queue; further ones are refused (system busy).");
   f.number("groupMembersMax", &config::group_members_max, "", 1, int32_max,

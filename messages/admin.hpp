@@ -83,6 +83,11 @@ struct list_groups {
 };
 CAFMQ_INSPECT(list_groups, fresh)
 
+/// Of two times, of which 0 is unknown.
+constexpr wall_time_ms older(wall_time_ms one, wall_time_ms other) {
+  return one == 0 || other == 0 ? std::max(one, other) : std::min(one, other);
+}
+
 /// What a group has not consumed yet of a topic, on one broker.
 struct topic_lag {
   topic_name topic;

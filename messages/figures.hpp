@@ -7,6 +7,7 @@
 #include "messages/ids.hpp"
 #include "messages/inspect.hpp"
 #include "messages/message.hpp"
+#include "messages/message_type.hpp"
 
 namespace cafmq {
 
@@ -51,6 +52,8 @@ struct topic_traffic {
   group_name group{}; ///< who was given them; empty: they were stored
   std::int64_t messages = 0;
   std::int64_t bytes = 0;
+  /// Of those that were stored. It stays in the process: others get a sum of each type, without it.
+  message_type type = message_type::any;
 };
 CAFMQ_INSPECT(topic_traffic, topic, group, messages, bytes)
 

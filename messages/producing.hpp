@@ -1,11 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 
 #include "messages/byte_block.hpp"
 #include "messages/ids.hpp"
 #include "messages/inspect.hpp"
+#include "messages/message_type.hpp"
 #include "messages/send_result.hpp"
 
 namespace cafmq {
@@ -29,8 +31,11 @@ struct send_batch {
   /// are those where they wait.
   bool half = false;
   bool any_type = false; ///< the topic's type does not count, as at RocketMQ's brokers
-  /// The room it takes in the broker's memory, given back with its last copy; stays in the process.
-  std::shared_ptr<void> charge;
+
+  // What the broker notes at its front door, which stays in the process.
+  std::shared_ptr<void> charge;                  ///< room in memory, given back with the last copy
+  std::chrono::steady_clock::time_point taken{}; ///< when it came
+  message_type type = message_type::normal;      ///< of its first message
 };
 CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
               any_type)

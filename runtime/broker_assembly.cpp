@@ -120,7 +120,7 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
       spawn_timer(in, {broker, clock, [view] { return view->deletions(); },
                        [=](queue_offset from) { return view->codes(waiting, from, units_at_once); },
                        [=] { return view->max(waiting); }, [=] { return view->max(marks); },
-                       view->max(waiting), bytes_max});
+                       view->max(waiting), view->newest_time(), bytes_max});
     owned->push_back(made.address());
     return made;
   };

@@ -133,7 +133,6 @@ struct broker_role::parts {
   std::unique_ptr<store_directory> directory; // outlives the store
   std::shared_ptr<log_host> log;
   std::shared_ptr<broker_counters> counters = std::make_shared<broker_counters>();
-  std::shared_ptr<const broker_counters> shown_counters = counters;
   broker_assembly broker;
   std::optional<gateway::access_keeper> access;
   client_port clients;
@@ -249,8 +248,6 @@ caf::strong_actor_ptr broker_role::handle() const {
 std::string broker_role::address() const { return parts_->address; }
 std::uint16_t broker_role::port() const { return parts_->port; }
 const broker_handle& broker_role::front_door() const { return parts_->broker.broker(); }
-const std::shared_ptr<const broker_counters>& broker_role::counters() const {
-  return parts_->shown_counters;
-}
+std::shared_ptr<const broker_counters> broker_role::counters() const { return parts_->counters; }
 
 } // namespace cafmq

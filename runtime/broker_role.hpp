@@ -38,7 +38,7 @@ public:
   std::uint16_t port() const;
   const broker_handle& front_door() const;
   /// What it has done until now; to be read without asking anybody.
-  const std::shared_ptr<const broker_counters>& counters() const;
+  std::shared_ptr<const broker_counters> counters() const;
 
 private:
   caf::error open_port(const broker_config& config, const port_terms& terms);

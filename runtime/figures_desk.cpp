@@ -9,11 +9,22 @@
 
 namespace cafmq {
 
+namespace {
+
+template <class Answer, class Asked>
+std::optional<Answer> answer_of(Asked& asked) {
+  std::optional<Answer> heard;
+  asked.receive([&](Answer& answer) { heard = std::move(answer); }, [](const caf::error&) {});
+  return heard;
+}
+
+} // namespace
+
 void figures_desk::count(broker_figures& found) const {
   const auto& counted = *roles_.counters;
   found.messages_in = counted.messages_in;
   found.messages_out = counted.messages_out;
-  found.work = {counted.bytes_in, counted.bytes_out, counted.sends.counts()};
+  found.work = counted.work();
   found.traffic = counted.topics.all();
   found.log_begin = {counted.log_begin};
   found.log_end = {counted.log_end};
@@ -21,49 +32,46 @@ void figures_desk::count(broker_figures& found) const {
   found.accepts_messages = counted.accepts_messages;
 }
 
-/// The status needs the log, which may hang; the groups do not.
-void figures_desk::ask_broker(std::chrono::milliseconds patience, node_figures& found) {
-  caf::scoped_actor self{system_};
-  auto status = self->request(roles_.broker, patience, get_broker_status{});
-  auto groups = self->request(roles_.broker, patience, list_groups{});
-  std::optional<broker_status> heard;
-  std::optional<group_list> listed;
-  status.receive([&](broker_status& answer) { heard = std::move(answer); },
-                 [](const caf::error&) {});
-  groups.receive([&](group_list& answer) { listed = std::move(answer); }, [](const caf::error&) {});
+void figures_desk::remember(std::optional<broker_status> status, std::optional<group_list> groups,
+                            broker_figures& found) {
   const auto now = std::chrono::steady_clock::now();
   std::lock_guard lock{mutex_};
-  if (listed) groups_ = std::move(listed->groups);
-  if (heard) {
-    status_ = std::move(heard);
+  if (groups) groups_ = std::move(groups->groups);
+  if (status) {
+    status_ = std::move(status);
     heard_ = now;
-  } else
-    found.silent.emplace_back("broker");
-  found.broker->status = status_;
-  found.broker->groups = groups_;
-  if (status_) found.broker->age = std::chrono::ceil<std::chrono::milliseconds>(now - heard_);
+  }
+  found.status = status_;
+  found.groups = groups_;
+  if (status_) found.age = std::chrono::ceil<std::chrono::milliseconds>(now - heard_);
 }
 
+/// All are asked before any is waited for. A broker's status needs its log, which may hang; its
+/// groups do not.
 node_figures figures_desk::look(std::chrono::milliseconds patience) {
   visit here;
   node_figures found;
   found.machine = look_at_machine(0);
-  if (roles_.broker) {
-    count(found.broker.emplace());
-    ask_broker(patience, found);
-  }
   caf::scoped_actor self{system_};
-  const auto silent = [&](const char* role) {
-    return [&found, role](const caf::error&) { found.silent.emplace_back(role); };
+  const auto ask = [&](const auto& role, const auto& question) {
+    std::optional<decltype(self->request(role, patience, question))> asked;
+    if (role) asked.emplace(self->request(role, patience, question));
+    return asked;
   };
-  if (roles_.name_server)
-    self->request(roles_.name_server, patience, get_cluster_info{})
-      .receive([&](cluster_info& answer) { found.cluster = std::move(answer); },
-               silent("name server"));
-  if (roles_.controller)
-    self->request(roles_.controller, patience, get_controller_status{})
-      .receive([&](controller_status& answer) { found.controller = std::move(answer); },
-               silent("controller"));
+  auto status = ask(roles_.broker, get_broker_status{});
+  auto groups = ask(roles_.broker, list_groups{});
+  auto cluster = ask(roles_.name_server, get_cluster_info{});
+  auto controller = ask(roles_.controller, get_controller_status{});
+  if (status) {
+    count(found.broker.emplace());
+    auto heard = answer_of<broker_status>(*status);
+    if (!heard) found.silent.emplace_back("broker");
+    remember(std::move(heard), answer_of<group_list>(*groups), *found.broker);
+  }
+  if (cluster && !(found.cluster = answer_of<cluster_info>(*cluster)))
+    found.silent.emplace_back("name server");
+  if (controller && !(found.controller = answer_of<controller_status>(*controller)))
+    found.silent.emplace_back("controller");
   return found;
 }
 

@@ -31,8 +31,10 @@ public:
 private:
   using time_point = std::chrono::steady_clock::time_point;
 
-  void ask_broker(std::chrono::milliseconds patience, node_figures& found);
   void count(broker_figures& found) const;
+  /// Takes what a broker has said, if anything, and shows what it has said last.
+  void remember(std::optional<broker_status> status, std::optional<group_list> groups,
+                broker_figures& found);
 
   caf::actor_system& system_;
   roles roles_;

@@ -1,9 +1,10 @@
 #include "runtime/machine.hpp"
 
-#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <future>
+#include <mutex>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -22,16 +23,33 @@ std::int64_t count_open_files() {
   return count;
 }
 
-std::int64_t open_files() {
-  constexpr std::chrono::seconds between_counts{5};
-  static std::atomic<std::int64_t> counted{0};
-  static std::atomic<std::chrono::steady_clock::time_point> due{};
-  const auto now = std::chrono::steady_clock::now();
-  if (now >= due.load()) {
-    due = now + between_counts;
-    counted = count_open_files();
+/// Counts aside, since a file for each of 20,000 connections takes 60 ms. Any thread may ask.
+class file_counter {
+public:
+  std::int64_t count() {
+    using namespace std::chrono_literals;
+    std::lock_guard lock{mutex_};
+    const auto age = std::chrono::steady_clock::now() - begun_;
+    if (!next_.valid() && age > 5s) {
+      begun_ = std::chrono::steady_clock::now();
+      next_ = std::async(std::launch::async, count_open_files);
+    }
+    const bool is_too_old = age > 15s; // nobody has asked for a while
+    if (next_.valid() && (is_too_old || next_.wait_for(0s) == std::future_status::ready))
+      last_ = next_.get();
+    return last_;
   }
-  return counted;
+
+private:
+  std::mutex mutex_;
+  std::chrono::steady_clock::time_point begun_{};
+  std::future<std::int64_t> next_;
+  std::int64_t last_ = 0;
+};
+
+std::int64_t open_files() {
+  static file_counter files;
+  return files.count();
 }
 
 std::int64_t resident_bytes() {

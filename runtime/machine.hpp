@@ -4,8 +4,7 @@
 
 namespace cafmq {
 
-/// What this process has of its machine now. The files are counted again every few seconds only:
-/// there may be one for each of many thousand connections.
+/// What this process has of its machine now. The number of open files may be some seconds old.
 machine_status look_at_machine(wall_time_ms certificate_ends);
 
 } // namespace cafmq

@@ -99,8 +99,7 @@ caf::result<broker_status> status(pointer self) {
   result.topics = static_cast<std::int32_t>(topics_of(broker).size());
   result.queues = living_queues(broker);
   result.groups = known_groups(broker);
-  const auto& counters = *broker.parts.counters;
-  result.work = {counters.bytes_in, counters.bytes_out, counters.sends.counts()};
+  result.work = broker.parts.counters->work();
   if (broker.parts.machine) result.machine = broker.parts.machine();
   auto promise = self->make_response_promise<broker_status>();
   self->request(broker.parts.commit_log, caf::infinite, get_store_status{})

@@ -292,6 +292,7 @@ void drop(pointer self, const group_name& group, deletion promise) {
           groups.entries[group].is_closed = false;
         else
           groups.entries.erase(group);
+        self->state.parts.counters->topics.forget(group);
         log::info("group-deleted", "consumer group ", group, " was deleted with its offsets");
         promise.deliver(group_deleted{});
       },

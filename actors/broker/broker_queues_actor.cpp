@@ -38,10 +38,13 @@ namespace {
 /// With the tick of the broker this ends before a client gives up a send (3 s).
 constexpr std::chrono::milliseconds held_send_limit{2'000};
 
-caf::error too_busy(const state& broker) {
+/// Error: system_busy.
+caf::error take_room(const state& broker, send_batch& batch) {
+  const auto& gauge = broker.parts.gauge;
+  batch.charge = gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
+  if (batch.charge) return {};
   return make_error(errc::system_busy,
-                    "broker " + broker.config.broker_name + " has "
-                      + std::to_string(broker.parts.gauge->used())
+                    "broker " + broker.config.broker_name + " has " + std::to_string(gauge->used())
                       + " bytes of unanswered sends and takes no more now; nothing was stored");
 }
 
@@ -83,8 +86,8 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   if (auto refused = check_type(topic, batch)) return refused;
   if (type_of(topic) == message_type::priority) batch.queue = queue_by_priority(topic, batch);
   if (!batch.charge)
-    batch.charge = broker.parts.gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
-  if (!batch.charge) return too_busy(broker);
+    if (auto refused = take_room(broker, batch)) return refused;
+  batch.type = type_of(batch);
   if (is_reply_topic(topic.topic, broker.config)) pass_replies(self, batch);
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;
@@ -96,9 +99,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
 /// `go_on` gets the batch and its queue then, or the reason why not.
 template <class GoOn>
 caf::error create_and_send(pointer self, send_batch& batch, GoOn go_on) {
-  auto& broker = self->state;
-  batch.charge = broker.parts.gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
-  if (!batch.charge) return too_busy(broker);
+  if (auto refused = take_room(self->state, batch)) return refused;
   return create_by_sending(self, batch.topic,
                            [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
                              if (topic)
@@ -145,8 +146,7 @@ bool is_holding(const state& broker) { return duty_of(broker) == broker_duty::pa
 /// Error: system_busy.
 caf::error hold(pointer self, send_batch& batch, std::optional<send_promise> promise) {
   auto& broker = self->state;
-  batch.charge = broker.parts.gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
-  if (!batch.charge) return too_busy(broker);
+  if (auto refused = take_room(broker, batch)) return refused;
   broker.queues->held.push_back({std::move(batch), std::move(promise), self->clock().now()});
   return {};
 }
@@ -178,6 +178,7 @@ std::shared_ptr<queue_desk> make_queue_desk() { return std::make_shared<queue_de
 caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
   auto& broker = self->state;
   batch.charge.reset();
+  batch.taken = self->clock().now();
   if (is_holding(broker)) {
     auto waiting = self->make_response_promise<send_receipt>();
     if (auto refused = hold(self, batch, waiting)) waiting.deliver(refused);
@@ -233,8 +234,8 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
                       "topic " + batch.topic.value + " is just being made or deleted");
   }
   batch.queue.value %= std::max({1, topic->read_queues, topic->write_queues});
-  batch.charge = broker.parts.gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
-  if (!batch.charge) return too_busy(broker);
+  batch.taken = self->clock().now();
+  if (auto refused = take_room(broker, batch)) return refused;
   auto queue = queue_actor(self, *topic, batch.queue);
   if (!queue) return queue.error();
   return self->delegate(*queue, std::move(batch));

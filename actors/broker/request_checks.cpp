@@ -119,6 +119,10 @@ caf::error check_type(const topic_config& topic, const send_batch& batch) {
   return refused;
 }
 
+message_type type_of(const send_batch& batch) {
+  return type_of(check_record(batch.drafts.span()).record.properties, batch.half);
+}
+
 queue_id queue_by_priority(const topic_config& topic, const send_batch& batch) {
   const auto text =
     find_property(check_record(batch.drafts.span()).record.properties, property::priority);

@@ -26,6 +26,8 @@ caf::error check_send_topic(const broker_config& config, const topic_config& top
 
 /// Whether the topic takes messages of this type.
 caf::error check_type(const topic_config& topic, const send_batch& batch);
+/// The type of its first message.
+message_type type_of(const send_batch& batch);
 /// The higher a priority, the higher its queue (RocketMQ: SendMessageProcessor.java).
 /// Pre: the batch is one message.
 queue_id queue_by_priority(const topic_config& topic, const send_batch& batch);

@@ -72,15 +72,11 @@ void sum_up_queues(group_description& group) {
   std::map<topic_name, topic_lag> topics;
   for (const auto& queue : group.queues) {
     sum.lag += queue.lag();
-    if (queue.waiting_since != 0
-        && (sum.waiting_since == 0 || queue.waiting_since < sum.waiting_since))
-      sum.waiting_since = queue.waiting_since;
+    sum.waiting_since = older(sum.waiting_since, queue.waiting_since);
     if (queue.unmoved_ms >= stuck_after.count()) ++sum.stuck_queues;
     auto& topic = topics[queue.queue.topic];
     topic.messages += queue.lag();
-    if (queue.waiting_since != 0
-        && (topic.waiting_since == 0 || queue.waiting_since < topic.waiting_since))
-      topic.waiting_since = queue.waiting_since;
+    topic.waiting_since = older(topic.waiting_since, queue.waiting_since);
   }
   sum.topics.clear();
   for (auto& [name, lag] : topics) {

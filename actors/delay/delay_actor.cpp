@@ -105,7 +105,7 @@ void go_on(pointer self, std::size_t level) {
   auto batches = one.messages.take_due(now, state.parts.batch_bytes_max, state.parts.deletions());
   if (!batches.empty()) {
     one.is_delivering = true;
-    return deliver(self, state.parts.broker, std::move(batches), [=] {
+    return deliver(self, state.parts.broker, message_type::delay, std::move(batches), [=] {
       auto& arrived = self->state.levels[level];
       arrived.is_delivering = false;
       arrived.delivered = arrived.messages.taken();

@@ -121,7 +121,8 @@ void watch(timer_pointer self) {
 
 void begin_at(timer_pointer self, const timer_mark& known) {
   auto& state = self->state;
-  state.index.emplace(known, state.parts.clock());
+  // The clock may have been set back since the former master has delivered its last ones.
+  state.index.emplace(known, std::max(state.parts.clock(), state.parts.newest_stored));
   state.found = due_batches{state.parts.batch_bytes_max};
   add_new(self);
   watch(self);
@@ -181,7 +182,7 @@ std::chrono::milliseconds write_mark(timer_pointer self) {
   d.born_timestamp = state.parts.clock();
   d.body = text;
   encode_draft(mark.drafts, d);
-  deliver(self, state.parts.broker, {std::move(mark)}, [] {});
+  deliver(self, state.parts.broker, message_type::delay, {std::move(mark)}, [] {});
   return look_longest;
 }
 
@@ -219,7 +220,8 @@ void read_due(timer_pointer self) {
   auto& state = self->state;
   const bool is_enough = state.found.bytes() >= static_cast<std::size_t>(read_bytes_max);
   if (is_enough || (state.at == state.due.size() && state.found.bytes() > 0))
-    return deliver(self, state.parts.broker, state.found.take(), [=] { read_due(self); });
+    return deliver(self, state.parts.broker, message_type::delay, state.found.take(),
+                   [=] { read_due(self); });
   if (state.at == state.due.size()) return end_round(self);
   auto end = state.at + 1;
   while (end < state.due.size() && state.due[end].offset == state.due[end - 1].offset + 1)

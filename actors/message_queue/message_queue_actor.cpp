@@ -35,6 +35,7 @@ struct message_queue_state {
   static inline const char* name = "message_queue";
 
   message_queue_parts parts;
+  std::shared_ptr<topic_meter> meter; ///< null without counters
   pull_wait_list waiting;
   std::map<pull_wait_list::ticket, pull_promise> promises;
   std::set<pull_wait_list::ticket> looked_through;    ///< the cold reader reads for them
@@ -54,7 +55,7 @@ std::optional<pulled_messages> read(pointer self, const pull_messages& pull) {
   state.min = result->min;
   state.max = result->max;
   state.history = result->history;
-  if (state.parts.counters) state.parts.counters->count_pulled(pull, *result);
+  if (state.meter) state.parts.counters->count_pulled(pull, *result, state.meter.get());
   return result;
 }
 
@@ -206,6 +207,7 @@ inbox::behavior_type message_queue_actor(pointer self, const broker_config& conf
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
   auto& state = self->state;
   state.parts = std::move(parts);
+  if (state.parts.counters) state.meter = state.parts.counters->topics.of(state.parts.queue.topic);
   state.waiting = pull_wait_list{static_cast<std::size_t>(config.pull_requests_waiting_max)};
   self->send(state.parts.commit_log, watch_queue{state.parts.queue});
   return {

@@ -98,7 +98,8 @@ caf::result<pulled_messages> take_pull(cold_reader_pointer self,
   if (!filter) return filter.error();
   auto found = read(self, *view, pull, *filter);
   const auto& restorer = self->state.restorer;
-  if (found && self->state.counters) self->state.counters->count_pulled(pull, *found);
+  if (const auto& counters = self->state.counters; found && counters)
+    counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get());
   if (!found || found->damaged.empty() || !restorer) return reply(std::move(found));
   auto promise = self->make_response_promise<pulled_messages>();
   self->request(restorer, caf::infinite, restore_damage{})

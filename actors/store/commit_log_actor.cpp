@@ -42,8 +42,8 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   if (earlier) *receipt = earlier->receipt;
   auto promise = self->make_response_promise<send_receipt>();
   sends.add(store().burst_end(), wants_sync ? log_safety::synced : log_safety::written,
-            {promise, *receipt, store().burst_end(), batch.wait_store, now()});
-  count(batch);
+            {promise, *receipt, store().burst_end(), batch.wait_store, batch.taken});
+  note(batch);
   sync_asked |= wants_sync;
   open_burst();
   return promise;
@@ -56,7 +56,7 @@ caf::result<send_receipt> commit_log_state::confirm(const send_receipt& earlier,
   if (is_synced || (!store().is_broken() && store().sync())) {
     auto promise = self->make_response_promise<send_receipt>();
     const auto end = earlier.first_position + std::ssize(batch.drafts.span());
-    acknowledge({promise, earlier, end, batch.wait_store, now()});
+    acknowledge({promise, earlier, end, batch.wait_store, batch.taken});
     return promise;
   }
   tell_change();
@@ -72,21 +72,30 @@ void commit_log_state::take_unanswered(const send_batch& batch) {
     if (!refusing) log::warn("oneway-dropped", sentence(receipt.error()));
     return;
   }
-  count(batch);
+  note(batch);
   open_burst();
 }
 
-void commit_log_state::count(const send_batch& batch) {
+/// What there is to do for a batch once its burst is written.
+void commit_log_state::note(const send_batch& batch) {
   charges.push_back(batch.charge);
-  messages += batch.count;
   if (!parts.counters) return;
-  if (!counted || counted_topic != batch.topic) {
-    counted_topic = batch.topic;
-    counted = parts.counters->topics.of(batch.topic);
+  if (!meter || metered_topic != batch.topic) {
+    metered_topic = batch.topic;
+    meter = parts.counters->topics.of(batch.topic);
   }
-  const auto bytes = static_cast<std::int64_t>(batch.drafts.size());
-  counted->add(batch.count, bytes);
-  parts.counters->bytes_in += bytes;
+  if (runs.empty() || runs.back().meter != meter || runs.back().type != batch.type)
+    runs.push_back({meter, batch.type});
+  runs.back().messages += batch.count;
+  runs.back().bytes += static_cast<std::int64_t>(batch.drafts.size());
+}
+
+void commit_log_state::count_stored() {
+  for (const auto& [topic, type, messages, bytes] : runs) {
+    topic->in(type).add(messages, bytes);
+    parts.counters->messages_in += messages;
+    parts.counters->bytes_in += bytes;
+  }
 }
 
 /// A failed write has undone the whole burst; a message that breaks a limit has done nothing.
@@ -110,7 +119,7 @@ void commit_log_state::close_burst() {
     send.receipt.status = status;
     acknowledge(std::move(send));
   });
-  if (parts.counters) parts.counters->messages_in += messages;
+  count_stored();
   tell_advanced(advanced);
   if (copies.rule() == copy_rule::all_copies) tell_advanced(store().confirm(copies.copied()));
   tell_source();
@@ -171,7 +180,7 @@ void commit_log_state::tell_change() {
 
 void commit_log_state::settle() {
   charges.clear();
-  messages = 0;
+  runs.clear();
   sync_asked = false;
 }
 
@@ -187,7 +196,7 @@ caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
   close_burst();
   std::erase_if(watchers, [&](const auto& watcher) { return watcher.first.topic == topic; });
   if (parts.counters) parts.counters->topics.forget(topic);
-  counted.reset();
+  meter.reset();
   if (auto removed = store().remove_topic(topic); !removed) return removed.error();
   if (source) self->send(source, log_grown{store().end(), {{topic, store().end()}}});
   return queues_removed{};
@@ -222,7 +231,7 @@ void commit_log_state::close() {
   // With controllers another member becomes the master, perhaps without these messages.
   const auto verdict =
     copies.rule() == copy_rule::one_copy ? copy_verdict::late : copy_verdict::unknown;
-  copies.end([=](waiting_send& send) { answer(send, verdict); });
+  copies.end([=, this](waiting_send& send) { answer(send, verdict); });
   parts.store.reset();
   self->quit(std::move(*ending));
 }

@@ -26,10 +26,7 @@ void commit_log_state::acknowledge(waiting_send send) {
     copies.rule() == copy_rule::none || !send.wants_copy || planted(bug::acknowledge_before_copy);
   const auto verdict =
     waits_for_none && has_lease ? copy_verdict::acknowledge : copies.judge(send.end, {}, has_lease);
-  if (verdict != copy_verdict::wait) {
-    count_time(send);
-    return answer(send, verdict);
-  }
+  if (verdict != copy_verdict::wait) return answer(send, verdict);
   send.stored = now();
   copies.add(send.end, *send.stored, std::move(send));
   watch_copies();
@@ -45,9 +42,6 @@ void commit_log_state::answer(waiting_send& send, copy_verdict verdict) {
   if (verdict == copy_verdict::no_copy) send.receipt.status = send_status::slave_not_available;
   if (verdict == copy_verdict::late) send.receipt.status = send_status::flush_slave_timeout;
   send.promise.deliver(send.receipt);
-}
-
-void commit_log_state::count_time(const waiting_send& send) {
   const auto took = now() - send.taken;
   if (parts.counters) parts.counters->sends.count(took);
   if (slow_sends.is_slow(took)) tell_slow(send);
@@ -55,10 +49,7 @@ void commit_log_state::count_time(const waiting_send& send) {
 
 void commit_log_state::settle_copies() {
   copies.settle(now(), !parts.lease || parts.lease->holds(now()),
-                [this](waiting_send& send, copy_verdict verdict) {
-                  count_time(send);
-                  answer(send, verdict);
-                });
+                [this](waiting_send& send, copy_verdict verdict) { answer(send, verdict); });
   watch_copies();
 }
 
@@ -117,7 +108,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
                 " bytes of this log are removed, because the master's log does not have them");
     is_copy = true;
     store().hold_back(true);
-    copies.end([](waiting_send& send) { answer(send, copy_verdict::unknown); });
+    copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
     return caf::unit;
   });
 }

@@ -34,8 +34,8 @@ void commit_log_state::tell_slow(const waiting_send& send) {
     "send-slow", log::one_message{message.msg_id(), message.trace_id()}, " from ",
     log::as{"client", message.born_host()}, " to queue ", queue.id, " of topic ", queue.topic,
     " was acknowledged after ", log::as{"tookMs", milliseconds(now() - send.taken)},
-    " ms: the disk took ", log::as{"diskMs", milliseconds(stored - send.taken)},
-    " ms, other members ", log::as{"copiesMs", copied}, " ms",
+    " ms: storing it took ", log::as{"storingMs", milliseconds(stored - send.taken)},
+    " ms, waiting for other members ", log::as{"copiesMs", copied}, " ms",
     *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last such line");
 }
 

@@ -34,9 +34,9 @@ struct commit_log_state {
   struct waiting_send {
     caf::typed_response_promise<send_receipt> promise;
     send_receipt receipt;
-    log_position end;        // of its last record
-    bool wants_copy = false; // false: with WAIT=false
-    caf::actor_clock::time_point taken{};
+    log_position end;                                     // of its last record
+    bool wants_copy = false;                              // false: with WAIT=false
+    caf::actor_clock::time_point taken{};                 // at the front door
     std::optional<caf::actor_clock::time_point> stored{}; // of one that waits for copies
   };
 
@@ -46,13 +46,21 @@ struct commit_log_state {
   placement where = placement::shared_thread;
   flusher_handle flusher; // null: it has ended, and so will this actor
 
-  log_waiters<waiting_send> sends; // of the open burst
+  /// Messages of the open burst, one batch after the other in the same topic.
+  struct batch_run {
+    std::shared_ptr<topic_meter> meter;
+    message_type type = message_type::normal;
+    std::int64_t messages = 0;
+    std::int64_t bytes = 0;
+  };
+
+  log_waiters<waiting_send> sends; // of the open burst, and so are the charges and the runs
   std::vector<std::shared_ptr<void>> charges;
-  std::int64_t messages = 0; // in the open burst
-  bool sync_asked = false;   // by any of them
+  std::vector<batch_run> runs;
+  bool sync_asked = false; // by any of them
   bool burst_open = false;
-  topic_name counted_topic; // of the last batch
-  std::shared_ptr<traffic> counted;
+  topic_name metered_topic; // of the last batch
+  std::shared_ptr<topic_meter> meter;
   std::map<local_queue, message_queue_handle> watchers;
   slow_requests slow_sends;
   bool is_copy = false;              // of a master's log
@@ -83,8 +91,8 @@ struct commit_log_state {
   void tell_recovery();
   void tell_damage();
   void tell_change();
-  void count(const send_batch& batch);
-  void count_time(const waiting_send& send);
+  void note(const send_batch& batch);
+  void count_stored();
   void tell_slow(const waiting_send& send);
   void settle();
 
@@ -106,7 +114,7 @@ struct commit_log_state {
   caf::error not_master() const;
   bool may_store() const;
   void acknowledge(waiting_send send);
-  static void answer(waiting_send& send, copy_verdict verdict);
+  void answer(waiting_send& send, copy_verdict verdict);
   void settle_copies();
   void watch_copies();
   void advance_copies(const copies_advanced& news);

@@ -63,6 +63,9 @@ public:
 
   /// Grows when the log may have lost its end: see `queue_history`. Cheap.
   std::int64_t log_epoch() const;
+  /// When the newest message was stored; 0: there is none. It never goes back, whatever the clock
+  /// does.
+  wall_time_ms newest_time() const;
   /// The log is a copy of a master's, which may be longer.
   bool is_copy() const;
   /// The first offset of the queue that may stand for another message now than it did in log epoch

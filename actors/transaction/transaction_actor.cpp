@@ -110,11 +110,12 @@ void write_note(pointer self) {
   }
   due_batch note{{{std::string{half_ends_topic}}, {0}}, 1, {}, false};
   encode_note(note.drafts, ended, state.table.settled(), state.parts.clock());
-  delivering::deliver(self, host(self), {std::move(note)}, [self, ended = std::move(ended)] {
-    auto& now = self->state;
-    now.table.noted(now.parts.end(half_ends_topic) + -1, ended);
-    self->delayed_send(self, between_notes, note_ends{});
-  });
+  delivering::deliver(self, host(self), message_type::transaction, {std::move(note)},
+                      [self, ended = std::move(ended)] {
+                        auto& now = self->state;
+                        now.table.noted(now.parts.end(half_ends_topic) + -1, ended);
+                        self->delayed_send(self, between_notes, note_ends{});
+                      });
 }
 
 // -- decisions ------------------------------------------------------------------------------------
@@ -151,7 +152,7 @@ void decide(pointer self, const std::shared_ptr<decisions>& all);
 void carry_out(pointer self, const std::shared_ptr<decisions>& all) {
   for (const auto& [at, index] : std::exchange(all->open, {}))
     self->state.table.release(at); // it cannot be read now: it stays open
-  delivering::deliver(self, host(self), all->committed.take(), [=] {
+  delivering::deliver(self, host(self), message_type::transaction, all->committed.take(), [=] {
     for (const auto& one : std::exchange(all->endings, {})) {
       self->state.table.end(one.at, one.first, one.how);
       all->answer.ends[one.index] = one.how;

@@ -180,7 +180,7 @@ void park(pointer self, const open_transaction& open) {
                           open.unique_key, " commit|rollback");
                 delivering::deliver(self,
                                     caf::actor_cast<delay_host_handle>(self->state.parts.broker),
-                                    {std::move(one)}, [=] {
+                                    message_type::transaction, {std::move(one)}, [=] {
                                       self->state.table.end(at, open.half, transaction_end::parked);
                                       note_soon(self);
                                     });

@@ -2,6 +2,7 @@
 
 import collections
 import ctypes
+import json
 import os
 import signal
 import subprocess
@@ -125,6 +126,15 @@ def run_to_end(argv, *, timeout_seconds, cwd=None, env=None, processors=None):
     if code != 0:
         raise BenchError(f"{' '.join(argv[:4])}... ended with {code}: {child.tail()}")
     return lines
+
+
+def parsed(line):
+    """The JSON object of a line; {} when it is something else."""
+    try:
+        value = json.loads(line)
+    except ValueError:
+        return {}
+    return value if isinstance(value, dict) else {}
 
 
 def wait_until(ready, *, timeout_seconds, child=None, what, poll_seconds=0.01):

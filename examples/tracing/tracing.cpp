@@ -1,6 +1,5 @@
-// One trace through a topic: what a consumer does belongs to the trace of whoever has sent the
-// message. With OpenTelemetry its propagator writes and reads these two properties:
-// docs/tracing.md.
+// One trace through a topic: what a consumer does belongs to the trace of the message's sender.
+// With OpenTelemetry its propagator writes and reads these properties: docs/tracing.md.
 
 #include <cafmq/node.hpp>
 #include <cafmq/producer.hpp>

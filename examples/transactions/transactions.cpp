@@ -166,7 +166,8 @@ int main(int count, char** words) {
        !is_same && std::chrono::steady_clock::now() < end; std::this_thread::sleep_for(50ms)) {
     const auto waiting = admin.open_transactions();
     std::lock_guard lock{mutex};
-    is_same = waiting && waiting->open == 0 && consumed == table.ids();
+    is_same =
+      waiting && waiting->unreachable.empty() && waiting->open == 0 && consumed == table.ids();
   }
   billing.close();
   std::cout << table.ids().size() << " orders in the table, " << consumed.size()

@@ -105,7 +105,6 @@ result<broker_status> admin::status(const broker_info& broker) {
 }
 std::vector<result<broker_status>> admin::statuses(const std::vector<broker_info>& brokers) {
   std::vector<result<broker_status>> found;
-  if (brokers.empty()) return found;
   for (auto& answer : cluster_->ask_all<broker_status>(brokers, get_broker_status{}))
     if (answer)
       found.emplace_back(std::move(*answer));
@@ -113,22 +112,14 @@ std::vector<result<broker_status>> admin::statuses(const std::vector<broker_info
       found.emplace_back(failure_of(answer.error()));
   return found;
 }
-result<broker_traffic> admin::traffic() {
+result<std::map<std::string, broker_traffic>> admin::traffic() {
   return result_of([&] {
-    std::map<std::pair<topic_name, group_name>, topic_traffic> known;
-    for (const auto& answer :
-         cluster_->ask_all<broker_traffic>(cluster_->brokers(), get_traffic{})) {
-      if (!answer) continue;
-      for (const auto& [topic, group, messages, bytes] : answer->topics) {
-        auto& sum = known.try_emplace({topic, group}, topic_traffic{topic, group}).first->second;
-        sum.messages += messages;
-        sum.bytes += bytes;
-      }
-    }
-    broker_traffic all;
-    for (auto& [name, sum] : known)
-      all.topics.push_back(std::move(sum));
-    return all;
+    const auto brokers = cluster_->brokers();
+    std::map<std::string, broker_traffic> counted;
+    auto answers = cluster_->ask_all<broker_traffic>(brokers, get_traffic{});
+    for (std::size_t i = 0; i < brokers.size(); ++i)
+      if (answers[i]) counted[brokers[i].address] = std::move(*answers[i]);
+    return counted;
   });
 }
 result<broker_settings> admin::settings(const broker_info& broker) {
@@ -206,12 +197,15 @@ result<group_move> admin::move_group(const group_name& group, const topic_name& 
     [&] { return administration::move_group(*cluster_, group, topic, target, only_shows); });
 }
 
+result<group_settings> admin::settings(const group_name& group) {
+  return result_of([&] { return administration::settings_of(*cluster_, group); });
+}
 result<group_settings> admin::update_group(const group_name& group,
                                            const group_alteration& change) {
   return result_of([&] { return administration::update_group(*cluster_, group, change); });
 }
 
-result<std::vector<dead_letter_count>> admin::dead_letter_counts() {
+result<dead_letter_overview> admin::dead_letter_counts() {
   return result_of([&] { return administration::dead_letter_counts(*cluster_); });
 }
 result<std::vector<received_message>>
@@ -227,7 +221,7 @@ result<std::int64_t> admin::resend_dead_letters(const group_name& group, std::in
 result<transaction_overview> admin::open_transactions(std::int32_t count_max) {
   return result_of([&] { return administration::open_transactions(*cluster_, count_max); });
 }
-result<std::vector<waiting_transaction>> admin::parked_transactions(std::int32_t count_max) {
+result<transaction_overview> admin::parked_transactions(std::int32_t count_max) {
   return result_of([&] { return administration::parked_transactions(*cluster_, count_max); });
 }
 result<waiting_transaction> admin::describe_transaction(const std::string& id) {

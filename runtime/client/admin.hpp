@@ -114,7 +114,7 @@ struct topic_description {
   std::vector<unreachable_queues> unreachable;
 };
 
-/// A master that does not tell how its part of the groups is.
+/// A master that does not tell what it has.
 struct unreachable_broker {
   broker_name broker;
   std::string problem;                      ///< a sentence
@@ -187,6 +187,11 @@ struct dead_letter_count {
   std::int64_t all = 0;     ///< that are still there
 };
 
+struct dead_letter_overview {
+  std::vector<dead_letter_count> groups; ///< sorted by name
+  std::vector<unreachable_broker> unreachable;
+};
+
 /// A half message that waits for a decision.
 struct waiting_transaction {
   broker_name broker;
@@ -197,6 +202,7 @@ struct waiting_transaction {
 struct transaction_overview {
   std::int64_t open = 0; ///< also those that are not listed
   std::vector<waiting_transaction> transactions;
+  std::vector<unreachable_broker> unreachable;
 };
 
 /// How far a group is with a message.
@@ -269,9 +275,9 @@ public:
   /// The same for several at once, in their order: those that do not answer cost their time
   /// together.
   std::vector<result<broker_status>> statuses(const std::vector<broker_info>& brokers);
-  /// What went into each topic, and out of it to each group, since the start of each broker; all
-  /// brokers that answer, together.
-  result<broker_traffic> traffic();
+  /// What went into each topic, and out of it to each group, since the start of a broker, by its
+  /// address. Those that do not answer are left out.
+  result<std::map<std::string, broker_traffic>> traffic();
   /// Each key of a broker and its store, without secrets.
   result<broker_settings> settings(const broker_info& broker);
   /// Looks at the users of a broker, and what they may do, or changes them. Failure: no_permission,
@@ -324,6 +330,8 @@ public:
   /// The same for one group, with its members and queues. Failures: group_not_exist, when no broker
   /// knows it; broker_not_exist, when none that answers knows it, and others do not answer.
   result<consumer_group> describe_group(const group_name& group);
+  /// How a consumer group is set. Failures as above.
+  result<group_settings> settings(const group_name& group);
   /// Creates a consumer group or changes it, on every master. Returns how it is set now.
   result<group_settings> update_group(const group_name& group, const group_alteration& change);
   /// Deletes a consumer group with its offsets, the messages that it was to get again, and its dead
@@ -340,7 +348,7 @@ public:
                                 const group_target& target, bool only_shows = false);
 
   /// The groups that have dead letters, sorted.
-  result<std::vector<dead_letter_count>> dead_letter_counts();
+  result<dead_letter_overview> dead_letter_counts();
   /// Messages that the group has given up, the oldest of each broker first, without those that were
   /// sent again unless asked for. `queue_topic` is the group's, `topic` too: the property
   /// RETRY_TOPIC says where they came from.
@@ -356,7 +364,7 @@ public:
   result<transaction_overview> open_transactions(std::int32_t count_max = 32);
   /// Messages for which no producer had an answer. They stay there for as long as the log keeps
   /// them, also those that were resolved.
-  result<std::vector<waiting_transaction>> parked_transactions(std::int32_t count_max = 32);
+  result<transaction_overview> parked_transactions(std::int32_t count_max = 32);
   /// An open or parked one, by the id of its message. Failure: message_not_found.
   result<waiting_transaction> describe_transaction(const std::string& id);
   /// Ends it as an operator has found out. Returns how it has ended, which a producer may have

@@ -21,9 +21,16 @@ constexpr std::int64_t files_wanted = 10'000;
 
 class examination {
 public:
-  examination(const checked_cluster& cluster, wall_time_ms now) : cluster_(cluster), now_(now) {}
+  explicit examination(const checked_cluster& cluster) : cluster_(cluster) {}
 
   std::vector<symptom> run() {
+    if (cluster_.report.brokers.empty() && cluster_.report.missing.empty())
+      add(weight::trouble, "no broker is registered", "Start one: cafmq node --config FILE");
+    for (const auto& broker : cluster_.report.missing)
+      add(weight::trouble,
+          "broker " + broker.broker.value + " at " + broker.address + " has been missing for "
+            + duration_text(broker.missing_ms),
+          way_back_of(broker, cluster_.report));
     for (const auto& sentence : problems_of(cluster_.report))
       add(weight::trouble, sentence);
     for (const auto& [broker, status] : cluster_.report.brokers) {
@@ -92,7 +99,8 @@ private:
   void look_at_machine(const std::string& who, const machine_status& machine) {
     constexpr std::int64_t clock_difference_max = 2'000;
     if (machine.clock == 0) return;
-    if (const auto ahead = machine.clock - now_; std::abs(ahead) > clock_difference_max)
+    const auto ahead = machine.clock - std::clamp(machine.clock, cluster_.report.asked, now_);
+    if (std::abs(ahead) > clock_difference_max)
       add(weight::risk,
           "the clock of " + who + " is " + duration_text(std::abs(ahead))
             + (ahead > 0 ? " ahead of" : " behind") + " this machine's",
@@ -137,15 +145,13 @@ private:
   }
 
   const checked_cluster& cluster_;
-  wall_time_ms now_;
+  const wall_time_ms now_ = std::max(cluster_.report.asked, cluster_.report.answered);
   std::vector<symptom> found_;
 };
 
 } // namespace
 
-std::vector<symptom> examine(const checked_cluster& cluster, wall_time_ms now) {
-  return examination{cluster, now}.run();
-}
+std::vector<symptom> examine(const checked_cluster& cluster) { return examination{cluster}.run(); }
 
 const char* name_of(symptom::weight weight) {
   constexpr const char* names[] = {"trouble", "risk", "note"};

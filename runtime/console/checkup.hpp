@@ -28,8 +28,8 @@ struct checked_cluster {
   std::vector<dead_letter_count> dead_letters{};
 };
 
-/// All that is wrong, the worst first. `now`: the wall time when the brokers answered.
-std::vector<symptom> examine(const checked_cluster& cluster, wall_time_ms now);
+/// All that is wrong, the worst first.
+std::vector<symptom> examine(const checked_cluster& cluster);
 
 /// "trouble", "risk", "note".
 const char* name_of(symptom::weight weight);

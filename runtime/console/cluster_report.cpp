@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "messages/duration_text.hpp"
+#include "runtime/actor_system.hpp"
 #include "runtime/console/table.hpp"
 #include "runtime/console/time_text.hpp"
 
@@ -160,15 +161,6 @@ std::string lack_of_master(const cluster_report& report, const broker_name& name
   return text + ". Start its master again.";
 }
 
-std::string way_back_of(const missing_broker& broker, bool has_copies) {
-  const auto who =
-    has_copies ? (broker.broker_id == 0 ? "" : "slave " + std::to_string(broker.broker_id) + " of ")
-                   + broker.broker.value + " at " + broker.address
-               : broker.broker.value;
-  return "Start " + who + " again. If it will not come back: cafmq cluster forget "
-         + broker.broker.value;
-}
-
 void add_controller_problems(const cluster_report& report, std::vector<std::string>& to) {
   const auto& all = report.controllers;
   const bool is_led = std::ranges::any_of(all, [](const controller_report& one) {
@@ -192,7 +184,9 @@ result<cluster_report> look_at(admin& cluster) {
   cluster_report report;
   const auto brokers = cluster.brokers();
   if (!brokers) return brokers.error();
+  report.asked = system_wall_clock()();
   auto answers = cluster.statuses(*brokers);
+  report.answered = system_wall_clock()();
   std::set<std::string> controllers;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (answers[i])
@@ -245,6 +239,16 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now) 
   return aligned(rows);
 }
 
+std::string way_back_of(const missing_broker& broker, const cluster_report& report) {
+  const auto who =
+    has_copies(report)
+      ? (broker.broker_id == 0 ? "" : "slave " + std::to_string(broker.broker_id) + " of ")
+          + broker.broker.value + " at " + broker.address
+      : broker.broker.value;
+  return "Start " + who + " again. If it will not come back: cafmq cluster forget "
+         + broker.broker.value;
+}
+
 std::vector<std::string> problems_of(const cluster_report& report) {
   std::vector<std::string> found;
   const bool with_copies = has_copies(report);
@@ -258,8 +262,6 @@ std::vector<std::string> problems_of(const cluster_report& report) {
   }
   for (const auto& [name, has_master] : names_with_master(report))
     if (!has_master) found.push_back(lack_of_master(report, name));
-  for (const auto& broker : report.missing)
-    found.push_back(way_back_of(broker, with_copies));
   add_controller_problems(report, found);
   return found;
 }

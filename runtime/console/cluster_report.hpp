@@ -18,6 +18,8 @@ struct cluster_report {
   std::vector<broker_report> brokers;
   std::vector<missing_broker> missing;
   std::vector<controller_report> controllers{}; ///< none: the masters are fixed
+  wall_time_ms asked = 0;                       ///< brokers have answered between these
+  wall_time_ms answered = 0;
 };
 
 /// Asks all that belong to it. Fails when no name server answers.
@@ -34,7 +36,10 @@ bool is_well(const cluster_report& report);
 ///               └─ slave 2   127.0.0.1:10951  1.2 MiB behind
 std::string replication_drawing(const cluster_report& report, wall_time_ms now);
 
-/// What needs an operator, one sentence each, with the way out.
+/// How a missing broker comes back, or is forgotten.
+std::string way_back_of(const missing_broker& broker, const cluster_report& report);
+
+/// What else needs an operator, one sentence each, with the way out.
 std::vector<std::string> problems_of(const cluster_report& report);
 
 } // namespace cafmq

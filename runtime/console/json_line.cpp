@@ -133,20 +133,24 @@ std::string json_array(const std::vector<std::string>& values) {
   return out;
 }
 
-std::string message_line(const received_message& message) {
-  json_line properties;
-  for (const auto& [name, value] : message.properties())
-    properties.text(name, value);
-  json_line line;
-  line.text("topic", message.topic())
+json_line place_line(const received_message& message) {
+  return json_line{}
+    .text("topic", message.topic())
     .text("brokerName", message.broker())
     .number("queueId", message.queue_id())
     .number("queueOffset", message.queue_offset())
     .text("msgId", message.msg_id())
     .text("offsetMsgId", message.offset_msg_id())
     .text("keys", message.keys())
-    .text("tags", message.tags())
-    .raw("properties", properties.str());
+    .text("tags", message.tags());
+}
+
+std::string message_line(const received_message& message) {
+  json_line properties;
+  for (const auto& [name, value] : message.properties())
+    properties.text(name, value);
+  auto line = place_line(message);
+  line.raw("properties", properties.str());
   const auto body = message.body();
   if (!message.body_problem().empty())
     line.text("bodyProblem", message.body_problem());

@@ -36,9 +36,12 @@ std::string json_text(std::string_view value);
 /// `[a,b]` of values that are JSON already.
 std::string json_array(const std::vector<std::string>& values);
 
-/// A message as `consume --json` and `message --json` print it: topic, brokerName, queueId,
-/// queueOffset, msgId, offsetMsgId, keys, tags, properties, body (or bodyBase64 when it is not
-/// UTF-8), bornTimestamp, bornHost, storeTimestamp, reconsumeTimes.
+/// Where a message is and how it can be found: topic, brokerName, queueId, queueOffset, msgId,
+/// offsetMsgId, keys, tags.
+json_line place_line(const received_message& message);
+
+/// A message as `consume --json` and `message --json` print it: its place, properties, body (or
+/// bodyBase64 when it is not UTF-8), bornTimestamp, bornHost, storeTimestamp, reconsumeTimes.
 std::string message_line(const received_message& message);
 
 /// Whether bytes are well-formed UTF-8 (RFC 3629: no surrogates, nothing overlong).

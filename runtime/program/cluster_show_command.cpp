@@ -54,15 +54,22 @@ std::string table_of(const cluster_report& report) {
   return table.render();
 }
 
+/// What an operator has to do; empty: nothing.
+std::string advice_for(const cluster_report& report) {
+  std::string text;
+  for (const auto& broker : report.missing)
+    text += way_back_of(broker, report) + "\n";
+  for (const auto& problem : problems_of(report))
+    text += problem + "\n";
+  return text;
+}
+
 std::string text_of(const cluster_report& report) {
   if (report.brokers.empty() && report.missing.empty())
     return "no broker is registered; start one\n";
   auto text = replication_drawing(report, wall_time());
   if (!text.empty()) text += "\n";
-  text += table_of(report);
-  for (const auto& problem : problems_of(report))
-    text += problem + "\n";
-  return text;
+  return text + table_of(report) + advice_for(report);
 }
 
 exit_code show_cluster(const show_options& options) {
@@ -110,11 +117,8 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
       {broker.broker.value, broker.address, "-", "", "-", "", missing_text(broker.missing_ms)});
   auto drawing = replication_drawing(report, wall_time());
   if (!drawing.empty()) drawing += "\n";
-  std::string problems;
-  for (const auto& problem : problems_of(report))
-    problems += problem + "\n";
   return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render())
-         + problems + "\nmessages a second; Ctrl-C ends\n";
+         + advice_for(report) + "\nmessages a second; Ctrl-C ends\n";
 }
 
 exit_code watch_cluster(const show_options& options) {
@@ -131,7 +135,8 @@ void add_cluster_show_command(CLI::App& cluster, action& chosen) {
   auto* show = cluster.add_subcommand(
     "show", "All brokers: where they are, who is the master, how far behind its slaves are");
   add_client_options(*show, *options);
-  show->add_flag("--watch", options->watch, "Show copies and traffic, every second anew")
+  show
+    ->add_flag("--watch", options->watch, "Show copies and traffic, and refresh them every second")
     ->excludes("--json");
   show->footer("Ends with 1 when there is no broker, when one is missing or does not answer, and "
                "when a broker name has no master.");

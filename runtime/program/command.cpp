@@ -71,6 +71,11 @@ void add_client_options(CLI::App& command, client_options& options) {
     ->allow_extra_args(false);
 }
 
+settings usable(read_settings_result read) {
+  if (!read.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(read.faults));
+  return std::move(read.values);
+}
+
 settings client_settings(const client_options& options) {
   read_settings_result read;
   if (!options.config_file.empty())
@@ -79,15 +84,15 @@ settings client_settings(const client_options& options) {
     read.values.sections = {"client"}; // whatever else the file holds
     read = override_settings(std::move(read.values), options.overrides);
   }
-  if (!read.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(read.faults));
+  auto values = usable(std::move(read));
   const char* variable = std::getenv("NAMESRV_ADDR");
   if (!options.name_servers.empty())
-    use_name_servers(read.values, options.name_servers, "-n");
-  else if (read.values.client.namesrv_addr.empty() && variable != nullptr && *variable != '\0')
-    use_name_servers(read.values, variable, "NAMESRV_ADDR");
-  else if (read.values.client.namesrv_addr.empty())
-    read.values.client.namesrv_addr = {"127.0.0.1:9876"};
-  return read.values;
+    use_name_servers(values, options.name_servers, "-n");
+  else if (values.client.namesrv_addr.empty() && variable != nullptr && *variable != '\0')
+    use_name_servers(values, variable, "NAMESRV_ADDR");
+  else if (values.client.namesrv_addr.empty())
+    values.client.namesrv_addr = {"127.0.0.1:9876"};
+  return values;
 }
 
 admin open_admin(const client_options& options) {
@@ -106,6 +111,18 @@ std::string missing_text(std::int64_t missing_ms) {
   return "missing "
          + since_text(missing_ms,
                       std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+std::string gaps_text(const std::vector<unreachable_broker>& brokers, const char* consequence) {
+  std::string text;
+  for (const auto& broker : brokers)
+    text += "cafmq: " + broker.problem + "; " + consequence + "\n";
+  return text;
+}
+
+exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* consequence) {
+  std::fputs(gaps_text(brokers, consequence).c_str(), stderr);
+  return brokers.empty() ? exit_code::ok : exit_code::failed;
 }
 
 std::string read_file(const std::string& path) {

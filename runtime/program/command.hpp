@@ -12,6 +12,9 @@
 namespace CLI {
 class App;
 }
+namespace cafmq {
+struct read_settings_result;
+}
 
 namespace cafmq::program {
 
@@ -49,6 +52,9 @@ std::string zero_or_more(const std::string& text);
 /// Adds -n, --json, --config and --set.
 void add_client_options(CLI::App& command, client_options& options);
 
+/// The settings that were read. Throws command_failed (wrong_use) with every fault.
+settings usable(read_settings_result read);
+
 /// The settings for a client: `client` and `node` sections of the file, overrides, then the name
 /// servers from -n, else from the settings, else NAMESRV_ADDR, else 127.0.0.1:9876.
 /// Throws command_failed (wrong_use) with every fault.
@@ -70,6 +76,11 @@ T value_or_fail(result<T> outcome) {
   if (!outcome) throw failed_command(outcome.error());
   return std::move(*outcome);
 }
+
+/// What a view lacks: a line for each broker that does not answer.
+std::string gaps_text(const std::vector<unreachable_broker>& brokers, const char* consequence);
+/// The same on standard error. The command then ends with 1.
+exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* consequence);
 
 /// The content of a file, or of standard input for "-". Throws command_failed.
 std::string read_file(const std::string& path);

@@ -25,11 +25,6 @@ read_settings_result read(const config_options& options) {
   return override_settings(std::move(every_role), options.overrides);
 }
 
-settings without_faults(read_settings_result result) {
-  if (!result.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(result.faults));
-  return std::move(result.values);
-}
-
 exit_code check_file(const config_options& options) {
   auto result = read(options);
   if (options.json) {
@@ -43,7 +38,7 @@ exit_code check_file(const config_options& options) {
             + "\n");
     return result.faults.empty() ? exit_code::ok : exit_code::wrong_use;
   }
-  const auto values = without_faults(std::move(result));
+  const auto values = usable(std::move(result));
   const auto roles = roles_text(values);
   print(options.file + " has no faults; it runs "
         + (roles.empty() ? "nothing, because it has no section for a role" : roles) + "\n");
@@ -51,7 +46,7 @@ exit_code check_file(const config_options& options) {
 }
 
 exit_code show_file(const config_options& options) {
-  const auto values = without_faults(read(options));
+  const auto values = usable(read(options));
   if (options.json) {
     print(to_json(values) + "\n");
     return exit_code::ok;

@@ -343,7 +343,7 @@ void add_work(CLI::App& command, consume_options& options) {
                    "Members share messages, not queues: each is acknowledged by itself");
   command
     .add_option("--invisible", options.invisible_seconds,
-                "With --pop: after so many seconds a message that is not done comes again")
+                "With --pop: a message that is not done comes again after this many seconds")
     ->needs("--pop")
     ->check(above_zero)
     ->capture_default_str();

@@ -20,15 +20,17 @@ struct letter_options : client_options {
 };
 
 exit_code list_groups(const letter_options& options) {
-  const auto counts = value_or_fail(open_admin(options).dead_letter_counts());
+  const auto found = value_or_fail(open_admin(options).dead_letter_counts());
   text_table table{{"group", "dead letters", "sent again"}};
-  for (const auto& count : counts) {
+  for (const auto& count : found.groups) {
     if (options.json) print(json_of(count) + "\n");
     table.add({count.group.value, grouped(count.waiting), grouped(count.all - count.waiting)});
   }
-  if (options.json) return exit_code::ok;
-  print(counts.empty() ? "no group has dead letters\n" : table.render());
-  return exit_code::ok;
+  if (!options.json && !found.groups.empty())
+    print(table.render());
+  else if (!options.json && found.unreachable.empty())
+    print("no group has dead letters\n");
+  return end_with(found.unreachable, "dead letters there are not counted");
 }
 
 std::vector<received_message> letters_of(const letter_options& options, std::int64_t count_max) {
@@ -114,7 +116,7 @@ void add_dead_letter_commands(CLI::App& app, action& chosen) {
     command->add_flag("--all", options->all, "Also those that were sent again");
   };
   const auto add_count = [&](CLI::App* command) {
-    command->add_option("--count", options->count, "At most so many, the oldest first")
+    command->add_option("--count", options->count, "This many at most, the oldest first")
       ->check(above_zero);
   };
   auto* list =

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "config/config_check.hpp"
 #include "config/config_reader.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/actor_system.hpp"
@@ -110,6 +111,17 @@ void look_at_port(const std::string& role, const std::string& bind_address, std:
      "Start the node: cafmq node --config FILE"});
 }
 
+void look_at_console(const console_config& console, std::vector<symptom>& found) {
+  look_at_port("console", console.bind_address, console.listen_port, found);
+  if (is_loopback(console.bind_address)) return;
+  if (console.users_file.empty())
+    found.push_back({weight::note, "the console has no users, so it shows its pages to nobody",
+                     "Set console.usersFile: docs/console.md"});
+  else if (!console.use_tls)
+    found.push_back({weight::risk, "the console gets passwords over the network unencrypted",
+                     "Set console.useTLS, unless a proxy encrypts."});
+}
+
 void look_at_certificate(const node_config& node, wall_time_ms now, std::vector<symptom>& found) {
   constexpr std::int64_t soon_ms = std::int64_t{30} * 24 * 3'600'000;
   const auto terms = tls_terms::make(node);
@@ -142,6 +154,7 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   if (values.has("controller"))
     look_at_port("controller", values.controller.bind_address, values.controller.listen_port,
                  found);
+  if (values.has("console")) look_at_console(values.console, found);
   if (values.has("broker")) {
     look_at_disk(values.broker, found);
     look_at_port("broker", values.broker.bind_address, values.broker.listen_port, found);
@@ -152,10 +165,9 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
 std::vector<symptom> look_at_cluster(admin cluster) {
   checked_cluster seen;
   seen.report = value_or_fail(look_at(cluster));
-  const auto answered = system_wall_clock()();
   seen.groups = value_or_fail(cluster.groups());
-  if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = *std::move(counts);
-  return examine(seen, answered);
+  if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
+  return examine(seen);
 }
 
 exit_code examine_all(const doctor_options& options) {
@@ -176,7 +188,7 @@ exit_code examine_all(const doctor_options& options) {
   const auto is_well =
     std::ranges::none_of(found, [](const auto& one) { return one.how_bad != weight::note; });
   if (!options.json && is_well)
-    print(found.empty() ? "all is well\n" : "all is well but for these notes\n");
+    print(found.empty() ? "all is well\n" : "all is well, apart from these notes\n");
   return is_well ? exit_code::ok : exit_code::failed;
 }
 

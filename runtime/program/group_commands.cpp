@@ -32,19 +32,6 @@ struct group_options : client_options {
 
 wall_time_ms wall_now() { return system_wall_clock()(); }
 
-std::string gaps_text(const std::vector<unreachable_broker>& brokers, const char* consequence) {
-  std::string text;
-  for (const auto& broker : brokers)
-    text += "cafmq: " + broker.problem + "; " + consequence + "\n";
-  return text;
-}
-
-/// Says on standard error what a view lacks; the command then ends with 1.
-exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* consequence) {
-  std::fputs(gaps_text(brokers, consequence).c_str(), stderr);
-  return brokers.empty() ? exit_code::ok : exit_code::failed;
-}
-
 /// What both commands tell of a group as a whole.
 constexpr const char* not_listed = "its groups, and the lag there, are not listed";
 constexpr const char* not_shown = "the group's queues there, and their lag, are not shown";

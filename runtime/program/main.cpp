@@ -17,7 +17,7 @@ constexpr const char* about =
   "A message broker with RocketMQ's model, built as actors.\n\n"
   "  cafmq standalone --data /tmp/store &        a name server and a broker in one process\n"
   "  cafmq topic create orders                   a topic with four queues\n"
-  "  echo hello | cafmq produce orders           a message a line\n"
+  "  echo hello | cafmq produce orders           each line is a message\n"
   "  cafmq consume orders --group billing --from first\n"
   "  cafmq group show billing                    who consumes what, and how far";
 

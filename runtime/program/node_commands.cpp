@@ -39,11 +39,6 @@ struct node_options {
   bool json = false;
 };
 
-settings usable(read_settings_result read) {
-  if (!read.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(read.faults));
-  return std::move(read.values);
-}
-
 /// The first address at which other machines reach this one; loopback when there is none.
 std::string own_address() {
   ifaddrs* all = nullptr;
@@ -133,7 +128,7 @@ std::unique_ptr<web::console_server> open_console(const settings& values) {
   try {
     return std::make_unique<web::console_server>(values);
   } catch (const std::runtime_error& problem) {
-    warn(std::string{problem.what()} + ". The node runs without its console.");
+    warn(std::string{problem.what()} + ". The node starts without it.");
     log::error("console-not-started", problem.what());
     return nullptr;
   }

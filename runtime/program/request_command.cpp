@@ -56,7 +56,7 @@ exit_code request(const request_options& options) {
 void add_request_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<request_options>();
   auto* command =
-    app.add_subcommand("request", "Send a question, and print the answer of whoever consumes it");
+    app.add_subcommand("request", "Send a question, and print the answer of its consumer");
   command->add_option("TOPIC", options->topic, "The topic")->required();
   command->add_option("BODY", options->body,
                       "The question; without it each line of standard input is one");

@@ -20,13 +20,8 @@ struct transaction_options : client_options {
 
 exit_code list(const transaction_options& options) {
   auto cluster = open_admin(options);
-  transaction_overview found;
-  if (options.parked) {
-    found.transactions = value_or_fail(cluster.parked_transactions(options.count));
-    found.open = std::ssize(found.transactions);
-  } else {
-    found = value_or_fail(cluster.open_transactions(options.count));
-  }
+  const auto found = value_or_fail(options.parked ? cluster.parked_transactions(options.count)
+                                                  : cluster.open_transactions(options.count));
   std::vector<std::string> columns{"message id", "topic", "producer group",
                                    "broker",     "since", "asked"};
   if (!options.parked) columns.emplace_back("asked next");
@@ -40,14 +35,15 @@ exit_code list(const transaction_options& options) {
     if (!options.parked) row.push_back(readable_time(one.facts.next_check));
     table.add(std::move(row));
   }
-  if (options.json) return exit_code::ok;
-  if (found.transactions.empty())
-    print(options.parked ? "no message is parked\n" : "no transaction is open\n");
-  else
+  constexpr const char* without_them = "its transactions are not listed";
+  if (options.json) return end_with(found.unreachable, without_them);
+  if (!found.transactions.empty())
     print(table.render());
+  else if (found.unreachable.empty())
+    print(options.parked ? "no message is parked\n" : "no transaction is open\n");
   if (found.open > std::ssize(found.transactions))
     print(grouped(found.open) + " are open; see more of them with --count\n");
-  return exit_code::ok;
+  return end_with(found.unreachable, without_them);
 }
 
 exit_code show(const transaction_options& options) {
@@ -99,7 +95,7 @@ void add_transaction_commands(CLI::App& app, action& chosen) {
   auto* list_command = add("list", "Those that are open, the oldest first", list);
   list_command->add_flag("--parked", options->parked,
                          "Those for which no producer had an answer, also when they are resolved");
-  list_command->add_option("--count", options->count, "At most so many")
+  list_command->add_option("--count", options->count, "List this many at most")
     ->check(above_zero)
     ->capture_default_str();
   add_client_options(*list_command, *options);

@@ -1,6 +1,8 @@
 #include <nlohmann/json.hpp>
 
+#include "actors/log.hpp"
 #include "runtime/console/json_line.hpp"
+#include "runtime/console/table.hpp"
 #include "runtime/web/command_run.hpp"
 #include "runtime/web/pages.hpp"
 
@@ -9,6 +11,8 @@
 namespace cafmq::web {
 
 namespace {
+
+constexpr std::size_t shown_columns = 500; ///< of what a log line repeats
 
 nlohmann::json body_of(const page_request& request) {
   auto body = nlohmann::json::parse(request.body, nullptr, false);
@@ -21,13 +25,6 @@ std::string text_at(const nlohmann::json& body, const char* key) {
   return found != body.end() && found->is_string() ? found->get<std::string>() : std::string{};
 }
 
-std::string name_servers_of(const page_ground& ground) {
-  std::string all;
-  for (const auto& address : ground.name_servers)
-    all += (all.empty() ? "" : ";") + address;
-  return all;
-}
-
 /// {"command": ["topic", "create", "orders"], "input": "for standard input"}
 std::string run(page_ground& ground, const page_request& request) {
   constexpr std::chrono::seconds limit{60};
@@ -37,7 +34,12 @@ std::string run(page_ground& ground, const page_request& request) {
     command.push_back(word.is_string() ? word.get<std::string>() : word.dump());
   if (const auto why = refusal_of(command); !why.empty())
     throw page_refused(status::bad_request, why);
-  const auto end = run_command(command, name_servers_of(ground), text_at(body, "input"), limit);
+  const auto end = run_command(command, ground.client, text_at(body, "input"), limit);
+  std::string line = "cafmq";
+  for (const auto& word : command)
+    line += " " + word;
+  log::info("console-change", request.who, ": ", shortened(line, shown_columns),
+            end.code == 0 ? "" : "; it ended with " + std::to_string(end.code));
   return json_line{}
     .number("code", end.code)
     .text("output", end.output)
@@ -58,20 +60,26 @@ std::string change_access(page_ground& ground, const page_request& request) {
   for (const auto& [name, value] : fields.items())
     wanted.fields[name] = value.is_string() ? value.get<std::string>() : value.dump();
   if (const auto content = body.find("body"); content != body.end()) wanted.body = content->dump();
+  const auto brokers = value_of(ground.watch.cluster().brokers());
+  if (brokers.empty()) throw page_refused(status::refused, "no broker is running");
   std::vector<std::string> problems;
-  for (const auto& one : ground.watch.latest()->cluster.report.brokers) {
-    const auto done = ground.watch.cluster().access(one.broker, wanted);
+  for (const auto& broker : brokers) {
+    const auto done = ground.watch.cluster().access(broker, wanted);
     if (!done || done->code != 0)
-      problems.push_back(one.broker.name.value + " at " + one.broker.address + ": "
+      problems.push_back(broker.name.value + " at " + broker.address + ": "
                          + (done ? done->remark : done.sentence()));
   }
-  return json_line{}.texts("problems", problems).str();
+  std::vector<std::string> missing;
+  for (const auto& one : value_of(ground.watch.cluster().missing_brokers()))
+    missing.push_back(one.broker.value + " at " + one.address);
+  const auto whom = text_at(fields, fields.contains("subject") ? "subject" : "username");
+  log::info("console-change", request.who, ": request ", wanted.code, " about ",
+            shortened(whom, shown_columns), problems.empty() ? "" : "; not all brokers took it");
+  return json_line{}.texts("problems", problems).texts("missing", missing).str();
 }
 
 } // namespace
 
-std::vector<page> changes() {
-  return {{"run", role::operator_, run}, {"access", role::operator_, change_access}};
-}
+std::vector<page> changes() { return {{"run", run}, {"access", change_access}}; }
 
 } // namespace cafmq::web

@@ -88,7 +88,7 @@ void cluster_history::compare(const cluster_report& report, const brokers& now_s
     const auto who = broker.name.value + " at " + address;
     const auto known = seen_.find(address);
     if (known == seen_.end()) {
-      tell(now, false, who + " has come");
+      tell(now, false, who + " has joined");
       if (broker.duty == broker_duty::leading) tell(now, false, who + " is the master");
       continue;
     }
@@ -97,7 +97,7 @@ void cluster_history::compare(const cluster_report& report, const brokers& now_s
       tell(now, !broker.answers, who + (broker.answers ? " answers again" : " does not answer"));
     if (!broker.answers) continue;
     if (before.answers && before.started_at != broker.started_at)
-      tell(now, false, who + " was started again");
+      tell(now, false, who + " was restarted");
     if (before.duty != broker.duty && broker.duty == broker_duty::leading)
       tell(now, false, who + " is the master");
     if (before.duty == broker_duty::leading && broker.duty == broker_duty::following)

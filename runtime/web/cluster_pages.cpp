@@ -95,7 +95,7 @@ void add_findings(json_line& to, std::vector<symptom> all) {
 }
 
 std::vector<symptom> findings_of(const cluster_look& seen) {
-  auto all = examine(seen.cluster, seen.at);
+  auto all = examine(seen.cluster);
   for (const auto& [address, answers] : seen.name_servers)
     if (!answers)
       all.push_back({symptom::weight::risk, "name server " + address + " cannot be reached",
@@ -106,10 +106,7 @@ std::vector<symptom> findings_of(const cluster_look& seen) {
 
 /// What the pages ask first.
 std::string show_self(page_ground&, const page_request& request) {
-  return json_line{}
-    .text("version", version())
-    .flag("mayChange", request.who >= role::operator_)
-    .str();
+  return json_line{}.text("version", version()).flag("mayChange", request.may_change).str();
 }
 
 /// All that the first page needs. `since`: activities after this time only.
@@ -147,13 +144,16 @@ std::int32_t queues_of(const topic_summary& topic) {
   return queues;
 }
 
-/// `order`: in, out, queues; else by name, as they come.
+/// `order`: in, out, queues, length of the name; else by name, as they come.
 void sort_topics(std::vector<topic_summary>& topics, const std::string& order,
                  const traffic_rates& rates) {
   const auto by = [&](auto value) { std::ranges::stable_sort(topics, std::greater{}, value); };
   if (order == "in") by([&](const topic_summary& one) { return rates.of(one.topic).in; });
   if (order == "out") by([&](const topic_summary& one) { return rates.of(one.topic).out; });
   if (order == "queues") by(queues_of);
+  if (order == "length") // the shortest is the nearest to what somebody has typed
+    std::ranges::stable_sort(topics, {},
+                             [](const topic_summary& one) { return one.topic.value.size(); });
 }
 
 std::string show_topics(page_ground& ground, const page_request& request) {
@@ -226,7 +226,7 @@ std::string show_topic(page_ground& ground, const page_request& request) {
     .str();
 }
 
-/// Those in trouble first, or by lag, or by the age of the oldest message.
+/// Those in trouble first, or by lag, by the age of the oldest message, or by length of the name.
 std::string show_groups(page_ground& ground, const page_request& request) {
   const auto seen = look(ground);
   auto groups = seen->cluster.groups.groups;
@@ -241,6 +241,9 @@ std::string show_groups(page_ground& ground, const page_request& request) {
     std::ranges::stable_sort(groups, {}, [](const group_summary& group) {
       return group.waiting_since == 0 ? INT64_MAX : group.waiting_since;
     });
+  if (sort == "length")
+    std::ranges::stable_sort(groups, {},
+                             [](const group_summary& group) { return group.group.value.size(); });
   const auto total = std::ssize(groups);
   const auto first = std::clamp<std::int64_t>(request.number_or("from", 0), 0, total);
   groups.erase(groups.begin(), groups.begin() + first);
@@ -249,8 +252,7 @@ std::string show_groups(page_ground& ground, const page_request& request) {
     .number("total", total)
     .number("at", seen->at)
     .raw("groups", array_of(groups, [&](const auto& one) { return json_of(one, seen->at); }))
-    .raw("unreachable", array_of(seen->cluster.groups.unreachable,
-                                 [](const auto& one) { return json_text(one.problem); }))
+    .raw("unreachable", unreachable_masters(ground))
     .str();
 }
 
@@ -259,9 +261,8 @@ std::string show_group(page_ground& ground, const page_request& request) {
   const auto group = value_of(cluster.describe_group({request.field("group")}));
   const auto now = system_wall_clock()();
   json_line line;
-  // A change of nothing says how the group is set.
   if (group.summary.consumers && group.unreachable.empty())
-    if (const auto settings = cluster.update_group(group.summary.group, {}))
+    if (const auto settings = cluster.settings(group.summary.group))
       line.flag("isPaused", !settings->consume_enable).number("retries", settings->retry_times_max);
   return line.number("at", now)
     .raw("group", json_of(group, now))
@@ -315,7 +316,9 @@ std::string show_settings(page_ground& ground, const page_request&) {
   for (const auto& one : look(ground)->cluster.report.brokers) {
     json_line line;
     line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
-    if (const auto found = ground.watch.cluster().settings(one.broker))
+    if (!one.status)
+      line.text("problem", one.status.sentence()); // else each of them would take its time here
+    else if (const auto found = ground.watch.cluster().settings(one.broker))
       line.texts("lines", found->lines);
     else
       line.text("problem", found.sentence());
@@ -349,13 +352,18 @@ std::string show_access(page_ground& ground, const page_request&) {
   for (const auto& one : look(ground)->cluster.report.brokers) {
     json_line line;
     line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
-    const auto users = ground.watch.cluster().access(one.broker, {list_users});
-    const auto policies = ground.watch.cluster().access(one.broker, {list_policies});
-    if (users && policies)
-      line.raw("users", without_passwords(users->body))
-        .raw("policies", policies->body.empty() ? "[]" : policies->body);
-    else
-      line.text("problem", users ? policies.sentence() : users.sentence());
+    if (one.status) {
+      const auto users = ground.watch.cluster().access(one.broker, {list_users});
+      const auto policies = ground.watch.cluster().access(one.broker, {list_policies});
+      if (users && policies)
+        line.raw("users", without_passwords(users->body))
+          .raw("policies", policies->body.empty() ? "[]" : policies->body);
+      else
+        line.text("problem", users ? policies.sentence() : users.sentence());
+    } else {
+      line.text("problem",
+                one.broker.name.value + " at " + one.broker.address + " does not answer");
+    }
     brokers.push_back(line.str());
   }
   return json_line{}.raw("brokers", json_array(brokers)).str();
@@ -363,12 +371,18 @@ std::string show_access(page_ground& ground, const page_request&) {
 
 } // namespace
 
+std::string unreachable_masters(page_ground& ground) {
+  return json_of(ground.watch.latest()->cluster.groups.unreachable);
+}
+
+std::string json_of(const std::vector<unreachable_broker>& brokers) {
+  return array_of(brokers, [](const unreachable_broker& one) { return json_text(one.problem); });
+}
+
 std::vector<page> cluster_pages() {
-  return {{"self", role::viewer, show_self},       {"cluster", role::viewer, show_cluster},
-          {"topics", role::viewer, show_topics},   {"topic", role::viewer, show_topic},
-          {"groups", role::viewer, show_groups},   {"group", role::viewer, show_group},
-          {"clients", role::viewer, show_clients}, {"settings", role::viewer, show_settings},
-          {"access", role::viewer, show_access}};
+  return {{"self", show_self},       {"cluster", show_cluster},   {"topics", show_topics},
+          {"topic", show_topic},     {"groups", show_groups},     {"group", show_group},
+          {"clients", show_clients}, {"settings", show_settings}, {"access", show_access}};
 }
 
 } // namespace cafmq::web

@@ -67,7 +67,7 @@ void cluster_watch::count_dead_letters() {
   constexpr int times_as_long = 10;
   const auto begin = std::chrono::steady_clock::now();
   if (begin < dead_letters_due_) return;
-  if (auto counts = cluster_.dead_letter_counts()) dead_letters_ = *std::move(counts);
+  if (auto counts = cluster_.dead_letter_counts()) dead_letters_ = std::move(counts->groups);
   const auto end = std::chrono::steady_clock::now();
   dead_letters_due_ =
     end
@@ -87,6 +87,10 @@ void cluster_watch::run() {
     latest_ = std::move(seen);
     changed_.notify_all();
     const auto begin = std::chrono::steady_clock::now();
+    lock.unlock();
+    const auto counted = cluster_.traffic();
+    lock.lock();
+    if (counted) rates_.add(*counted, std::chrono::steady_clock::now());
     const auto is_due = [&] {
       const auto now = std::chrono::steady_clock::now();
       return ends_
@@ -118,10 +122,7 @@ std::vector<lag_moment> cluster_watch::lags(const group_name& group, wall_time_m
 }
 
 traffic_rates cluster_watch::rates() {
-  std::lock_guard lock{rates_mutex_};
-  if (rates_.is_due(std::chrono::steady_clock::now()))
-    if (const auto counted = cluster_.traffic())
-      rates_.add(*counted, std::chrono::steady_clock::now());
+  std::lock_guard lock{mutex_};
   return rates_;
 }
 

@@ -59,7 +59,6 @@ private:
   std::shared_ptr<const cluster_look> latest_;
   cluster_history history_;
   lag_history lags_;
-  std::mutex rates_mutex_;
   traffic_rates rates_;
   std::chrono::steady_clock::time_point asked_{}; ///< when somebody wanted to know last
   bool ends_ = false;

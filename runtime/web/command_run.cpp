@@ -13,6 +13,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "config/config_show.hpp"
+
 extern char** environ;
 
 namespace cafmq::web {
@@ -20,6 +22,7 @@ namespace cafmq::web {
 namespace {
 
 constexpr std::size_t output_max = 4 << 20;
+constexpr int settings_file = STDERR_FILENO + 1; ///< of the command
 
 /// Commands that change a cluster, and nothing else on this machine.
 constexpr std::pair<std::string_view, std::string_view> allowed[] = {
@@ -63,9 +66,24 @@ pipe_ends make_pipe() {
   return {owned_file{ends[0]}, owned_file{ends[1]}};
 }
 
+/// A configuration file to be read once. It fits into a pipe.
+pipe_ends file_of(const client_config& client) {
+  settings values;
+  values.client = client;
+  values.sections = {"client"};
+  const auto text = to_json(values);
+  auto file = make_pipe();
+  if (::write(file.in.get(), text.data(), text.size()) != std::ssize(text))
+    throw std::runtime_error(std::string{"the settings could not be written: "}
+                             + std::strerror(errno));
+  file.in.close();
+  return file;
+}
+
 class child_process {
 public:
-  child_process(std::vector<std::string> arguments, int input, int output, int errors) {
+  child_process(std::vector<std::string> arguments, int input, int output, int errors,
+                int settings) {
     std::vector<char*> raw;
     for (auto& argument : arguments)
       raw.push_back(argument.data());
@@ -75,7 +93,8 @@ public:
     ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
     ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
     ::posix_spawn_file_actions_adddup2(&files, errors, STDERR_FILENO);
-    ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1); // the node's sockets
+    ::posix_spawn_file_actions_adddup2(&files, settings, settings_file);
+    ::posix_spawn_file_actions_addclosefrom_np(&files, settings_file + 1); // the node's sockets
     posix_spawnattr_t attributes;
     ::posix_spawnattr_init(&attributes);
     sigset_t none;
@@ -108,13 +127,14 @@ private:
   pid_t id_ = -1;
 };
 
-/// Reads what is there; closes the file at its end, or when it said too much.
+/// Reads what is there; closes the file at its end. What is too much is left out, and the command
+/// goes on: it must not end half-way because it talks.
 void read_some(owned_file& from, std::string& to) {
   std::array<char, 16 * 1024> part;
   const auto count = ::read(from.get(), part.data(), part.size());
-  if (count > 0 && to.size() < output_max)
-    to.append(part.data(), static_cast<std::size_t>(count));
-  else if (count >= 0 || (errno != EINTR && errno != EAGAIN))
+  if (count > 0)
+    to.append(part.data(), std::min(static_cast<std::size_t>(count), output_max - to.size()));
+  else if (count == 0 || (errno != EINTR && errno != EAGAIN))
     from.close();
 }
 
@@ -141,13 +161,15 @@ std::string refusal_of(const std::vector<std::string>& command) {
   return {};
 }
 
-command_end run_command(const std::vector<std::string>& command, const std::string& name_servers,
+command_end run_command(const std::vector<std::string>& command, const client_config& client,
                         const std::string& input, std::chrono::milliseconds limit) {
   std::vector<std::string> arguments{"cafmq"};
   arguments.insert(arguments.end(), command.begin(), command.end());
-  arguments.insert(arguments.end(), {"-n", name_servers});
+  arguments.insert(arguments.end(), {"--config", "/proc/self/fd/" + std::to_string(settings_file)});
   auto in = make_pipe(), out = make_pipe(), errors = make_pipe();
-  child_process child{std::move(arguments), in.out.get(), out.in.get(), errors.in.get()};
+  const auto file = file_of(client); // not arguments: all users of this machine can read those
+  child_process child{std::move(arguments), in.out.get(), out.in.get(), errors.in.get(),
+                      file.out.get()};
   in.out.close();
   out.in.close();
   errors.in.close();

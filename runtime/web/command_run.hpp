@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "config/client_config.hpp"
+
 namespace cafmq::web {
 
 /// What a command has done.
@@ -17,9 +19,9 @@ struct command_end {
 /// program's own commands, so that both say and do the same.
 std::string refusal_of(const std::vector<std::string>& command);
 
-/// Runs this very program with `command`, for a cluster. It knows nothing of this process but its
-/// environment. Throws std::runtime_error when it cannot be started.
-command_end run_command(const std::vector<std::string>& command, const std::string& name_servers,
+/// Runs this very program with `command`, for the cluster that `client` reaches. Throws
+/// std::runtime_error when it cannot be started.
+command_end run_command(const std::vector<std::string>& command, const client_config& client,
                         const std::string& input, std::chrono::milliseconds limit);
 
 } // namespace cafmq::web

@@ -1,9 +1,10 @@
 #include "runtime/web/console_server.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
-#include <httplib.h>
 #include <iterator>
 #include <mutex>
 #include <optional>
@@ -14,10 +15,14 @@
 #include "config/config_check.hpp"
 #include "runtime/actor_system.hpp"
 #include "runtime/console/json_line.hpp"
+#include "runtime/console/table.hpp"
+#include "runtime/net/tls_session.hpp"
 #include "runtime/node.hpp"
+#include "runtime/web/guarded_server.hpp"
 #include "runtime/web/metrics_text.hpp"
 #include "runtime/web/page_files.hpp"
 #include "runtime/web/pages.hpp"
+#include "runtime/web/user_list.hpp"
 
 namespace cafmq::web {
 
@@ -29,9 +34,11 @@ using httplib::Response;
 constexpr const char* json = "application/json";
 constexpr const char* plain_text = "text/plain; charset=utf-8";
 
-void refuse(Response& to, int status, const std::string& sentence) {
+/// Always true: it was refused.
+bool refuse(Response& to, int status, const std::string& sentence) {
   to.status = status;
   to.set_content(json_line{}.text("problem", sentence).str(), json);
+  return true;
 }
 
 /// The name in a Host header, without its port.
@@ -43,9 +50,19 @@ std::string host_of(const Request& request) {
 }
 
 /// A page of another site could have its own name lead here; browsers tell by this header.
-bool is_meant(const Request& request, const std::string& bind_address) {
+bool is_meant(const Request& request) {
   const auto host = host_of(request);
-  return host == "localhost" || host == "[::1]" || host.starts_with("127.") || host == bind_address;
+  return is_loopback(host) || host == "[::1]";
+}
+
+bool is_change(const Request& request) {
+  return request.method != "GET" && request.method != "HEAD";
+}
+
+/// Load balancers, Kubernetes and Prometheus ask for these.
+bool is_for_everybody(const Request& request) {
+  return !is_change(request)
+         && (request.path == "/health" || request.path == "/ready" || request.path == "/metrics");
 }
 
 /// Only one process may have the port: the library's own options would let others share it.
@@ -65,21 +82,22 @@ std::string not_ready(const node_figures& figures) {
   return {};
 }
 
-std::unique_ptr<httplib::Server> make_server(const settings& values) {
-  if (!values.console.use_tls) return std::make_unique<httplib::Server>();
-  auto made = std::make_unique<httplib::SSLServer>(values.node.tls_server_cert_path.c_str(),
-                                                   values.node.tls_server_key_path.c_str());
-  if (!made->is_valid())
-    throw std::runtime_error("the console cannot use the certificate of the node: "
-                             + values.node.tls_server_cert_path);
-  return made;
+/// How browsers encrypt; null: they do not.
+std::shared_ptr<ssl_ctx_st> identity_of(const settings& values) {
+  if (!values.console.use_tls) return nullptr;
+  auto own = values.node;
+  own.tls_server_mode = tls_mode::permissive;
+  own.tls_server_trust_cert_path.clear(); // people have passwords, and programs have certificates
+  const auto terms = tls_terms::make(own);
+  if (!terms) throw std::runtime_error("the console cannot encrypt: " + sentence(terms.error()));
+  return (*terms)->identity();
 }
 
 } // namespace
 
 struct console_server::inside {
   explicit inside(const settings& own)
-      : values(own), server(make_server(own)), looks(cluster_pages()), changing(changes()) {
+      : values(own), server(identity_of(own)), looks(cluster_pages()), changing(changes()) {
     std::ranges::copy(message_pages(), std::back_inserter(looks));
     std::ranges::copy(waiting_pages(), std::back_inserter(looks));
   }
@@ -89,26 +107,30 @@ struct console_server::inside {
   void serve_file(const Request& request, Response& to);
   void serve(const std::vector<page>& pages, const Request& request, Response& to);
   role role_of(const Request& request);
-  /// Answers itself when the request may not be answered.
-  bool may_see(const Request& request, Response& to, role needed);
+  /// Answers itself when it refuses.
+  bool is_refused(const Request& request, Response& to);
+  /// In one line in a few seconds: somebody who guesses must not fill the log.
+  void tell_refused(const Request& request);
   void read_users();
   /// Runs `answer` with the node, if there is one now.
   template <class Answer>
   void with_node(Response& to, Answer answer);
 
   const settings values;
-  std::unique_ptr<httplib::Server> server;
+  guarded_server server;
   socket_t socket = INVALID_SOCKET;
   int port = 0;
   std::thread thread;
   user_list users;
   std::mutex users_mutex;
   std::filesystem::file_time_type users_read{};
+  std::atomic<bool> are_users_old{false};
+  std::atomic<std::chrono::steady_clock::time_point> next_refusal{};
   std::vector<page> looks, changing;
 
   std::shared_mutex node_mutex; ///< shared by those who look at the node
   const node* shown = nullptr;  ///< null: it starts, or stops
-  std::vector<std::string> name_servers;
+  client_config client;         ///< of `watch`
   std::shared_ptr<cluster_watch> watch;
 };
 
@@ -136,39 +158,54 @@ role console_server::inside::role_of(const Request& request) {
     return is_loopback(values.console.bind_address) ? role::operator_ : role::none;
   try {
     read_users();
-  } catch (const std::runtime_error& problem) {
-    log::warn("console-users-unreadable", problem.what(), "; the users stay as they were");
+    are_users_old = false;
+  } catch (const std::runtime_error& problem) { // told once, and not for each request
+    if (!are_users_old.exchange(true))
+      log::warn("console-users-unreadable", problem.what(), "; the users stay as they were");
   }
   return users.role_of(request.get_header_value("Authorization"));
 }
 
-bool console_server::inside::may_see(const Request& request, Response& to, role needed) {
+void console_server::inside::tell_refused(const Request& request) {
+  constexpr std::chrono::seconds pause{5};
+  const auto now = std::chrono::steady_clock::now();
+  auto due = next_refusal.load();
+  if (now < due || !next_refusal.compare_exchange_strong(due, now + pause)) return;
+  constexpr std::size_t shown_name = 100;
+  log::warn("console-login-refused",
+            shortened(name_in(request.get_header_value("Authorization")), shown_name), " at ",
+            request.remote_addr, ": there is no such user, or the password is wrong");
+}
+
+bool console_server::inside::is_refused(const Request& request, Response& to) {
   const auto& console = values.console;
-  if (console.users_file.empty() && !is_loopback(console.bind_address)) {
-    refuse(to, status::forbidden,
-           "the console can be reached from other machines, so it needs users: "
-           "console.usersFile names them");
-    return false;
-  }
-  if (console.users_file.empty() && !is_meant(request, console.bind_address)) {
-    refuse(to, status::forbidden, "open the console by the name localhost or 127.0.0.1");
-    return false;
-  }
+  if (is_for_everybody(request)) return false;
+  if (console.users_file.empty() && !is_loopback(console.bind_address))
+    return refuse(to, status::forbidden,
+                  "the console can be reached from other machines, so it needs users: set "
+                  "console.usersFile");
+  if (console.users_file.empty() && !is_meant(request))
+    return refuse(to, status::forbidden, "open the console by the name localhost or 127.0.0.1");
   const auto who = role_of(request);
-  if (who >= needed) return true;
   if (who == role::none) {
+    if (request.has_header("Authorization")) tell_refused(request);
     to.set_header("WWW-Authenticate", "Basic realm=\"CafMQ\", charset=\"UTF-8\"");
-    refuse(to, status::unauthorized, "the console needs a user and a password");
-  } else {
-    refuse(to, status::forbidden, "a viewer may look, but not change anything");
+    return refuse(to, status::unauthorized, "the console needs a user and a password");
   }
-  return false;
+  if (!is_change(request)) return false;
+  if (who != role::operator_)
+    return refuse(to, status::forbidden, "a viewer may look, but not change anything");
+  // Pages of other sites cannot send this header without asking first.
+  return !request.has_header("X-CafMQ")
+         && refuse(to, status::forbidden, "a change needs the header X-CafMQ");
 }
 
 void console_server::inside::serve_file(const Request& request, Response& to) {
-  if (!may_see(request, to, role::viewer)) return;
   const auto* file = find_page_file(request.path);
-  if (file == nullptr) return refuse(to, status::not_found, "there is no page " + request.path);
+  if (file == nullptr) {
+    refuse(to, status::not_found, "there is no page " + request.path);
+    return;
+  }
   const auto tag = "\"" + std::to_string(std::hash<std::string_view>{}(file->content)) + "\"";
   to.set_header("ETag", tag);
   to.set_header("Cache-Control", "no-cache");
@@ -182,19 +219,25 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
                                    Response& to) {
   const auto name = request.matches[1].str();
   const auto wanted = std::ranges::find(pages, name, &page::path);
-  if (wanted == pages.end()) return refuse(to, status::not_found, "there is no page " + name);
-  if (!may_see(request, to, wanted->needed)) return;
-  // Pages of other sites cannot send this header without asking first.
-  if (request.method == "POST" && !request.has_header("X-CafMQ"))
-    return refuse(to, status::forbidden, "a change needs the header X-CafMQ");
+  if (wanted == pages.end()) {
+    refuse(to, status::not_found, "there is no page " + name);
+    return;
+  }
   std::shared_lock lock{node_mutex};
   const auto cluster = watch; // a page may take longer than the node lives
-  const auto addresses = name_servers;
+  const auto reached = client;
   lock.unlock();
-  if (!cluster)
-    return refuse(to, status::unavailable, "the node starts or stops, or knows no name server");
-  page_ground ground{*cluster, addresses, values};
-  page_request asked{{}, request.body, role_of(request)};
+  if (!cluster) {
+    refuse(to, status::unavailable, "the node starts or stops, or knows no name server");
+    return;
+  }
+  page_ground ground{*cluster, reached, values};
+  const auto user =
+    values.console.users_file.empty() ? "" : name_in(request.get_header_value("Authorization"));
+  page_request asked{{},
+                     request.body,
+                     (user.empty() ? "somebody" : user) + " at " + request.remote_addr,
+                     role_of(request) == role::operator_};
   for (const auto& [field, value] : request.params)
     asked.fields[field] = value;
   try {
@@ -214,27 +257,31 @@ void console_server::inside::with_node(Response& to, Answer answer) {
 
 void console_server::inside::add_routes() {
   using namespace std::chrono_literals;
-  server->Get("/health",
-              [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
-  server->Get("/ready", [this](const Request&, Response& to) {
+  using answer = httplib::Server::HandlerResponse;
+  server.set_pre_routing_handler([this](const Request& request, Response& to) { // reads no body yet
+    return is_refused(request, to) ? answer::Handled : answer::Unhandled;
+  });
+  server.Get("/health",
+             [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
+  server.Get("/ready", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
       const auto why = not_ready(running.figures(1s));
       if (!why.empty()) to.status = status::unavailable;
       to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
     });
   });
-  server->Get("/metrics", [this](const Request&, Response& to) {
+  server.Get("/metrics", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
       to.set_content(metrics_text(running.figures(250ms), system_wall_clock()()),
                      "text/plain; version=0.0.4; charset=utf-8");
     });
   });
-  server->Get("/api/(.+)",
-              [this](const Request& request, Response& to) { serve(looks, request, to); });
-  server->Post("/api/(.+)",
-               [this](const Request& request, Response& to) { serve(changing, request, to); });
-  server->Get(".*", [this](const Request& request, Response& to) { serve_file(request, to); });
-  server->set_exception_handler([](const Request&, Response& to, std::exception_ptr thrown) {
+  server.Get("/api/(.+)",
+             [this](const Request& request, Response& to) { serve(looks, request, to); });
+  server.Post("/api/(.+)",
+              [this](const Request& request, Response& to) { serve(changing, request, to); });
+  server.Get(".*", [this](const Request& request, Response& to) { serve_file(request, to); });
+  server.set_exception_handler([](const Request&, Response& to, std::exception_ptr thrown) {
     try {
       std::rethrow_exception(std::move(thrown));
     } catch (const std::exception& problem) {
@@ -244,28 +291,24 @@ void console_server::inside::add_routes() {
 }
 
 void console_server::inside::open() {
-  constexpr std::size_t threads = 16, body_max = 8 << 20;
   const auto& console = values.console;
   read_users();
   add_routes();
-  server->set_default_headers(
+  server.set_default_headers(
     {{"Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; "
                                  "img-src 'self' data:; connect-src 'self'; base-uri 'none'; "
                                  "form-action 'none'; frame-ancestors 'none'"},
      {"X-Content-Type-Options", "nosniff"},
      {"Referrer-Policy", "no-referrer"}});
-  server->set_socket_options([this](socket_t made) {
+  server.set_socket_options([this](socket_t made) {
     reuse_address(made);
     socket = made;
   });
-  server->set_payload_max_length(body_max);
-  server->set_tcp_nodelay(true);
-  // A kept connection holds a thread, and probes must not wait for browsers.
-  server->set_keep_alive_max_count(1);
-  server->new_task_queue = [] { return new httplib::ThreadPool(threads); };
-  port = console.listen_port == 0 ? server->bind_to_any_port(console.bind_address)
-         : server->bind_to_port(console.bind_address, console.listen_port) ? console.listen_port
-                                                                           : -1;
+  server.set_payload_max_length(guarded_server::body_bytes_max);
+  server.set_tcp_nodelay(true);
+  port = console.listen_port == 0 ? server.bind_to_any_port(console.bind_address)
+         : server.bind_to_port(console.bind_address, console.listen_port) ? console.listen_port
+                                                                          : -1;
   if (port < 0)
     throw std::runtime_error("the console cannot listen at " + console.bind_address + ":"
                              + std::to_string(console.listen_port)
@@ -273,7 +316,7 @@ void console_server::inside::open() {
   // The library lets five connections wait, and a browser comes with more for each page: the others
   // would try again after a second.
   ::listen(socket, SOMAXCONN);
-  thread = std::thread{[this] { server->listen_after_bind(); }};
+  thread = std::thread{[this] { server.listen_after_bind(); }};
 }
 
 console_server::console_server(const settings& values) : inside_(std::make_unique<inside>(values)) {
@@ -283,9 +326,9 @@ console_server::console_server(const settings& values) : inside_(std::make_uniqu
 console_server::~console_server() {
   leave();
   constexpr int tries = 1'000;
-  for (int i = 0; i < tries && !inside_->server->is_running(); ++i) // else it misses its stop
+  for (int i = 0; i < tries && !inside_->server.is_running(); ++i) // else it misses its stop
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
-  inside_->server->stop();
+  inside_->server.stop();
   inside_->thread.join();
 }
 
@@ -305,11 +348,10 @@ void console_server::show(const node& running) {
   if (addresses.empty() && values.has("broker")) addresses = values.broker.namesrv_addr;
   std::unique_lock lock{parts.node_mutex};
   parts.shown = &running;
-  parts.name_servers = addresses;
   if (addresses.empty()) return;
-  auto client = values.client;
-  client.namesrv_addr = std::move(addresses);
-  parts.watch = std::make_shared<cluster_watch>(std::move(client));
+  parts.client = values.client;
+  parts.client.namesrv_addr = std::move(addresses);
+  parts.watch = std::make_shared<cluster_watch>(parts.client);
 }
 
 void console_server::leave() {

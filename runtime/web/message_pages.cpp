@@ -23,15 +23,7 @@ namespace {
 constexpr int found_max = 100;
 
 std::string listed(const received_message& message) {
-  return json_line{}
-    .text("topic", message.topic())
-    .text("brokerName", message.broker())
-    .number("queueId", message.queue_id())
-    .number("queueOffset", message.queue_offset())
-    .text("msgId", message.msg_id())
-    .text("offsetMsgId", message.offset_msg_id())
-    .text("keys", message.keys())
-    .text("tags", message.tags())
+  return place_line(message)
     .number("storeTimestamp", message.store_timestamp())
     .number("bodyBytes", static_cast<std::int64_t>(message.body().size()))
     .text("body", beginning_of(message))
@@ -111,17 +103,20 @@ std::string show_dead_letters(page_ground& ground, const page_request& request) 
     return list_of(
       value_of(cluster.dead_letters({group}, found_max, request.field_or("resent", "") == "true")));
   std::vector<std::string> rows;
-  for (const auto& count : value_of(cluster.dead_letter_counts()))
+  const auto found = value_of(cluster.dead_letter_counts());
+  for (const auto& count : found.groups)
     rows.push_back(json_of(count));
-  return json_line{}.raw("groups", json_array(rows)).str();
+  return json_line{}
+    .raw("groups", json_array(rows))
+    .raw("unreachable", json_of(found.unreachable))
+    .str();
 }
 
 } // namespace
 
 std::vector<page> message_pages() {
-  return {{"messages", role::viewer, find_messages},
-          {"message", role::viewer, show_message},
-          {"dead-letters", role::viewer, show_dead_letters}};
+  return {
+    {"messages", find_messages}, {"message", show_message}, {"dead-letters", show_dead_letters}};
 }
 
 } // namespace cafmq::web

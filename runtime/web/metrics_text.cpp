@@ -1,6 +1,7 @@
 #include "runtime/web/metrics_text.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <limits>
 #include <map>
 #include <prometheus/text_serializer.h>
@@ -74,8 +75,18 @@ struct name_labels {
                            && !is_dead_letter_topic(topic);
     return {{"topic", topic.value}, {"is_system", flag(is_system)}};
   }
+  labels of(const topic_name& topic, message_type type) const;
   labels of(const topic_name& topic, const group_name& group) const;
 };
+
+labels name_labels::of(const topic_name& topic, message_type type) const {
+  std::string name{name_of(type)};
+  std::ranges::transform(name, name.begin(),
+                         [](unsigned char letter) { return std::tolower(letter); });
+  auto result = of(topic);
+  result.push_back({"message_type", std::move(name)});
+  return result;
+}
 
 labels name_labels::of(const topic_name& topic, const group_name& group) const {
   auto result = of(topic);
@@ -85,15 +96,16 @@ labels name_labels::of(const topic_name& topic, const group_name& group) const {
 }
 
 void add_traffic(family_list& to, const broker_traffic& traffic, const name_labels& names) {
-  for (const auto& [topic, group, messages, bytes] : traffic.topics) {
+  std::map<std::string, double> given_up; // by group
+  for (const auto& [topic, group, messages, bytes, type] : traffic.topics) {
     const auto count = static_cast<double>(messages), size = static_cast<double>(bytes);
     if (group.value.empty()) {
-      to.count("rocketmq_messages_in_total", "Messages that were stored", count, names.of(topic));
+      to.count("rocketmq_messages_in_total", "Messages that were stored", count,
+               names.of(topic, type));
       to.count("rocketmq_throughput_in_total", "Bytes of messages that were stored", size,
-               names.of(topic));
+               names.of(topic, type));
       if (is_dead_letter_topic(topic))
-        to.count("rocketmq_send_to_dlq_messages_total", "Messages that a group has given up", count,
-                 {{"consumer_group", topic.value.substr(dead_letter_topic_of({}).value.size())}});
+        given_up[topic.value.substr(dead_letter_topic_prefix.size())] += count;
     } else {
       to.count("rocketmq_messages_out_total", "Messages that were given to consumers", count,
                names.of(topic, group));
@@ -101,6 +113,9 @@ void add_traffic(family_list& to, const broker_traffic& traffic, const name_labe
                size, names.of(topic, group));
     }
   }
+  for (const auto& [group, count] : given_up)
+    to.count("rocketmq_send_to_dlq_messages_total", "Messages that a group has given up", count,
+             {{"consumer_group", group}});
 }
 
 void add_groups(family_list& to, const std::vector<group_summary>& groups, const name_labels& names,

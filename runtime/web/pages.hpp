@@ -8,7 +8,6 @@
 
 #include "config/settings.hpp"
 #include "runtime/web/cluster_watch.hpp"
-#include "runtime/web/user_list.hpp"
 
 namespace cafmq::web {
 
@@ -29,7 +28,8 @@ public:
 struct page_request {
   std::map<std::string, std::string> fields; ///< of the address
   std::string body;
-  role who = role::none; ///< asks
+  std::string who;         ///< asks: "anna at 10.0.0.7"
+  bool may_change = false; ///< that is an operator
 
   /// Throws page_refused when the field is missing.
   const std::string& field(const std::string& name) const;
@@ -41,26 +41,30 @@ struct page_request {
 /// What pages are made of.
 struct page_ground {
   cluster_watch& watch;
-  const std::vector<std::string>& name_servers;
-  const settings& own; ///< of the node that serves them
+  const client_config& client; ///< how the cluster is reached
+  const settings& own;         ///< of the node that serves them
 };
 
 /// JSON of one kind for the pages. Throws page_refused.
 struct page {
   const char* path; ///< behind /api/
-  role needed;
   std::string (*answer)(page_ground&, const page_request&);
 };
 
 /// Of a body, for lists, which must not weigh hundreds of megabytes; empty when it is no text.
 std::string beginning_of(const received_message& message);
 
-/// To look at; asked for with GET.
+/// Masters that do not answer, as JSON with a sentence each: a page lacks what they have.
+std::string json_of(const std::vector<unreachable_broker>& brokers);
+/// Those of the last look at the cluster.
+std::string unreachable_masters(page_ground& ground);
+
+/// For viewers; asked for with GET.
 std::vector<page> cluster_pages();
 std::vector<page> message_pages();
 /// What waits: for its time, or for the end of its transaction.
 std::vector<page> waiting_pages();
-/// Each changes something; asked for with POST, and a JSON object as the body.
+/// Each changes something, for operators; asked for with POST, and a JSON object as the body.
 std::vector<page> changes();
 
 /// The value, or its failure as page_refused.

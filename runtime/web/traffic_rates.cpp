@@ -5,28 +5,30 @@
 
 namespace cafmq::web {
 
-bool traffic_rates::is_due(time_point now) const {
-  constexpr std::chrono::seconds short_time{2};
-  return now - looked_at_ >= short_time;
-}
-
-void traffic_rates::add(const broker_traffic& counted, time_point now) {
-  std::map<topic_name, total> totals;
-  for (const auto& [topic, group, messages, bytes] : counted.topics)
-    (group.value.empty() ? totals[topic].in : totals[topic].out) += messages;
-  const std::chrono::duration<double> passed = now - looked_at_;
-  std::map<topic_name, flow> flows;
-  for (const auto& [topic, sum] : totals) {
-    const auto known = totals_.find(topic);
-    if (known == totals_.end()) continue;
-    const auto rate = [&](std::int64_t after, std::int64_t before) { // a broker may have begun anew
-      return static_cast<double>(std::max<std::int64_t>(after - before, 0)) / passed.count();
-    };
-    flows[topic] = {rate(sum.in, known->second.in), rate(sum.out, known->second.out)};
+void traffic_rates::add(const std::map<std::string, broker_traffic>& counted, time_point now) {
+  constexpr std::chrono::minutes remembered{10};
+  flows_.clear();
+  // A broker that moves has a new address each time.
+  std::erase_if(brokers_, [&](const auto& one) { return now - one.second.looked_at > remembered; });
+  for (const auto& [address, traffic] : counted) {
+    broker latest{{}, now};
+    for (const auto& one : traffic.topics) {
+      auto& sum = latest.totals[one.topic];
+      (one.group.value.empty() ? sum.in : sum.out) += one.messages;
+    }
+    const auto before = std::exchange(brokers_[address], latest);
+    const std::chrono::duration<double> passed = now - before.looked_at;
+    for (const auto& [topic, sum] : latest.totals) {
+      const auto known = before.totals.find(topic);
+      if (known == before.totals.end()) continue;
+      const auto rate = [&](std::int64_t after, std::int64_t earlier) { // it may have restarted
+        return static_cast<double>(std::max<std::int64_t>(after - earlier, 0)) / passed.count();
+      };
+      auto& through = flows_[topic];
+      through.in += rate(sum.in, known->second.in);
+      through.out += rate(sum.out, known->second.out);
+    }
   }
-  flows_ = std::move(flows);
-  totals_ = std::move(totals);
-  looked_at_ = now;
 }
 
 traffic_rates::flow traffic_rates::of(const topic_name& topic) const {

@@ -2,12 +2,13 @@
 
 #include <chrono>
 #include <map>
+#include <string>
 
 #include "messages/figures.hpp"
 
 namespace cafmq::web {
 
-/// Messages a second through each topic, between the last two looks at what was counted.
+/// Messages a second through each topic, between the last two looks at what brokers have counted.
 class traffic_rates {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -17,9 +18,9 @@ public:
     double out = 0; ///< to all groups together
   };
 
-  /// Whether the last look is so old that another one says something new.
-  bool is_due(time_point now) const;
-  void add(const broker_traffic& counted, time_point now);
+  /// `counted` is by the brokers' addresses. One that is silent goes on where it was, for
+  /// ten minutes.
+  void add(const std::map<std::string, broker_traffic>& counted, time_point now);
   flow of(const topic_name& topic) const;
 
 private:
@@ -27,9 +28,13 @@ private:
     std::int64_t in = 0;
     std::int64_t out = 0;
   };
-  std::map<topic_name, total> totals_;
+  struct broker {
+    std::map<topic_name, total> totals;
+    time_point looked_at{};
+  };
+
+  std::map<std::string, broker> brokers_; ///< by address
   std::map<topic_name, flow> flows_;
-  time_point looked_at_{};
 };
 
 } // namespace cafmq::web

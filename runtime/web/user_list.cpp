@@ -1,5 +1,6 @@
 #include "runtime/web/user_list.hpp"
 
+#include <algorithm>
 #include <crypt.h>
 #include <memory>
 #include <sstream>
@@ -9,6 +10,7 @@ namespace cafmq::web {
 namespace {
 
 constexpr std::size_t known_max = 1'000;
+constexpr std::string_view scheme = "Basic ";
 
 role role_named(std::string_view name) {
   if (name == "viewer") return role::viewer;
@@ -71,8 +73,13 @@ std::vector<std::string> user_list::read(const std::string& text) {
   return problems;
 }
 
+std::string name_in(std::string_view authorization) {
+  if (!authorization.starts_with(scheme)) return {};
+  const auto plain = decode_base64(authorization.substr(scheme.size()));
+  return plain.substr(0, std::min(plain.find(':'), plain.size()));
+}
+
 role user_list::role_of(const std::string& authorization) {
-  constexpr std::string_view scheme = "Basic ";
   if (!authorization.starts_with(scheme)) return role::none;
   user wanted;
   std::string secret;
@@ -82,14 +89,17 @@ role user_list::role_of(const std::string& authorization) {
     if (const auto known = known_.find(authorization); known != known_.end()) return known->second;
     const auto plain = decode_base64(std::string_view{authorization}.substr(scheme.size()));
     const auto colon = plain.find(':');
-    if (colon == std::string::npos) return role::none;
+    if (colon == std::string::npos || users_.empty()) return role::none;
     const auto found = users_.find(std::string_view{plain}.substr(0, colon));
-    if (found == users_.end()) return role::none;
-    wanted = found->second;
+    // An unknown name takes as long as a wrong password, so that nobody learns which names exist.
+    wanted = found != users_.end() ? found->second : user{role::none, users_.begin()->second.hash};
     secret = plain.substr(colon + 1);
     reading = reading_;
   }
-  if (!matches(secret, wanted.hash)) return role::none;
+  {
+    std::lock_guard lock{comparing_mutex_};
+    if (!matches(secret, wanted.hash) || wanted.what == role::none) return role::none;
+  }
   std::lock_guard lock{mutex_};
   if (reading != reading_) return wanted.what; // the next request asks the new file
   if (known_.size() >= known_max) known_.clear();

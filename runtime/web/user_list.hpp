@@ -31,12 +31,17 @@ private:
     std::string hash;
   };
 
+  /// Passwords are compared one at a time, so that guessing takes one core at most.
+  std::mutex comparing_mutex_;
   std::mutex mutex_;
   std::map<std::string, user, std::less<>> users_;
   /// To compare a secret takes milliseconds, and pages ask every second.
   std::map<std::string, role> known_;
   int reading_ = 0; ///< how often the file was read
 };
+
+/// The user that such a header names, whether there is one or not; empty: none.
+std::string name_in(std::string_view authorization);
 
 /// Base64 (RFC 4648); empty where it is none.
 std::string decode_base64(std::string_view text);

@@ -30,6 +30,13 @@ wall_time_ms time_of(std::string_view text) {
   return time;
 }
 
+/// Of a topic that brokers make for themselves; nothing while none runs.
+std::vector<topic_queue> system_queues(admin& cluster, std::string_view topic) {
+  auto found = cluster.describe_topic({std::string{topic}});
+  if (!found && found.code() == errc::topic_not_exist) return {};
+  return value_of(std::move(found)).queues;
+}
+
 /// The last ones of a queue.
 std::vector<received_message> last_of(admin& cluster, const topic_queue& queue) {
   const auto from = std::max(queue.bounds.min.value, queue.bounds.max.value - listed_max);
@@ -42,7 +49,7 @@ std::vector<received_message> last_of(admin& cluster, const topic_queue& queue) 
 void add_timers(admin& cluster, wall_time_ms now, std::vector<waiting_message>& to) {
   std::set<std::string> recalled;
   std::vector<waiting_message> found;
-  for (const auto& queue : value_of(cluster.describe_topic({std::string{timer_topic}})).queues)
+  for (const auto& queue : system_queues(cluster, timer_topic))
     for (auto& message : last_of(cluster, queue)) {
       const auto due = time_of(message.property("TIMER_OUT_MS"));
       const auto recalls = message.property("TIMER_DEL_UNIQKEY"); // topic+id
@@ -74,7 +81,7 @@ void add_levels(page_ground& ground, bool with_retries, wall_time_ms now,
                 std::vector<waiting_message>& to) {
   std::map<broker_name, delay_levels> levels;
   auto& cluster = ground.watch.cluster();
-  for (const auto& queue : value_of(cluster.describe_topic({std::string{schedule_topic}})).queues) {
+  for (const auto& queue : system_queues(cluster, schedule_topic)) {
     const auto& [topic, broker, id] = queue.queue;
     if (queue.bounds.min == queue.bounds.max) continue;
     if (!levels.contains(broker)) levels.emplace(broker, levels_of(ground, broker));
@@ -121,6 +128,7 @@ std::string show_delayed(page_ground& ground, const page_request& request) {
   return json_line{}
     .number("at", now)
     .number("total", std::max(total, std::ssize(found)))
+    .raw("unreachable", unreachable_masters(ground))
     .raw("messages", json_array(rows))
     .str();
 }
@@ -131,10 +139,11 @@ std::string show_transactions(page_ground& ground, const page_request&) {
   std::vector<std::string> waiting, parked;
   for (const auto& one : open.transactions)
     waiting.push_back(json_of(one));
-  for (const auto& one : value_of(cluster.parked_transactions(listed_max)))
+  for (const auto& one : value_of(cluster.parked_transactions(listed_max)).transactions)
     parked.push_back(json_of(one));
   return json_line{}
     .number("total", open.open)
+    .raw("unreachable", json_of(open.unreachable))
     .raw("open", json_array(waiting))
     .raw("parked", json_array(parked))
     .str();
@@ -143,8 +152,7 @@ std::string show_transactions(page_ground& ground, const page_request&) {
 } // namespace
 
 std::vector<page> waiting_pages() {
-  return {{"delayed", role::viewer, show_delayed},
-          {"transactions", role::viewer, show_transactions}};
+  return {{"delayed", show_delayed}, {"transactions", show_transactions}};
 }
 
 } // namespace cafmq::web

@@ -4,27 +4,56 @@
 
 using namespace cafmq;
 
-TEST_CASE("traffic_table: what was stored, and what each group was given") {
+namespace {
+
+struct fixture {
   broker_counters counters;
-  counters.topics.of({"orders"})->add(3, 300);
-  pull_messages pull;
-  pull.group = {"mail"};
-  pull.topic = {"orders"};
-  pulled_messages found;
-  counters.count_pulled(pull, found); // nothing: no line for it
-  CHECK(counters.topics.all().topics.size() == 1);
-  found.count = 2;
-  found.records = byte_block{{1, 2, 3, 4, 5}};
-  counters.count_pulled(pull, found);
-  const auto all = counters.topics.all().topics;
-  REQUIRE(all.size() == 2);
-  CHECK(all[0].messages == 3);
-  CHECK(all[1].group.value == "mail");
-  CHECK(all[1].bytes == 5);
-  const auto kept = counters.topics.of({"orders"});
-  counters.topics.forget({"orders"});
-  kept->add(1, 1);
-  CHECK(counters.topics.all().topics.empty());
+  std::shared_ptr<topic_meter> orders = counters.topics.of({"orders"});
+
+  void pull(const group_name& group, std::int32_t count) {
+    pull_messages pull;
+    pull.group = group;
+    pulled_messages found;
+    found.count = count;
+    found.records = byte_block{{1, 2, 3, 4, 5}};
+    counters.count_pulled(pull, found, orders.get());
+  }
+  auto all() const { return counters.topics.all().topics; }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(fixture, "traffic_table: what was stored, and what each group was given") {
+  CHECK(all().empty());
+  orders->in(message_type::normal).add(3, 300);
+  orders->in(message_type::delay).add(1, 100);
+  pull({"mail"}, 0); // no line for nothing
+  CHECK(all().size() == 2);
+  pull({"mail"}, 2);
+  REQUIRE(all().size() == 3);
+  CHECK(all()[0].messages == 3);
+  CHECK(all()[1].type == message_type::delay);
+  CHECK(all()[2].group.value == "mail");
+  CHECK(all()[2].bytes == 5);
+}
+
+TEST_CASE_FIXTURE(fixture, "traffic_table: deleted topics and groups do not come back") {
+  pull({"mail"}, 2);
+  pull({"pay"}, 2);
+  counters.topics.forget(group_name{"mail"});
+  REQUIRE(all().size() == 1);
+  CHECK(all()[0].group.value == "pay");
+  counters.topics.forget(topic_name{"orders"});
+  orders->in(message_type::normal).add(1, 1); // a late one
+  pull({"pay"}, 1);
+  CHECK(all().empty());
+  CHECK(counters.topics.find({"orders"}) == nullptr);
+}
+
+TEST_CASE_FIXTURE(fixture, "traffic_table: those who only look count for nothing") {
+  pull({"TOOLS_CONSUMER"}, 2);
+  CHECK(all().empty());
+  CHECK(counters.messages_out == 0);
 }
 
 TEST_CASE("duration_meter: a limit belongs to the class below it") {

@@ -18,7 +18,7 @@ WAIT_SECONDS = 15
 
 def words_are(text):
     """For XPath: what is shown is exactly this."""
-    return f"normalize-space(.)={json.dumps(text)}"
+    return f"normalize-space(.)={json.dumps(text, ensure_ascii=False)}"
 
 
 class Browser:

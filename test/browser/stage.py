@@ -11,19 +11,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
 from lib import ports
-from lib.processes import Child, run_to_end, wait_until
+from lib.processes import BenchError, Child, parsed, run_to_end, wait_until
 
 PROGRAM = os.environ.get("CAFMQ", str(ROOT / "build/cafmq"))
 START_SECONDS = 60
-
-
-def parsed(line):
-    """The JSON object of a line; {} when it is something else."""
-    try:
-        value = json.loads(line)
-    except ValueError:
-        return {}
-    return value if isinstance(value, dict) else {}
 
 
 class Node:
@@ -115,6 +106,14 @@ class Stage:
         """The lines of a command that must succeed."""
         return run_to_end(self.command(*words), timeout_seconds=START_SECONDS, cwd=self.directory)
 
+    def try_to(self, *words):
+        """Whether the command succeeds."""
+        try:
+            self.ask(*words)
+        except BenchError:
+            return False
+        return True
+
     def send(self, topic, text, *options):
         """Each line of `text` is a message."""
         path = pathlib.Path(self.directory, "input")
@@ -139,7 +138,7 @@ class Stage:
         self.send("orders", orders, "--tag", "paid", "--key-line-numbers")
         self.run("consume", "orders", "--group", "shipping", "--orderly", "--from", "first", "--exec", "! grep -q Atlantis")
         self.run("consume", "orders", "--group", "billing", "--from", "first")
-        self.run("consume", "emails", "--group", "mailer", "--from", "first", "--exec", "exit 65")
+        self.mailer = self.run("consume", "emails", "--group", "mailer", "--from", "first", "--exec", "exit 65")
         self.run("consume", "clicks", "--group", "analytics", "--from", "first")
         self.run("consume", "clicks", "--group", "recommendations", "--from", "first")
         self.run("consume", "payments", "--group", "ledger", "--from", "first")

@@ -80,3 +80,19 @@ TEST_CASE("C7, C8 retries: a failed message outlives its broker's death, and is 
   nodes.ask({"group", "delete", "billing"});
   CHECK(nodes.ask({"dead-letter", "list"}).empty());
 }
+
+TEST_CASE("dead letters, transactions: a dead broker does not hide those of the others") {
+  cluster nodes;
+  nodes.start_name_server("ns");
+  nodes.start_broker("broker-a");
+  nodes.ask({"topic", "create", "orders", "--queues", "1"});
+  nodes.ask({"produce", "orders", "--count", "1"});
+  constexpr const char* give_up = "exit 65";
+  nodes.ask({"consume", "orders", "--group", "billing", "--from", "first", "--exec", give_up,
+             "--idle-exit", "1"},
+            3); // nothing was done
+  nodes.start_broker("broker-b");
+  nodes.kill("broker-b");
+  CHECK(nodes.ask({"dead-letter", "list"}, 1).at(0).at("waiting") == 1);
+  CHECK(nodes.ask({"transaction", "list"}, 1).empty());
+}

@@ -48,6 +48,21 @@ std::vector<broker_info> cluster_questions::masters(const broker_choice& where) 
          "no broker" + wanted + " is registered; cafmq cluster show lists the brokers");
 }
 
+cluster_questions::found_masters cluster_questions::find_masters() const {
+  const auto known = info();
+  found_masters found{brokers_of(known), {}};
+  std::erase_if(found.there, [](const broker_info& broker) { return broker.id != 0; });
+  for (const auto& broker : known.missing)
+    if (broker.broker_id == 0)
+      found.missing.push_back({broker.broker,
+                               "broker " + broker.broker.value + " at " + broker.address
+                                 + " has been missing for " + duration_text(broker.missing_ms),
+                               broker.missing_ms});
+  if (found.there.empty() && found.missing.empty())
+    refuse(errc::broker_not_exist, "no broker is registered; start one");
+  return found;
+}
+
 topic_route cluster_questions::route(const topic_name& topic) const {
   return ask_name_server<topic_route>(get_topic_route{topic});
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <caf/expected.hpp>
 #include <caf/scoped_actor.hpp>
 #include <memory>
@@ -90,6 +91,37 @@ public:
     return answers;
   }
 
+  /// Many questions to one broker, which need not wait for each other. The answers come in their
+  /// order.
+  template <class Reply, class Request>
+  std::vector<caf::expected<Reply>> ask_many(const broker_info& broker,
+                                             const std::vector<Request>& requests) const {
+    constexpr std::size_t open_max = 500;
+    std::vector<caf::expected<Reply>> answers;
+    if (requests.empty()) return answers;
+    const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
+    if (!link) {
+      answers.assign(requests.size(), link.error());
+      return answers;
+    }
+    const auto limit = core_->config().mq_client_api_timeout + answer_grace;
+    caf::scoped_actor self{core_->system()};
+    const auto put = [&](const Request& one) { return self->request(link->handle, limit, one); };
+    std::vector<decltype(put(requests.front()))> questions;
+    while (answers.size() < requests.size()) {
+      if (questions.size() < std::min(requests.size(), answers.size() + open_max)) {
+        questions.push_back(put(requests[questions.size()]));
+        continue;
+      }
+      questions[answers.size()].receive(
+        [&](Reply& reply) { answers.emplace_back(std::move(reply)); },
+        [&](caf::error& why) { answers.emplace_back(std::move(why)); });
+      if (!answers.back() && code_of(answers.back().error()) == errc::request_timeout) break;
+    }
+    answers.resize(requests.size(), answers.back()); // a broker that hangs is not asked on
+    return answers;
+  }
+
   /// Answers within the configured time, or is an error.
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask(const Handle& handle, const Request& request) const {
@@ -107,6 +139,28 @@ public:
   /// At least one. Error: broker_not_exist; the sentence says whether they are missing.
   std::vector<broker_info> masters(const broker_choice& where = {}) const;
   topic_route route(const topic_name& topic) const;
+
+  struct found_masters {
+    std::vector<broker_info> there;
+    std::vector<unreachable_broker> missing;
+  };
+  /// For questions that can do without some of them. At least one of both.
+  found_masters find_masters() const;
+
+  /// Asks one master after the other. `ask` may refuse for a master that does not answer; the next
+  /// ones are asked all the same. Returns those that have not told.
+  template <class Ask>
+  std::vector<unreachable_broker> ask_each_master(Ask ask) const {
+    auto masters = find_masters();
+    for (const auto& broker : masters.there)
+      try {
+        ask(broker);
+      } catch (const refused& end) {
+        if (end.why.code == errc::no_permission) throw;
+        masters.missing.push_back({broker.name, end.why.sentence});
+      }
+    return std::move(masters.missing);
+  }
 
 private:
   std::shared_ptr<client_core> core_;

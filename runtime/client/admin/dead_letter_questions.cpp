@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <memory>
 
 #include "actors/broker/name_rules.hpp"
@@ -13,8 +14,9 @@ namespace cafmq::administration {
 
 namespace {
 
-/// The group's letters on one broker. How far they were sent again is the group's offset there.
+/// A group's letters on one broker. How far they were sent again is the group's offset there.
 struct letter_box {
+  std::size_t group; ///< which of those that were asked for
   broker_info broker;
   local_queue queue;
   queue_bounds bounds;
@@ -23,19 +25,35 @@ struct letter_box {
   std::int64_t waiting() const { return bounds.max - std::max(resent, bounds.min); }
 };
 
-std::vector<letter_box> boxes_of(const cluster_questions& cluster, const group_name& group) {
-  const auto topic = dead_letter_topic_of(group);
+/// Of many groups on one broker. There can be thousands, so it is asked for all at once.
+std::vector<letter_box> boxes_on(const cluster_questions& cluster, const broker_info& broker,
+                                 const std::vector<group_name>& groups) {
   std::vector<letter_box> boxes;
-  for (const auto& broker : cluster.masters()) {
-    const auto stats = cluster.try_broker<topic_stats>(broker, get_topic_stats{topic});
-    if (!stats && code_of(stats.error()) == errc::topic_not_exist) continue;
-    if (!stats) refuse(broker, stats.error());
-    for (const auto& [id, bounds] : stats->queues) {
-      const local_queue queue{topic, id};
-      const auto resent = committed_offset(cluster, broker, group, queue);
-      boxes.push_back({broker, queue, bounds, resent});
+  std::vector<get_topic_stats> questions;
+  for (const auto& group : groups)
+    questions.push_back({dead_letter_topic_of(group)});
+  const auto stats = cluster.ask_many<topic_stats>(broker, questions);
+  std::vector<fetch_offsets> progress;
+  for (std::size_t i = 0; i < stats.size(); ++i) {
+    if (!stats[i] && code_of(stats[i].error()) == errc::topic_not_exist) continue;
+    if (!stats[i]) refuse(broker, stats[i].error());
+    for (const auto& [id, bounds] : stats[i]->queues) {
+      boxes.push_back({i, broker, {questions[i].topic, id}, bounds, no_offset});
+      progress.push_back({groups[i], {boxes.back().queue}});
     }
   }
+  const auto offsets = cluster.ask_many<committed_offsets>(broker, progress);
+  for (std::size_t i = 0; i < offsets.size(); ++i) {
+    if (!offsets[i]) refuse(broker, offsets[i].error());
+    if (!offsets[i]->positions.empty()) boxes[i].resent = offsets[i]->positions.front().offset;
+  }
+  return boxes;
+}
+
+std::vector<letter_box> boxes_of(const cluster_questions& cluster, const group_name& group) {
+  std::vector<letter_box> boxes;
+  for (const auto& broker : cluster.masters())
+    std::ranges::move(boxes_on(cluster, broker, {group}), std::back_inserter(boxes));
   return boxes;
 }
 
@@ -69,19 +87,22 @@ queue_offset read(const cluster_questions& cluster, const letter_box& box, queue
 
 } // namespace
 
-std::vector<dead_letter_count> dead_letter_counts(const cluster_questions& cluster) {
-  std::vector<dead_letter_count> counts;
+dead_letter_overview dead_letter_counts(const cluster_questions& cluster) {
+  dead_letter_overview all;
+  std::vector<group_name> groups;
   const std::string any_group = "*";
-  for (const auto& topic :
+  for (const auto& [topic, queues, missing] :
        topic_summaries(cluster, dead_letter_topic_of({any_group}).value, true)) {
-    dead_letter_count count{{topic.topic.value.substr(dead_letter_topic_prefix.size())}, 0, 0};
-    for (const auto& box : boxes_of(cluster, count.group)) {
-      count.waiting += box.waiting();
-      count.all += box.bounds.max - box.bounds.min;
-    }
-    counts.push_back(std::move(count));
+    groups.push_back({topic.value.substr(dead_letter_topic_prefix.size())});
+    all.groups.push_back({groups.back(), 0, 0});
   }
-  return counts;
+  all.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
+    for (const auto& box : boxes_on(cluster, broker, groups)) {
+      all.groups[box.group].waiting += box.waiting();
+      all.groups[box.group].all += box.bounds.max - box.bounds.min;
+    }
+  });
+  return all;
 }
 
 std::vector<received_message> dead_letters(const cluster_questions& cluster,

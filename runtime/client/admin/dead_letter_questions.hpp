@@ -8,7 +8,7 @@ namespace cafmq::administration {
 
 // What `admin` says of dead letters and does with them; see there. Each function throws `refused`.
 
-std::vector<dead_letter_count> dead_letter_counts(const cluster_questions& cluster);
+dead_letter_overview dead_letter_counts(const cluster_questions& cluster);
 std::vector<received_message> dead_letters(const cluster_questions& cluster,
                                            const group_name& group, std::int64_t count_max,
                                            bool with_resent);

@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "messages/duration_text.hpp"
 #include "messages/names.hpp"
 #include "runtime/client/admin/topic_questions.hpp"
 
@@ -20,26 +19,11 @@ struct poll {
   std::vector<unreachable_broker> unreachable;
 };
 
-std::vector<unreachable_broker> missing_masters(const cluster_info& info) {
-  std::vector<unreachable_broker> missing;
-  for (const auto& broker : info.missing)
-    if (broker.broker_id == 0)
-      missing.push_back({broker.broker,
-                         "broker " + broker.broker.value + " at " + broker.address
-                           + " has been missing for " + duration_text(broker.missing_ms),
-                         broker.missing_ms});
-  return missing;
-}
-
 /// Asks all masters. One that does not know the group has answered, with nothing to say.
 template <class Reply, class Request>
 poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request) {
-  const auto info = cluster.info();
-  auto masters = brokers_of(info);
-  std::erase_if(masters, [](const broker_info& broker) { return broker.id != 0; });
-  poll<Reply> result{{}, missing_masters(info)};
-  if (masters.empty() && result.unreachable.empty())
-    refuse(errc::broker_not_exist, "no broker is registered; start one");
+  auto [masters, missing] = cluster.find_masters();
+  poll<Reply> result{{}, std::move(missing)};
   auto answers = cluster.ask_all<Reply>(masters, request);
   for (std::size_t i = 0; i < masters.size(); ++i) {
     const auto& broker = masters[i];
@@ -53,11 +37,6 @@ poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request
                         + " does not answer: " + sentence(answers[i].error())});
   }
   return result;
-}
-
-/// Of two times, of which 0 is none.
-wall_time_ms older(wall_time_ms one, wall_time_ms other) {
-  return one == 0 || other == 0 ? std::max(one, other) : std::min(one, other);
 }
 
 void add(const std::vector<topic_lag>& from, std::vector<topic_lag>& whole) {
@@ -146,7 +125,15 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
   return whole;
 }
 
-/// First looks for members everywhere, so that no part of a living group is deleted.
+group_settings settings_of(const cluster_questions& cluster, const group_name& group) {
+  auto heard = ask_masters<group_description>(cluster, cafmq::describe_group{group, false});
+  std::erase_if(heard.answers, [](const auto& one) { return !one.second.summary.consumers; });
+  if (heard.answers.empty()) refuse_unknown(group, heard.unreachable);
+  // A change of nothing. Brokers that do not know the group would make it.
+  const auto broker = cluster.masters({.broker = heard.answers.front().first.value}).front();
+  return cluster.ask_broker<group_updated>(broker, cafmq::update_group{group}).settings;
+}
+
 group_settings update_group(const cluster_questions& cluster, const group_name& group,
                             const group_alteration& change) {
   cafmq::update_group request{group};
@@ -158,6 +145,7 @@ group_settings update_group(const cluster_questions& cluster, const group_name& 
   return settings;
 }
 
+/// First looks for members everywhere, so that no part of a living group is deleted.
 deleted_group delete_group(const cluster_questions& cluster, const group_name& group) {
   const auto known = describe_group(cluster, group);
   if (!known.summary.consumers)

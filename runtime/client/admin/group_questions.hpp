@@ -8,6 +8,7 @@ namespace cafmq::administration {
 
 group_overview groups(const cluster_questions& cluster, bool fresh);
 consumer_group describe_group(const cluster_questions& cluster, const group_name& group);
+group_settings settings_of(const cluster_questions& cluster, const group_name& group);
 group_settings update_group(const cluster_questions& cluster, const group_name& group,
                             const group_alteration& change);
 deleted_group delete_group(const cluster_questions& cluster, const group_name& group);

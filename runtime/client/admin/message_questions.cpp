@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -93,6 +94,31 @@ std::optional<received_message> at_offset_id(const cluster_questions& cluster,
   return std::nullopt;
 }
 
+/// Messages with this unique key, the oldest first, in the first of these topics that has any.
+std::vector<received_message> first_with_key(const cluster_questions& cluster,
+                                             const std::vector<broker_info>& masters,
+                                             std::span<const topic_name> topics,
+                                             const std::string& key) {
+  constexpr int count_max = 32;
+  std::vector<cafmq::query_messages> questions;
+  for (const auto& topic : topics)
+    questions.push_back({topic, key, count_max});
+  std::vector<std::vector<received_message>> found(topics.size());
+  for (const auto& broker : masters) {
+    const auto answers = cluster.ask_many<found_messages>(broker, questions);
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      if (!answers[i] && code_of(answers[i].error()) == errc::topic_not_exist) continue;
+      if (!answers[i]) refuse(broker, answers[i].error());
+      for (auto& message : unpack(answers[i]->records, broker.name))
+        if (has_key(message, key)) found[i].push_back(std::move(message)); // it holds hashes
+    }
+  }
+  const auto first = std::ranges::find_if(found, [](const auto& some) { return !some.empty(); });
+  if (first == found.end()) return {};
+  std::ranges::stable_sort(*first, {}, &received_message::store_timestamp);
+  return std::move(*first);
+}
+
 } // namespace
 
 received_message view_message(const cluster_questions& cluster, const std::string& id,
@@ -110,11 +136,17 @@ received_message view_message(const cluster_questions& cluster, const std::strin
     return !is_retry_topic(each) && !is_dead_letter_topic(each) && is_open_to_clients(each)
            && each.value != trace_topic;
   });
-  for (const auto& each : searched) {
-    constexpr int count_max = 32;
-    auto found = query_messages(cluster, each, id, count_max, 0, INT64_MAX);
+  const auto masters = cluster.masters();
+  constexpr std::size_t at_once = 500;
+  for (std::span<const topic_name> rest{searched}; !rest.empty();) {
+    const auto some = rest.first(std::min(at_once, rest.size()));
+    const auto found = first_with_key(cluster, masters, some, id);
     if (!found.empty()) return found.back(); // the newest, as RocketMQ's clients do
+    rest = rest.subspan(some.size());
   }
+  if (const auto missing = cluster.info().missing; !missing.empty())
+    refuse(errc::broker_not_exist, "no broker that answers has a message with the id " + id
+                                     + "; broker " + missing.front().broker.value + " is missing");
   refuse(errc::message_not_found, "there is no message with the id " + id);
 }
 

@@ -111,34 +111,34 @@ void deliver(const cluster_questions& cluster, const found_half& parked) {
 
 transaction_overview open_transactions(const cluster_questions& cluster, std::int32_t count_max) {
   transaction_overview all;
-  for (const auto& broker : cluster.masters()) {
+  all.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
     const auto room = count_max - static_cast<std::int32_t>(all.transactions.size());
     auto found = cluster.ask_broker<cafmq::open_transactions>(broker, list_transactions{room});
     all.open += found.count;
     for (auto& one : found.transactions)
       all.transactions.push_back({broker.name, std::move(one), false, {}});
-  }
+  });
   return all;
 }
 
-std::vector<waiting_transaction> parked_transactions(const cluster_questions& cluster,
-                                                     std::int32_t count_max) {
-  std::vector<waiting_transaction> all;
-  for (const auto& broker : cluster.masters()) {
+transaction_overview parked_transactions(const cluster_questions& cluster, std::int32_t count_max) {
+  transaction_overview all;
+  all.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
     pull_messages question;
     question.group.value = tools_group;
     question.client.value = cluster.core().id();
     question.topic.value = parked_topic;
-    while (std::ssize(all) < count_max) {
-      question.count_max = count_max - static_cast<std::int32_t>(all.size());
+    while (std::ssize(all.transactions) < count_max) {
+      question.count_max = count_max - static_cast<std::int32_t>(all.transactions.size());
       const auto found = cluster.ask_broker<pulled_messages>(broker, question);
       if (found.next <= question.from) break;
       question.from = found.next;
       for_each_record(found.records.span(), [&](const record_view& record) {
-        if (auto one = read(broker.name, record)) all.push_back(std::move(*one));
+        if (auto one = read(broker.name, record)) all.transactions.push_back(std::move(*one));
       });
     }
-  }
+  });
+  all.open = std::ssize(all.transactions);
   return all;
 }
 

@@ -11,8 +11,7 @@
 namespace cafmq::administration {
 
 transaction_overview open_transactions(const cluster_questions& cluster, std::int32_t count_max);
-std::vector<waiting_transaction> parked_transactions(const cluster_questions& cluster,
-                                                     std::int32_t count_max);
+transaction_overview parked_transactions(const cluster_questions& cluster, std::int32_t count_max);
 waiting_transaction describe_transaction(const cluster_questions& cluster, const std::string& id);
 transaction_end resolve_transaction(const cluster_questions& cluster, const std::string& id,
                                     transaction_state state);

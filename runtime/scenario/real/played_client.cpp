@@ -167,8 +167,8 @@ private:
   /// Brokers ask until all transactions have ended.
   void await_ends() {
     constexpr std::chrono::milliseconds between_looks{100};
-    for (auto open = cluster_.open_transactions(); !open || open->open > 0;
-         open = cluster_.open_transactions())
+    for (auto open = cluster_.open_transactions();
+         !open || open->open > 0 || !open->unreachable.empty(); open = cluster_.open_transactions())
       std::this_thread::sleep_for(between_looks);
   }
 

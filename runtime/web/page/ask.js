@@ -1,7 +1,7 @@
 // Questions to the node, and changes.
 
 /// Why there is no answer: a sentence for people.
-export class Problem extends Error {
+class Problem extends Error {
   /// `status`: of HTTP; 0: the node cannot be reached.
   constructor(sentence, status = 0) {
     super(sentence);

@@ -36,7 +36,7 @@ export const createTopic = () => ({
       label: 'Queues on each broker',
       is: 'number',
       placeholder: '4',
-      help: 'As many members of a group can consume it at the same time.',
+      help: 'This many members of a group can consume it at the same time.',
     },
     {name: 'perm', label: 'Clients may', is: 'choice', options: permissions, value: 'rw'},
     {name: 'type', label: 'Messages', is: 'choice', options: kinds},
@@ -62,12 +62,12 @@ export const changeTopic = (topic, queues) => ({
       label: 'Queues on each broker',
       is: 'number',
       placeholder: String(queues),
-      help: 'Fewer: those that go take no more messages, and go when every group has consumed them.',
+      help: 'With fewer, the last queues get no new messages, and are removed when every group has consumed them.',
     },
     {name: 'perm', label: 'Clients may', is: 'choice', options: [['', 'as now'], ...permissions]},
     {
       name: 'drop',
-      label: 'Take queues away at once, with messages that are not consumed yet',
+      label: 'Remove queues at once, even with messages that are not consumed yet',
       is: 'check',
       when: (values) => values.queues !== '' && Number(values.queues) < queues,
     },
@@ -98,7 +98,7 @@ export const sendMessage = (topic = '', given = {}) => ({
   verb: 'Send it',
   fields: [
     {name: 'topic', label: 'Topic', value: topic, isNeeded: true, when: () => !topic},
-    {name: 'body', label: 'Body', is: 'long', value: given.body, help: 'Each line is a message.'},
+    {name: 'body', label: 'Body', is: 'long', value: given.body, isNeeded: true, help: 'Each line is a message.'},
     {name: 'tag', label: 'Tag', value: given.tag},
     {name: 'key', label: 'Keys', value: given.key},
     {name: 'delay', label: 'Deliver it later', placeholder: '90s, 10m, 2h, 1d'},
@@ -114,8 +114,8 @@ export const sendMessage = (topic = '', given = {}) => ({
 });
 
 const places = [
-  ['last', 'the end: skip what waits'],
-  ['first', 'the beginning: have everything again'],
+  ['last', 'the end: skip all messages that wait'],
+  ['first', 'the beginning: consume everything again'],
   ['time', 'a time'],
   ['offset', 'an offset'],
   ['like', 'the place of another group'],
@@ -126,7 +126,7 @@ export const moveGroup = (group, topics) => ({
   title: `Move ${group}`,
   verb: 'Move the group',
   isShownFirst: true,
-  about: 'Its members may go on: they finish what they are at, and go on there.',
+  about: 'Its members can stay: they finish their current messages, and continue at the new place.',
   fields: [
     {
       name: 'topic',
@@ -136,7 +136,7 @@ export const moveGroup = (group, topics) => ({
       options: topics.map((topic) => [topic, topic]),
     },
     {name: 'place', label: 'To', is: 'choice', options: places, value: 'last'},
-    {name: 'time', label: 'The first message since', is: 'time', when: ({place}) => place === 'time'},
+    {name: 'time', label: 'First message stored at or after', is: 'time', when: ({place}) => place === 'time'},
     {name: 'offset', label: 'Offset', is: 'number', value: '0', when: ({place}) => place === 'offset'},
     {name: 'like', label: 'Group', when: ({place}) => place === 'like'},
   ],
@@ -158,7 +158,7 @@ export const skipMessage = (group, queue) => ({
   isShownFirst: true,
   about:
     `${group} will not get the message at offset ${count(queue.committedOffset)} of ${queue.topic}, queue ` +
-    `${queue.brokerName}/${queue.queueId}. It stays in the topic, and other groups keep it.`,
+    `${queue.brokerName}/${queue.queueId}. It stays in the topic, and other groups still get it.`,
   command: () => [
     'group',
     'reset',
@@ -177,10 +177,10 @@ export const skipMessage = (group, queue) => ({
 export const createGroup = () => ({
   title: 'New group',
   verb: 'Create it',
-  about: 'A group also comes by itself with its first member.',
+  about: 'A group is also created when its first member joins.',
   fields: [
     {name: 'group', label: 'Name', isNeeded: true},
-    {name: 'retries', label: 'A failed message comes again so often', is: 'number', placeholder: '16'},
+    {name: 'retries', label: 'Retries of a failed message', is: 'number', placeholder: '16'},
   ],
   command: ({group, retries}) => ['group', 'set', group, ...option('--retries', retries)],
   then: ({group}) => go('group', {group})(),
@@ -202,18 +202,18 @@ export const setGroup = (group, {isPaused, retries}) => ({
     },
     {
       name: 'retries',
-      label: 'A failed message comes again so often',
+      label: 'Retries of a failed message',
       is: 'number',
       value: retries,
-      help: 'Then it is a dead letter.',
+      help: 'After that it becomes a dead letter.',
     },
   ],
   command: (values) => ['group', 'set', group, '--consuming', values.consuming, ...option('--retries', values.retries)],
 });
 
 export const endPause = (group) => ({
-  title: `Let ${group} go on?`,
-  verb: 'Let it go on',
+  title: `Resume ${group}?`,
+  verb: 'Resume it',
   about: 'Its members get messages again.',
   command: () => ['group', 'set', group, '--consuming', 'on'],
 });
@@ -223,7 +223,7 @@ export const deleteGroup = (group, lag) => ({
   verb: 'Delete the group',
   danger: true,
   about:
-    'Its offsets, the messages that were to come again and its dead letters will be gone for good' +
+    'Its offsets, its messages that wait for a retry and its dead letters will be gone for good' +
     (lag > 0 ? `. It has not consumed ${counted(lag, 'message')}; these stay in their topics.` : '.'),
   command: () => ['group', 'delete', group],
   then: go('groups'),
@@ -232,7 +232,7 @@ export const deleteGroup = (group, lag) => ({
 export const resendDeadLetters = (group, waiting) => ({
   title: `Send dead letters to ${group} again`,
   verb: 'Send them again',
-  about: 'They come to this group alone, within seconds, and may fail as often as new messages. ' + 'Try one first.',
+  about: 'Only this group gets them, within seconds, and with all their retries. Try one first.',
   fields: [
     {
       name: 'count',
@@ -266,7 +266,7 @@ export const recallMessage = (one) => ({
 export const promote = (name, member) => ({
   title: `Make member ${member} the master of ${name}?`,
   verb: 'Make it the master',
-  about: 'No message is lost. Producers and consumers go over by themselves.',
+  about: 'No message is lost. Producers and consumers follow by themselves.',
   command: () => ['cluster', 'promote', name, member],
 });
 
@@ -274,7 +274,8 @@ export const forget = (name) => ({
   title: `Forget ${name}?`,
   verb: 'Forget it',
   danger: true,
-  about: 'Do this when it will not come back. Its queues leave the routes, and what only its disk holds is lost.',
+  about:
+    'Do this only when it will not come back. Clients no longer see its queues, and messages that only its disk has are lost.',
   command: () => ['cluster', 'forget', name],
 });
 
@@ -282,13 +283,21 @@ export const forget = (name) => ({
 const codes = {createUser: 3001, updateUser: 3002, deleteUser: 3003, setPolicy: 3007, deletePolicy: 3008};
 
 const access = (code, fields, body) => async () => {
-  const {problems} = await changeAccess({code: codes[code], fields, body});
+  const {problems, missing} = await changeAccess({code: codes[code], fields, body});
   if (problems.length > 0) throw new Error(problems.join('\n'));
-  return 'Done, on every broker.';
+  return missing.length === 0
+    ? 'Done, on every broker.'
+    : `Done, but not on ${missing.join(', ')}: these are missing. Do it again when they are back.`;
 };
 
 const userFields = (user) => [
-  {name: 'password', label: 'Password', is: 'secret', isNeeded: !user, help: user && 'Empty: it stays as it is.'},
+  {
+    name: 'password',
+    label: 'Password',
+    is: 'secret',
+    isNeeded: !user,
+    help: user && 'Leave it empty to keep the old one.',
+  },
   {
     name: 'userType',
     label: 'May do',
@@ -301,12 +310,12 @@ const userFields = (user) => [
   },
   {
     name: 'userStatus',
-    label: 'Is',
+    label: 'State',
     is: 'choice',
     value: user?.userStatus ?? 'enable',
     options: [
-      ['enable', 'let in'],
-      ['disable', 'shut out'],
+      ['enable', 'enabled'],
+      ['disable', 'disabled'],
     ],
   },
 ];
@@ -336,7 +345,7 @@ export const deleteUser = (name) => ({
   title: `Delete ${name}?`,
   verb: 'Delete the user',
   danger: true,
-  about: 'Programs that come as this user are refused from now on.',
+  about: 'Programs that connect as this user are refused from now on.',
   carryOut: access('deleteUser', {username: name}),
 });
 

@@ -1,7 +1,7 @@
 // Lines over time, drawn by Chart.js (a script of its own in console.html).
 
 import {h} from './draw.js';
-import {clockTime, now} from './text.js';
+import {clockTime, count, now, rate} from './text.js';
 
 const minute = 60_000;
 
@@ -82,7 +82,7 @@ function plot(canvas, {times, lines, text, span}) {
   x.ticks.callback = (time) => (span < 5 ? clockTime(time) : clockTime(time).slice(0, 5));
   for (const axis of [x, y]) Object.assign(axis.ticks, {color: colour('soft')});
   y.grid.color = colour('line');
-  y.ticks.callback = text;
+  y.ticks.callback = (value) => (text === count && value % 1 !== 0 ? '' : text(value));
   options.plugins.tooltip.callbacks.label = (point) => `${point.dataset.label}: ${text(point.parsed.y)}`;
   shown.update('none');
 }
@@ -108,16 +108,33 @@ const optionsOf = () => ({
 const valuesMax = 1_800;
 let kept = {of: '', times: [], values: []};
 
-/// What a page has seen of `name` since it was opened: {times, values}.
-export function remember(name, time, value) {
+/// The messages in and out of `name` since its page was opened. `now`: {in, out} a second at `time`.
+export function flows(name, time, now) {
   if (kept.of !== name) kept = {of: name, times: [], values: []};
   if (kept.times.at(-1) !== time) {
     kept.times.push(time);
-    kept.values.push(value);
+    kept.values.push(now);
     if (kept.times.length > valuesMax) {
       kept.times.shift();
       kept.values.shift();
     }
   }
-  return kept;
+  const text = (value) => `${rate(value)}/s`;
+  const line = (field, colour, dash) => ({
+    name: field,
+    colour,
+    dash,
+    now: text(now[field]),
+    values: kept.values.map((value) => value[field]),
+  });
+  return h(
+    'div',
+    {class: 'charts'},
+    chart({
+      title: 'Messages since this page was opened',
+      times: kept.times,
+      text,
+      lines: [line('in', 'first'), line('out', 'second', [6, 3])],
+    }),
+  );
 }

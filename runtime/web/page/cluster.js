@@ -2,7 +2,7 @@
 
 import {ask} from './ask.js';
 import * as changes from './changes.js';
-import {chart, remember} from './charts.js';
+import {chart, flows} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {choice, facts, figures, heading, section, sectionWith, table, tag} from './parts.js';
@@ -16,7 +16,7 @@ let last = null;
 const speeds = new Map(); // by address
 
 /// The cluster now; what has happened before is asked for once.
-export async function lookAtCluster() {
+async function lookAtCluster() {
   const seen = await ask('cluster', {since: activities.at(-1)?.at});
   activities = [...activities, ...seen.activities].slice(-activitiesMax);
   if (last && seen.at > last.at) measure(seen);
@@ -47,11 +47,11 @@ function findings({findings: list, findingCounts: counts}) {
   const unlisted = Object.values(counts).reduce((sum, one) => sum + one, 0) - list.length;
   return h(
     'ul',
-    {class: 'findings', 'aria-live': 'polite'},
+    {class: 'findings'},
     list.map(({weight, what, wayOut, group}) =>
       h(
         'li',
-        {key: what, class: kinds[weight][0]},
+        {class: kinds[weight][0]},
         tag(...kinds[weight]),
         h('div', null, h('p', null, sentence(what)), wayOut && h('p', {class: 'soft'}, wayOut)),
         group && h('a', {class: 'button', href: link(placeOf(what), {group})}, 'Look at it'),
@@ -73,7 +73,7 @@ function verdict({findingCounts: {trouble, risk}}) {
 function charts() {
   const times = activities.map((one) => one.at);
   const now = activities.at(-1) ?? {in: 0, out: 0, half: 0, worst: 0};
-  const span = here().fields.span === '60' ? 60 : 10;
+  const most = here().fields.span === '60' ? 60 : 10;
   const line = (name, field, colour, text, dash) => ({
     name,
     colour,
@@ -87,31 +87,31 @@ function charts() {
     chart({
       title: 'Messages',
       times,
-      span,
+      most,
       text: perSecond,
       lines: [line('in', 'in', 'first', perSecond), line('out', 'out', 'second', perSecond, [6, 3])],
     }),
     chart({
-      title: 'Sends take',
+      title: 'Send latency',
       times,
-      span,
+      most,
       text: milliseconds,
-      lines: [line('half of them', 'half', 'first', spent), line('99 of 100', 'worst', 'second', spent, [6, 3])],
+      lines: [line('median', 'half', 'first', spent), line('99 %', 'worst', 'second', spent, [6, 3])],
     }),
   ];
 }
 
-const lately = ({events}) =>
+const events = ({events: all}) =>
   h(
     'ol',
     {class: 'events', 'aria-live': 'polite'},
-    events
+    all
       .slice(-40)
       .reverse()
-      .map(({at: when, bad, what}, i) =>
+      .map(({at: when, bad, what}) =>
         h(
           'li',
-          {key: `${when} ${what} ${i}`, class: bad ? 'bad' : ''},
+          {key: `${when} ${what}`, class: bad ? 'bad' : ''},
           at(when),
           h('span', null, bad && h('span', {'aria-hidden': 'true'}, '▲ '), what),
         ),
@@ -132,7 +132,7 @@ function brokers(cluster) {
           h('a', {href: link('broker', {address: one.address})}, `${one.brokerName} ${one.member ?? one.brokerId}`),
       },
       {
-        title: 'Is',
+        title: 'State',
         cell: (one) =>
           one.missingMs !== undefined ? tag('bad', 'missing') : one.problem ? tag('bad', 'silent') : one.duty,
       },
@@ -180,7 +180,7 @@ export const clusterPage = {
         'div',
         {class: 'sides'},
         section('The cluster', h('div', {drawn: measurePlace}, picture(cluster, speeds, pictureWidth))),
-        section('Lately', lately(cluster)),
+        section('Recent events', events(cluster)),
       ),
       sectionWith(
         'Traffic',
@@ -205,7 +205,6 @@ export const brokerPage = {
     if (one.problem || one.missingMs !== undefined) return silentBroker(one, title);
     const isElected = cluster.controllers.length > 0 && one.duty === 'slave';
     const speed = speeds.get(address) ?? {in: 0, out: 0};
-    const seen = remember(address, cluster.at, speed);
     return [
       heading(
         title,
@@ -225,25 +224,7 @@ export const brokerPage = {
         ['Memory', bytes(one.memoryBytes)],
         one.diskUsedPercent > 0 && ['Disk', `${one.diskUsedPercent} %`],
       ),
-      h(
-        'div',
-        {class: 'charts'},
-        chart({
-          title: 'Messages since this page was opened',
-          times: seen.times,
-          text: (value) => `${rate(value)}/s`,
-          lines: [
-            ['in', 'first'],
-            ['out', 'second', [6, 3]],
-          ].map(([name, colour, dash]) => ({
-            name,
-            colour,
-            dash,
-            now: `${rate(speed[name])}/s`,
-            values: seen.values.map((value) => value[name]),
-          })),
-        }),
-      ),
+      flows(address, cluster.at, speed),
       one.slaves.length > 0 && section('Slaves', slaves(one)),
       section(
         'More',
@@ -294,8 +275,8 @@ const slaves = ({slaves: list}) =>
         is: 'main',
         cell: (one) => h('a', {href: link('broker', {address: one.address})}, `${one.member} at ${one.address}`),
       },
-      {title: 'Is', cell: (one) => (one.inSync ? tag('good', 'in step') : tag('warn', 'behind'))},
+      {title: 'State', cell: (one) => (one.inSync ? tag('good', 'in step') : tag('warn', 'behind'))},
       {title: 'Behind', is: 'number', cell: (one) => (one.behindBytes < 0 ? '–' : bytes(one.behindBytes))},
-      {title: 'Heard', is: 'number', cell: (one) => `${duration(one.silentMs)} ago`},
+      {title: 'Last heard', is: 'number', cell: (one) => `${duration(one.silentMs)} ago`},
     ],
   });

@@ -89,7 +89,7 @@ function showProblem(problem, page, fields) {
   draw(
     main,
     heading(pages[page].title(fields)),
-    isFinal ? empty(sentence(problem.message)) : empty('Nothing can be shown until there is an answer.'),
+    isFinal ? empty(sentence(problem.message)) : empty('There is nothing to show until the node answers.'),
   );
 }
 
@@ -102,7 +102,7 @@ function setSilence(why) {
   silence.hidden = !why;
   const text = why
     ? `Since ${clockTime(silentSince)}: ${why.replace(/\.$/, '')}. The page shows what was last known, ` +
-      'and goes on by itself.'
+      'and continues by itself.'
     : '';
   if (silence.textContent !== text) silence.textContent = text;
 }
@@ -159,12 +159,12 @@ function arrive() {
 
 const shortcuts = [
   ['/', 'find a topic, group or message'],
-  ['?', 'these keys'],
+  ['?', 'show these shortcuts'],
   ...menu.map(([, text, key]) => [`g ${key}`, text]),
 ];
 
 const showKeys = () =>
-  openDialog('Keys', () =>
+  openDialog('Keyboard shortcuts', () =>
     h(
       'dl',
       {class: 'facts keys'},

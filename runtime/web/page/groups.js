@@ -6,7 +6,7 @@ import {chart} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {messageBody} from './message_parts.js';
-import {empty, figures, filter, groupLink, heading, pager, section, table, tag, topicLink} from './parts.js';
+import {empty, figures, filter, groupLink, heading, lacking, pager, section, table, tag, topicLink} from './parts.js';
 import {link} from './route.js';
 import {age, at, count, counted, duration} from './text.js';
 
@@ -22,9 +22,7 @@ export const groupsPage = {
   load: (fields) => ask('groups', fields),
   draw: ({total, groups, unreachable}, {like}) => [
     heading('Groups', counted(total, 'group'), change('New group', changes.createGroup)),
-    unreachable.map((problem) =>
-      h('p', {class: 'notice bad', key: problem}, `${problem}; its groups, and the lag there, are not listed.`),
-    ),
+    lacking(unreachable, 'groups and their lag'),
     h('div', {class: 'tools'}, filter('Find a group')),
     table({
       label: 'Groups',
@@ -49,7 +47,7 @@ export const groupsPage = {
         ? empty(`No group has “${like}” in its name.`)
         : empty(
             'There is no group yet.',
-            'A group comes with its first member: ',
+            'A group is created when its first member joins: ',
             h('code', null, 'cafmq consume TOPIC --group NAME --from first'),
           ),
     }),
@@ -103,8 +101,8 @@ function stuck(group, {queue, message}, topics) {
   return h(
     'article',
     {class: `stuck ${unmovedMs >= stuckAfter ? 'bad' : 'warn'}`, key: placeOf(queue)},
-    h('h2', null, `Queue ${brokerName}/${queueId} of ${topic} has stood for ${duration(unmovedMs)}`),
-    h('p', null, `${counted(lag, 'message waits', 'messages wait')}. The group is at this one:`),
+    h('h2', null, `Queue ${brokerName}/${queueId} of ${topic} has not moved for ${duration(unmovedMs)}`),
+    h('p', null, `${counted(lag, 'message waits', 'messages wait')}. This is the next one:`),
     message
       ? [
           h(
@@ -133,9 +131,9 @@ function stuck(group, {queue, message}, topics) {
       h(
         'p',
         {class: 'soft'},
-        'Or mend what fails: ',
+        'Or repair what fails: ',
         h('b', null, whoIs(owner)),
-        ' has this queue, and its log says why. When it ends, the other members take its queues.',
+        ' consumes this queue, and its log says why. If it stops, other members take over its queues.',
       ),
   );
 }
@@ -163,7 +161,7 @@ export const groupPage = {
           'p',
           {class: 'notice warn'},
           '◆ It is paused: its members get no messages. ',
-          change('Let it go on', () => changes.endPause(group)),
+          change('Resume', () => changes.endPause(group)),
         ),
       troubles.map((sentence) => h('p', {class: 'notice bad', key: sentence}, '▲ ', sentence, '.')),
       one.unreachableBrokers.map((name) =>
@@ -190,9 +188,7 @@ export const groupPage = {
               times: lags.map(([when]) => when),
               text: count,
               most: 60,
-              lines: [
-                {name: 'in the last hour', colour: 'first', now: count(one.lag), values: lags.map(([, lag]) => lag)},
-              ],
+              lines: [{name: 'messages', colour: 'first', now: count(one.lag), values: lags.map(([, lag]) => lag)}],
             }),
           ),
         ],
@@ -209,14 +205,14 @@ const members = (one) =>
     keyOf: ({clientId}) => clientId,
     columns: [
       {title: 'Member', is: 'main', cell: ({clientId}) => h('span', {title: clientId}, whoIs(clientId))},
-      {title: 'Heard', is: 'number', cell: ({silentMs}) => `${duration(silentMs)} ago`},
+      {title: 'Last heard', is: 'number', cell: ({silentMs}) => `${duration(silentMs)} ago`},
       {title: 'Queues', is: 'number', cell: ({queues: own}) => count(own.length)},
       {title: 'Subscribes to', is: 'wide', cell: ({subscriptions}) => subscriptions},
     ],
     nothing: empty(
       'It has no members.',
       one.kind === 'consumers' && [
-        'Start its program, or for a look: ',
+        'Start its program. To try it: ',
         h('code', null, `cafmq consume TOPIC --group ${one.group}`),
       ],
     ),

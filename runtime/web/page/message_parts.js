@@ -6,7 +6,7 @@ import {link} from './route.js';
 import {at, bytes, count} from './text.js';
 
 /// JSON over several lines. Its words stay as they are, long numbers too, so it is not parsed for that.
-export function spread(json) {
+function spread(json) {
   const mark = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
   const open = /[{[]/,
     close = /[}\]]/;
@@ -64,10 +64,10 @@ export function messageBody({body, bodyBase64, bodyBytes, bodyProblem}) {
       hex(data.slice(0, shownBytes)),
       data.length > shownBytes
         ? `${bytes(data.length)}, of which the first ${bytes(shownBytes)} are shown.`
-        : `${bytes(data.length)}, no text.`,
+        : `${bytes(data.length)}, not text.`,
     );
   }
-  if (bodyBytes > 0 && body === '') return h('p', {class: 'soft'}, `${bytes(bodyBytes)}, no text.`);
+  if (bodyBytes > 0 && body === '') return h('p', {class: 'soft'}, `${bytes(bodyBytes)}, not text.`);
   if (!body) return h('p', {class: 'soft'}, 'The body is empty.');
   const isCut = bodyBytes > 0 && new TextEncoder().encode(body).length < bodyBytes;
   return pre(
@@ -75,13 +75,12 @@ export function messageBody({body, bodyBase64, bodyBytes, bodyProblem}) {
     isCut
       ? `The beginning of ${bytes(bodyBytes)}.`
       : body.length > shownLetters
-        ? `The first ${count(shownLetters)} letters of ${count(body.length)}.`
+        ? `The first ${count(shownLetters)} characters of ${count(body.length)}.`
         : '',
   );
 }
 
-export const messageLink = (one, text) =>
-  h('a', {href: link('message', {id: one.offsetMsgId, topic: one.topic})}, text);
+const messageLink = (one, text) => h('a', {href: link('message', {id: one.offsetMsgId, topic: one.topic})}, text);
 
 /// Found messages. `nothing`: what is shown when there are none.
 export const messageTable = (messages, nothing) =>
@@ -95,7 +94,7 @@ export const messageTable = (messages, nothing) =>
       {
         title: 'Message',
         is: 'main long',
-        cell: (one) => messageLink(one, one.body || (one.bodyBytes ? `${bytes(one.bodyBytes)}, no text` : 'empty')),
+        cell: (one) => messageLink(one, one.body || (one.bodyBytes ? `${bytes(one.bodyBytes)}, not text` : 'empty')),
       },
       {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
       {title: 'Tag', is: 'wide', cell: ({tags}) => tags},

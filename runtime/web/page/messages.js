@@ -4,7 +4,7 @@ import {ask} from './ask.js';
 import * as changes from './changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
-import {choice, empty, facts, groupLink, heading, section, table, tag, topicLink} from './parts.js';
+import {action, choice, empty, facts, groupLink, heading, lacking, section, table, tag, topicLink} from './parts.js';
 import {messageBody, messageTable} from './message_parts.js';
 import {link} from './route.js';
 import {at, bytes, count, counted, exactTime} from './text.js';
@@ -101,7 +101,7 @@ export const messagesPage = {
       fields.topic
         ? messageTable(
             found.messages,
-            isNewest ? empty(`${fields.topic} has no messages yet.`) : empty('No message is like that.'),
+            isNewest ? empty(`${fields.topic} has no messages yet.`) : empty('No message matches.'),
           )
         : empty(
             'Choose a topic:',
@@ -111,6 +111,16 @@ export const messagesPage = {
     ];
   },
 };
+
+/// Saves the body as a file, whatever it holds.
+function download({msgId, body, bodyBase64}) {
+  const data = bodyBase64 === undefined ? body : Uint8Array.from(atob(bodyBase64), (letter) => letter.charCodeAt(0));
+  const file = document.createElement('a');
+  file.href = URL.createObjectURL(new Blob([data]));
+  file.download = msgId;
+  file.click();
+  URL.revokeObjectURL(file.href);
+}
 
 const states = {
   WAITS: ['warn', 'waits'],
@@ -133,7 +143,8 @@ export const messagePage = {
         h('code', null, one.msgId),
         canCopy &&
           change('Send a copy', () => changes.sendMessage(topic, {body: one.body, tag: one.tags, key: one.keys})),
-        h('a', {class: 'button', href: link('messages', around)}, 'Those around it'),
+        !one.bodyProblem && action('Download', () => download(one)),
+        h('a', {class: 'button', href: link('messages', around)}, 'Messages around it'),
       ),
       facts([
         ['Topic', topicLink(topic)],
@@ -141,7 +152,7 @@ export const messagePage = {
         ['Place', `queue ${brokerName}/${queueId}, offset ${count(queueOffset)}`],
         ['Keys', one.keys],
         ['Tag', one.tags],
-        ['Made by', one.bornHost],
+        ['Sent from', one.bornHost],
         ['Has failed', one.reconsumeTimes > 0 ? counted(one.reconsumeTimes, 'time') : ''],
       ]),
       section('Body', messageBody(one)),
@@ -154,13 +165,13 @@ export const messagePage = {
           columns: [
             {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
             {title: 'State', cell: ({state}) => tag(...(states[state] ?? ['plain', state]))},
-            {title: '', is: 'wide', cell: ({what, state}) => (state === 'GIVEN_UP' ? 'has given it up' : what)},
+            {title: '', is: 'wide', cell: ({what}) => what.includes('failed') && what},
           ],
           nothing: empty('No group consumes this topic.'),
         }),
       ),
       section(
-        'Its life',
+        'History',
         h(
           'ol',
           {class: 'events'},
@@ -168,7 +179,7 @@ export const messagePage = {
             h('li', {key: i}, at(time), h('span', null, h('b', null, who), ` ${what}`)),
           ),
         ),
-        h('p', {class: 'soft'}, 'Clients with enableTrace write down when they consume it.'),
+        h('p', {class: 'soft'}, 'With enableTrace, clients also report when they sent and consumed it.'),
       ),
       section('Properties', facts(Object.entries(one.properties))),
     ];
@@ -182,13 +193,14 @@ export const deadLettersPage = {
   every: 5_000,
   async load(fields) {
     const [all, list] = await Promise.all([ask('dead-letters'), fields.group ? resent(fields) : null]);
-    return {all: all.groups, list};
+    return {all: all.groups, unreachable: all.unreachable, list};
   },
-  draw: ({all, list}, {group}) =>
+  draw: ({all, unreachable, list}, {group}) =>
     group
       ? lettersOf(group, all, list)
       : [
           heading('Dead letters', 'Messages that a group has given up, after they failed too often.'),
+          lacking(unreachable, 'dead letters'),
           table({
             label: 'Groups',
             rows: all,
@@ -234,13 +246,13 @@ function lettersOf(group, all, {messages}) {
             h(
               'a',
               {href: link('message', {id: one.offsetMsgId, topic: one.topic})},
-              one.body || `${bytes(one.bodyBytes)}, no text`,
+              one.body || `${bytes(one.bodyBytes)}, not text`,
             ),
         },
         {title: 'From', cell: ({from}) => from && topicLink(from)},
         {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
       ],
-      nothing: empty('None waits.'),
+      nothing: empty('No dead letter waits.'),
     }),
   ];
 }

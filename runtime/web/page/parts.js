@@ -56,6 +56,10 @@ export const facts = (list) =>
 export const empty = (what, ...next) =>
   h('div', {class: 'empty'}, h('p', null, what), next.length > 0 && h('p', {class: 'soft'}, next));
 
+/// Says that a page lacks what some brokers have, since they do not answer. `problems`: a sentence for each.
+export const lacking = (problems, what) =>
+  problems.map((problem) => h('p', {class: 'notice bad', key: problem}, `${problem}; its ${what} are not listed.`));
+
 /// `columns`: {title, cell(row), is: 'number' | 'wide' | 'main', sort}. `sort` is what the address says when
 /// the table is sorted by it; '' is the usual order. `keyOf` names a row.
 /// `isStacked`: on a phone each row is a card.

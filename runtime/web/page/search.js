@@ -14,13 +14,15 @@ let found = [],
 const looksLikeId = (text) => /^[0-9A-F]{16,}$/i.test(text);
 
 async function look(text) {
-  const [topics, groups] = await Promise.all([ask('topics', {like: text}), ask('groups', {like: text})]);
+  const [topics, groups] = await Promise.all([
+    ask('topics', {like: text, sort: 'length'}),
+    ask('groups', {like: text, sort: 'length'}),
+  ]);
   if (text !== box.value.trim()) return;
-  const nearest = (names) => names.sort((a, b) => a.length - b.length || a.localeCompare(b)).slice(0, foundMax);
-  const unique = (names) => [...new Set(names)];
+  const nearest = (names) => [...new Set(names)].slice(0, foundMax);
   found = [
     ...(looksLikeId(text) ? [{kind: 'Message', name: text, href: link('message', {id: text})}] : []),
-    ...nearest(unique(groups.groups.map(({group}) => group))).map((name) => ({
+    ...nearest(groups.groups.map(({group}) => group)).map((name) => ({
       kind: 'Group',
       name,
       href: link('group', {group: name}),
@@ -44,7 +46,7 @@ function show() {
   draw(
     list,
     found.length === 0
-      ? h('li', {class: 'soft', role: 'option', 'aria-disabled': 'true'}, 'Nothing is called that.')
+      ? h('li', {class: 'soft', role: 'option', 'aria-disabled': 'true'}, 'Nothing found.')
       : found.map(({kind, name, href}, i) =>
           h(
             'li',

@@ -14,7 +14,7 @@ export const clientsPage = {
   title: () => 'Clients',
   load: (fields) => ask('clients', fields),
   draw: ({total, clients}, {like}) => [
-    heading('Clients', `${counted(total, 'program')} that send or consume`),
+    heading('Clients', counted(total, 'program sends or consumes', 'programs send or consume')),
     h('div', {class: 'tools'}, filter('Find a client')),
     table({
       label: 'Clients',
@@ -83,13 +83,13 @@ export const settingsPage = {
     return [
       heading('Settings', 'They are read from each node’s file when it starts.'),
       silent.map(({brokerName, address}) =>
-        h('p', {class: 'notice bad', key: address}, `${brokerName} at ${address} does not say how it is set.`),
+        h('p', {class: 'notice bad', key: address}, `${brokerName} at ${address} does not tell its settings.`),
       ),
       h(
         'div',
         {class: 'tools'},
         filter('Find a setting'),
-        choice('Which settings', 'all', ['Changed ones', ''], ['All', 'true']),
+        choice('Which settings', 'all', ['Changed', ''], ['All', 'true']),
         choice('Of', 'of', ['Brokers', ''], ['This node', 'node']),
       ),
       table({
@@ -122,7 +122,7 @@ export const settingsPage = {
           },
           {title: 'Default', is: 'wide', cell: (one) => written(one.default, one.unit)},
         ],
-        nothing: fields.like ? empty(`No setting speaks of “${fields.like}”.`) : empty('Everything is as it comes.'),
+        nothing: fields.like ? empty(`No setting mentions “${fields.like}”.`) : empty('Every setting has its default.'),
       }),
     ];
   },
@@ -147,7 +147,7 @@ function users(broker) {
       {title: 'User', is: 'main', cell: ({username}) => username},
       {
         title: 'State',
-        cell: ({userStatus}) => (userStatus === 'disable' ? tag('bad', 'shut out') : tag('good', 'let in')),
+        cell: ({userStatus}) => (userStatus === 'disable' ? tag('bad', 'disabled') : tag('good', 'enabled')),
       },
       {
         title: 'May do',
@@ -226,7 +226,7 @@ export const accessPage = {
       lists.length === 0 &&
         open.length > 0 &&
         empty(
-          'The brokers let everybody in who reaches them.',
+          'The brokers let everybody in who can reach them.',
           'To ask for users, set ',
           h('code', null, 'broker.aclEnable'),
           ' and ',

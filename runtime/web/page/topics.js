@@ -2,7 +2,7 @@
 
 import {ask} from './ask.js';
 import * as changes from './changes.js';
-import {chart, remember} from './charts.js';
+import {flows} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {choice, empty, figures, filter, groupLink, heading, pager, section, table, tag, topicLink} from './parts.js';
@@ -18,7 +18,7 @@ export const topicsPage = {
       'div',
       {class: 'tools'},
       filter('Find a topic'),
-      choice('Which topics', 'all', ['Yours', ''], ['The system’s, too', 'true']),
+      choice('Which topics', 'all', ['Yours', ''], ['With system topics', 'true']),
     ),
     table({
       label: 'Topics',
@@ -40,7 +40,7 @@ export const topicsPage = {
         ? empty(`No topic has “${like}” in its name.`)
         : all
           ? empty('There is no topic.')
-          : empty('There is no topic yet.', 'A topic keeps messages of one kind. Make one with the button above.'),
+          : empty('There is no topic yet.', 'A topic holds messages of one kind. Create one with the button above.'),
     }),
     pager(total, 'topics'),
   ],
@@ -56,7 +56,6 @@ export const topicPage = {
   draw(one, {topic}) {
     const messages = stored(one);
     const queuesOfEach = Math.max(0, ...one.queues.map(({queueId}) => queueId + 1));
-    const seen = remember(topic, one.at, one);
     const latest = Math.max(0, ...one.queues.map(({lastStored}) => lastStored));
     return [
       heading(
@@ -77,25 +76,7 @@ export const topicPage = {
         ['Newest', ago(latest)],
         ['Queues', count(one.queues.length)],
       ),
-      h(
-        'div',
-        {class: 'charts'},
-        chart({
-          title: 'Messages since this page was opened',
-          times: seen.times,
-          text: (value) => `${rate(value)}/s`,
-          lines: [
-            ['in', 'first'],
-            ['out', 'second', [6, 3]],
-          ].map(([name, colour, dash]) => ({
-            name,
-            colour,
-            dash,
-            now: `${rate(one[name])}/s`,
-            values: seen.values.map((value) => value[name]),
-          })),
-        }),
-      ),
+      flows(topic, one.at, one),
       section(
         'Groups that consume it',
         table({
@@ -110,8 +91,8 @@ export const topicPage = {
           ],
           nothing: empty(
             'Nobody consumes it.',
+            'To try it: ',
             h('code', null, `cafmq consume ${topic} --group NAME --from first`),
-            ' is a consumer.',
           ),
         }),
       ),

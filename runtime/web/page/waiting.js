@@ -4,7 +4,7 @@ import {ask} from './ask.js';
 import * as changes from './changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
-import {choice, empty, groupLink, heading, section, table, topicLink} from './parts.js';
+import {choice, empty, groupLink, heading, lacking, section, table, topicLink} from './parts.js';
 import {link} from './route.js';
 import {age, count, counted, until} from './text.js';
 
@@ -12,24 +12,29 @@ export const timersPage = {
   title: () => 'Timers',
   every: 5_000,
   load: (fields) => ask('delayed', fields),
-  draw: ({total, messages}) => [
+  draw: ({total, messages, unreachable}) => [
     heading('Timers', `${counted(total, 'message waits', 'messages wait')} for the time to be delivered`),
+    lacking(unreachable, 'messages'),
     total > messages.length &&
       messages.length > 0 &&
-      h('p', {class: 'soft'}, `These ${count(messages.length)} were sent last. Any other can be recalled by its id.`),
-    choice('Which', 'retries', ['Sent for later', ''], ['Failed ones that come again, too', 'true']),
+      h(
+        'p',
+        {class: 'soft'},
+        `These are the last ${count(messages.length)} that were sent. To recall another one: cafmq message recall ID`,
+      ),
+    choice('Which', 'retries', ['Sent for later', ''], ['With retries of failed messages', 'true']),
     table({
       label: 'Messages that wait',
       isStacked: true,
       rows: messages,
       keyOf: ({offsetMsgId}) => offsetMsgId,
       columns: [
-        {title: 'Comes', cell: ({due}) => until(due)},
+        {title: 'Delivery', cell: ({due}) => until(due)},
         {
           title: 'Message',
           is: 'main long',
           cell: (one) =>
-            h('a', {href: link('message', {id: one.offsetMsgId, topic: one.waitsIn})}, one.body || 'no text'),
+            h('a', {href: link('message', {id: one.offsetMsgId, topic: one.waitsIn})}, one.body || 'not text'),
         },
         {title: 'To', cell: ({topic}) => topicLink(topic)},
         {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
@@ -48,15 +53,15 @@ const transactionColumns = (isParked) => [
   {title: 'Open for', is: 'number', cell: ({since}) => age(since)},
   {title: 'Topic', is: 'main', cell: ({topic}) => topicLink(topic)},
   {title: 'Producers', is: 'wide', cell: ({producerGroup}) => groupLink(producerGroup)},
-  {title: 'Asked', is: 'number wide', cell: ({checks}) => counted(checks, 'time')},
-  {title: 'Asked again', is: 'wide', cell: ({nextCheck}) => (isParked ? 'no more' : until(nextCheck))},
+  {title: 'Checks', is: 'number wide', cell: ({checks}) => count(checks)},
+  {title: 'Next check', is: 'wide', cell: ({nextCheck}) => (isParked ? 'none' : until(nextCheck))},
   {
     title: '',
     cell: (one) =>
       h(
         'span',
         {class: 'actions'},
-        h('a', {class: 'button', href: link('message', {id: one.msgId, topic: one.waitsIn})}, 'See it'),
+        h('a', {class: 'button', href: link('message', {id: one.msgId})}, 'See it'),
         change('Commit', () => changes.resolveTransaction(one, 'commit')),
         change('Roll back', () => changes.resolveTransaction(one, 'rollback')),
       ),
@@ -66,13 +71,14 @@ const transactionColumns = (isParked) => [
 export const transactionsPage = {
   title: () => 'Transactions',
   load: () => ask('transactions'),
-  draw({total, open, parked}) {
+  draw({total, open, parked, unreachable}) {
     const keyOf = ({msgId}) => msgId;
     return [
       heading(
         'Transactions',
         `${counted(total, 'message waits', 'messages wait')} until a producer says how its ` + 'transaction ended',
       ),
+      lacking(unreachable, 'transactions'),
       table({
         label: 'Open transactions',
         isStacked: true,
@@ -84,7 +90,7 @@ export const transactionsPage = {
       parked.length > 0 &&
         section(
           'Given up',
-          h('p', {class: 'soft'}, 'Nobody knew how these ended. You can still decide.'),
+          h('p', {class: 'soft'}, 'No producer knew how these ended. You can still decide.'),
           table({
             label: 'Parked transactions',
             isStacked: true,

@@ -54,7 +54,8 @@ struct log_stage {
     return test::bodies_in(*view, "orders", queue);
   }
   std::int64_t stored() const { return view->bounds({{"orders"}, {0}}).max.value; }
-  caf::expected<send_receipt> send(const send_batch& batch) {
+  caf::expected<send_receipt> send(send_batch batch) {
+    batch.taken = system.now();
     return system.ask<send_receipt>(log, batch);
   }
 };
@@ -417,7 +418,7 @@ TEST_CASE("commit_log: a slow disk is told of, once in five seconds, with the se
   };
   CHECK(has("topic", std::string{"orders"}));
   CHECK(has("queue", std::int64_t{3}));
-  CHECK(has("diskMs", std::int64_t{2'000}));
+  CHECK(has("storingMs", std::int64_t{2'000}));
   CHECK(has("copiesMs", std::int64_t{0}));
   s.system.advance(5s);
   CHECK(s.send(batch_of("orders", 3, {"c"})));
@@ -429,10 +430,12 @@ TEST_CASE("commit_log: a send that waits for slaves says that it were they") {
   REQUIRE(s.system.ask<log_extent>(s.log, lead_log{2, copy_rule::one_copy}));
   s.system.send(s.log, copies_advanced{{0}, true});
   heard_lines heard;
-  const auto answer = s.system.request<send_receipt>(s.log, batch_of("orders", 0, {"a"}));
+  auto batch = batch_of("orders", 0, {"a"});
+  batch.taken = s.system.now();
+  const auto answer = s.system.request<send_receipt>(s.log, batch);
   s.system.advance(4s);
   CHECK(answer.succeeded());
   REQUIRE(heard.count("send-slow") == 1);
-  CHECK(heard.lines.back().sentence.find("the disk took 0 ms, other members 3000 ms")
+  CHECK(heard.lines.back().sentence.find("storing it took 0 ms, waiting for other members 3000 ms")
         != std::string::npos);
 }

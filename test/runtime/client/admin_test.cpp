@@ -216,6 +216,7 @@ TEST_CASE_FIXTURE(fixture, "admin: to look at messages is no consuming, and make
   const auto found = cluster.messages_at({{"orders"}, {"broker-a"}, {0}}, 0);
   REQUIRE_MESSAGE(found, found.sentence());
   CHECK(found->size() == 1);
+  CHECK(cluster.settings(group_name{"nobody"}).code() == errc::group_not_exist);
   const auto groups = cluster.groups();
   REQUIRE_MESSAGE(groups, groups.sentence());
   CHECK(groups->unreachable.empty());

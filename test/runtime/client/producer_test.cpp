@@ -284,8 +284,8 @@ struct with_transactions {
   std::set<std::string> delivered() {
     shop.flush();
     admin cluster{shared};
-    for (auto open = cluster.open_transactions(); !open || open->open > 0;
-         open = cluster.open_transactions())
+    for (auto open = cluster.open_transactions();
+         !open || open->open > 0 || !open->unreachable.empty(); open = cluster.open_transactions())
       std::this_thread::yield();
     std::set<std::string> bodies;
     const auto found = cluster.messages_between({"orders"}, 0);

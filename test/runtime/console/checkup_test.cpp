@@ -21,11 +21,12 @@ checked_cluster healthy() {
   checked_cluster cluster;
   cluster.report.brokers = {{{{"shops"}, {"broker-a"}, 0, "127.0.0.1:10911"}, master},
                             {{{"shops"}, {"broker-a"}, 1, "127.0.0.1:10931"}, slave}};
+  cluster.report.asked = cluster.report.answered = now;
   return cluster;
 }
 
 std::string first_of(const checked_cluster& cluster) {
-  const auto found = examine(cluster, now);
+  const auto found = examine(cluster);
   return found.empty() ? "" : std::string{name_of(found[0].how_bad)} + ": " + found[0].what;
 }
 
@@ -69,6 +70,18 @@ TEST_CASE("checkup: each of an operator's usual troubles is found") {
         == "note: the brokers have different versions: 1 x 0.9, 1 x 1.0.0");
 }
 
+TEST_CASE("checkup: a missing broker is named with its way back") {
+  auto cluster = healthy();
+  cluster.report.missing = {{{"shops"}, {"broker-b"}, 0, "127.0.0.1:10912", 180'000}};
+  CHECK(first_of(cluster)
+        == "trouble: broker broker-b at 127.0.0.1:10912 has been missing for 3 min");
+  CHECK(begins(examine(cluster)[0].way_out, "Start broker-b at 127.0.0.1:10912 again."));
+}
+
+TEST_CASE("checkup: a cluster without brokers is not well") {
+  CHECK(first_of({}) == "trouble: no broker is registered");
+}
+
 TEST_CASE("checkup: the worst comes first") {
   auto cluster = healthy();
   cluster.report.brokers[0].status->store.disk_used_percent = 80;
@@ -78,8 +91,14 @@ TEST_CASE("checkup: the worst comes first") {
   group.subscription_sets = 2;
   cluster.groups.groups = {group};
   cluster.dead_letters = {{{"mail"}, 3, 5}};
-  const auto found = examine(cluster, now);
+  const auto found = examine(cluster);
   REQUIRE(found.size() == 3);
   CHECK(begins(found[0].what, "group mail: members subscribe to different messages"));
   CHECK(found[2].what == "group mail has given up 3 messages");
+}
+
+TEST_CASE("checkup: a broker that hangs does not make the clocks of others wrong") {
+  auto cluster = healthy();
+  cluster.report.answered = now + 5'000; // they were waited for
+  CHECK(first_of(cluster).empty());
 }

@@ -68,7 +68,7 @@ TEST_CASE("cluster report: a missing master is named, and who stands in for it")
   CHECK_FALSE(is_well(report));
   CHECK(holds(all_problems(report), "broker-a has no master, so it takes no messages; consumers go "
                                     "on at 127.0.0.1:10911. Start its master again."));
-  CHECK(holds(all_problems(report), "Start broker-a at 127.0.0.1:10910 again."));
+  CHECK(holds(way_back_of(report.missing[0], report), "Start broker-a at 127.0.0.1:10910 again."));
 }
 
 TEST_CASE("cluster report: a slave that no name server knows any more is missing, too") {

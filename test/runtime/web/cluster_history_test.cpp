@@ -41,7 +41,7 @@ TEST_CASE("cluster_history: rates and latencies of what happened between two loo
   one.status->messages_in.total = 5;
   history.add({{one}, {}}, 14'000);
   CHECK(history.activities()[1].in == 0);
-  CHECK(last_event(history) == "broker-a at a:1 was started again");
+  CHECK(last_event(history) == "broker-a at a:1 was restarted");
 }
 
 TEST_CASE("cluster_history: tells what happened to masters, slaves and missing brokers") {
@@ -59,7 +59,7 @@ TEST_CASE("cluster_history: tells what happened to masters, slaves and missing b
   history.add(
     {{broker("a:1", broker_duty::following, 0), broker("a:2", broker_duty::leading, 0)}, {}},
     3'000);
-  CHECK(last_event(history) == "broker-a at a:1 has come");
+  CHECK(last_event(history) == "broker-a at a:1 has joined");
   history.add(
     {{{{{"shops"}, {"broker-a"}, 0, "a:2"}, failure{errc::request_timeout, "silent"}}}, {}}, 4'000);
   CHECK(history.events()[3].what == "broker-a at a:1 is gone");
@@ -82,16 +82,32 @@ TEST_CASE("traffic_rates: a broker that begins anew has no negative rate") {
   traffic_rates rates;
   const traffic_rates::time_point start{std::chrono::hours{1}};
   using std::chrono::seconds;
-  CHECK(rates.is_due(start));
-  rates.add(
-    {{{{"orders"}, {}, 100, 0}, {{"orders"}, {"mail"}, 10, 0}, {{"orders"}, {"pay"}, 10, 0}}},
-    start);
+  const auto counted = [](std::int64_t in, std::int64_t out) {
+    return broker_traffic{
+      {{{"orders"}, {}, in, 0}, {{"orders"}, {"mail"}, out, 0}, {{"orders"}, {"pay"}, 5, 0}}};
+  };
+  rates.add({{"a:1", counted(100, 10)}}, start);
   CHECK(rates.of({"orders"}).in == 0);
-  CHECK_FALSE(rates.is_due(start + seconds{1}));
-  rates.add({{{{"orders"}, {}, 120, 0}, {{"orders"}, {"mail"}, 30, 0}}}, start + seconds{2});
+  rates.add({{"a:1", counted(120, 20)}}, start + seconds{2});
   CHECK(rates.of({"orders"}).in == doctest::Approx(10));
   CHECK(rates.of({"orders"}).out == doctest::Approx(5));
-  rates.add({{{{"orders"}, {}, 1, 0}}}, start + seconds{4});
+  rates.add({{"a:1", counted(1, 0)}}, start + seconds{4});
   CHECK(rates.of({"orders"}).in == 0);
   CHECK(rates.of({"unknown"}).out == 0);
+}
+
+TEST_CASE("traffic_rates: a broker that was silent for a while makes no peak") {
+  traffic_rates rates;
+  const traffic_rates::time_point start{std::chrono::hours{1}};
+  using std::chrono::seconds;
+  const auto stored = [](std::int64_t count) {
+    return broker_traffic{{{{"orders"}, {}, count, 0}}};
+  };
+  rates.add({{"a:1", stored(1'000'000)}, {"b:1", stored(50)}}, start);
+  rates.add({{"b:1", stored(70)}}, start + seconds{2});
+  CHECK(rates.of({"orders"}).in == doctest::Approx(10));
+  rates.add({{"a:1", stored(1'000'040)}, {"b:1", stored(90)}}, start + seconds{4});
+  CHECK(rates.of({"orders"}).in == doctest::Approx(20));
+  rates.add({{"a:1", stored(2'000'000)}}, start + std::chrono::minutes{20}); // it was forgotten
+  CHECK(rates.of({"orders"}).in == 0);
 }

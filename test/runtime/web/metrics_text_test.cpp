@@ -18,10 +18,12 @@ TEST_CASE("metrics_text: RocketMQ's names and labels") {
   auto& status = broker.status.emplace();
   status.cluster = {"shops"};
   status.broker = {"broker-a"};
-  broker.traffic.topics = {{{"orders"}, {}, 5, 500},
+  broker.traffic.topics = {{{"orders"}, {}, 5, 500, message_type::normal},
+                           {{"orders"}, {}, 4, 400, message_type::delay},
                            {{"orders"}, {"mail"}, 3, 300},
-                           {{"%DLQ%mail"}, {}, 2, 200},
-                           {{"shops"}, {}, 1, 10}};
+                           {{"%DLQ%mail"}, {}, 2, 200, message_type::normal},
+                           {{"%DLQ%mail"}, {}, 1, 100, message_type::fifo},
+                           {{"shops"}, {}, 1, 10, message_type::normal}};
   broker.log_end = {700};
   broker.log_synced = {600};
   broker.work.sends = {{1, 2}, 1'500'000};
@@ -37,12 +39,16 @@ TEST_CASE("metrics_text: RocketMQ's names and labels") {
     INFO(line);
     CHECK(holds(text, line.c_str()));
   };
-  has("rocketmq_messages_in_total", R"(topic="orders",is_system="false")", "5");
-  has("rocketmq_throughput_in_total", R"(topic="orders",is_system="false")", "500");
-  has("rocketmq_messages_in_total", R"(topic="shops",is_system="true")", "1");
+  has("rocketmq_messages_in_total", R"(topic="orders",is_system="false",message_type="normal")",
+      "5");
+  has("rocketmq_messages_in_total", R"(topic="orders",is_system="false",message_type="delay")",
+      "4");
+  has("rocketmq_throughput_in_total", R"(topic="orders",is_system="false",message_type="normal")",
+      "500");
+  has("rocketmq_messages_in_total", R"(topic="shops",is_system="true",message_type="normal")", "1");
   has("rocketmq_messages_out_total",
       R"(topic="orders",is_system="false",consumer_group="mail",is_retry="false")", "3");
-  has("rocketmq_send_to_dlq_messages_total", R"(consumer_group="mail")", "2");
+  has("rocketmq_send_to_dlq_messages_total", R"(consumer_group="mail")", "3");
   has("rocketmq_consumer_lag_messages",
       R"(topic="orders",is_system="false",consumer_group="mail",is_retry="false")", "2");
   has("rocketmq_consumer_lag_latency",

@@ -38,6 +38,13 @@ TEST_CASE("user_list: a changed file counts at once, and says which lines are wr
   CHECK(users.role_of("Basic YW5uYTpzZWNyZXQ=") == role::none);
 }
 
+TEST_CASE("user_list: a header names its user") {
+  CHECK(name_in("Basic YW5uYTpzZWNyZXQ=") == "anna");
+  CHECK(name_in("Basic YW5uYQ==") == "anna");
+  CHECK(name_in("Bearer x").empty());
+  CHECK(name_in("").empty());
+}
+
 TEST_CASE("base64: what browsers send") {
   CHECK(decode_base64("YTpi") == "a:b");
   CHECK(decode_base64("YTpiYw==") == "a:bc");
