@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "messages/codec/lenient_json.hpp"
+#include "messages/codec/shallow_json.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq {
@@ -23,7 +24,7 @@ struct shape_fault {
 };
 
 json parse_object(std::string_view text) {
-  auto parsed = json::parse(quote_json_keys(text), nullptr, false);
+  auto parsed = parse_shallow_json(quote_json_keys(text));
   if (parsed.is_discarded()) throw shape_fault{"it is not JSON"};
   if (!parsed.is_object()) throw shape_fault{"it is not a JSON object"};
   return parsed;
@@ -101,7 +102,7 @@ void put_version(json& document, const data_version& version) {
 
 /// The members that `others` kept, if any.
 json restore(const std::string& others) {
-  auto kept = json::parse(others, nullptr, false);
+  auto kept = parse_shallow_json(others);
   return kept.is_object() ? kept : json::object();
 }
 

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "messages/address_pattern.hpp"
+#include "messages/codec/shallow_json.hpp"
 #include "messages/remoting/json_values.hpp"
 
 namespace cafmq::remoting {
@@ -120,7 +121,7 @@ caf::error take_policies(const json& data, access_user& user) {
 }
 
 caf::expected<json> read_object(std::string_view body) {
-  auto data = json::parse(body, nullptr, false);
+  auto data = parse_shallow_json(body);
   if (data.is_object()) return data;
   return wrong("the body is no JSON object");
 }

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "messages/codec/java_hash.hpp"
+#include "messages/codec/shallow_json.hpp"
 
 namespace cafmq::remoting {
 
@@ -13,7 +14,7 @@ using json = nlohmann::json;
 }
 
 caf::expected<json> parse(std::string_view body, const char* what) {
-  auto result = json::parse(body, nullptr, false);
+  auto result = parse_shallow_json(body);
   if (result.is_object()) return result;
   return make_error(errc::system_error, std::string{what} + " has no JSON object as its body");
 }

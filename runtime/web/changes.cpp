@@ -1,6 +1,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/log.hpp"
+#include "messages/codec/shallow_json.hpp"
 #include "runtime/console/json_line.hpp"
 #include "runtime/console/table.hpp"
 #include "runtime/web/command_run.hpp"
@@ -15,7 +16,7 @@ namespace {
 constexpr std::size_t shown_columns = 500; ///< of what a log line repeats
 
 nlohmann::json body_of(const page_request& request) {
-  auto body = nlohmann::json::parse(request.body, nullptr, false);
+  auto body = parse_shallow_json(request.body);
   if (!body.is_object()) throw page_refused(status::bad_request, "the request needs a JSON object");
   return body;
 }

@@ -5,6 +5,7 @@
 
 #include "config/field_table.hpp"
 #include "config/version.hpp"
+#include "messages/codec/shallow_json.hpp"
 #include "messages/names.hpp"
 #include "runtime/actor_system.hpp"
 #include "runtime/console/group_report.hpp"
@@ -339,7 +340,7 @@ std::string show_settings(page_ground& ground, const page_request&) {
 /// The same list, without secrets.
 std::string without_passwords(const std::string& users) {
   if (users.empty()) return "[]";
-  auto all = nlohmann::json::parse(users, nullptr, false);
+  auto all = parse_shallow_json(users);
   for (auto& user : all)
     if (user.is_object()) user.erase("password");
   return all.dump();

@@ -20,3 +20,9 @@ TEST_CASE("json_values: numbers may be text, and what is absent is empty") {
   for (const auto* body : {"", "[]", "{", "7"})
     CHECK_MESSAGE(!parse(body, "a test"), body);
 }
+
+TEST_CASE(
+  "json_values: a heartbeat with a million levels is refused, and does not end the broker") {
+  const auto deep = std::string(1'000'000, '[') + std::string(1'000'000, ']');
+  CHECK_FALSE(parse(R"({"clientID":)" + deep + "}", "a heartbeat").engaged());
+}
