@@ -2,6 +2,7 @@
 
 import json
 import time
+import urllib.request
 
 from lib import ports
 from lib.processes import Child, wait_until
@@ -36,3 +37,14 @@ class Node:
 
     def command(self, *words):
         return [self._program, *words, "-n", self.name_server]
+
+    def page(self, path):
+        """What the console sends to a browser, which offers to take it compressed."""
+        request = urllib.request.Request(self.console + path, headers={"Accept-Encoding": "gzip, deflate, br"})
+        with urllib.request.urlopen(request, timeout=START_SECONDS) as answer:
+            return answer.read()
+
+    def answer(self, path):
+        """The JSON of a page."""
+        with urllib.request.urlopen(self.console + path, timeout=START_SECONDS) as answer:
+            return json.load(answer)

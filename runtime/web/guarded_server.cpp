@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/config_check.hpp"
 #include "runtime/net/tls_session.hpp"
 
 namespace cafmq::web {
@@ -193,6 +194,15 @@ private:
   bool ends_ = false;
 };
 
+/// The library would answer browsers with Brotli at its slowest level, which takes far longer than
+/// the answer itself. On this machine even gzip gains nothing.
+void choose_encoding(httplib::Request& request) {
+  const std::string name = "Accept-Encoding";
+  const bool takes_gzip = request.get_header_value(name).find("gzip") != std::string::npos;
+  request.headers.erase(name);
+  if (takes_gzip && !is_loopback(request.remote_addr)) request.set_header(name, "gzip");
+}
+
 } // namespace
 
 guarded_server::guarded_server(std::shared_ptr<ssl_ctx_st> identity)
@@ -206,6 +216,7 @@ bool guarded_server::process_and_close_socket(socket_t socket) {
   try {
     return process_request(connection, true, is_closed, [&](httplib::Request& request) {
       request.ranges.clear(); // thousands of ranges make an answer of gigabytes
+      choose_encoding(request);
       connection.allow_body();
     });
   } catch (const std::exception&) {

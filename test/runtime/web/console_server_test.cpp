@@ -189,6 +189,24 @@ TEST_CASE("console: a file that is asked for in thousands of parts comes once") 
   CHECK(pages.Get("/console.css", {{"Range", parts}})->body.size() == whole);
 }
 
+TEST_CASE("console: a browser on this machine does not wait for compression") {
+  web::console_server console{with_console()};
+  const auto answer = browser(console).Get("/console.css", {{"Accept-Encoding", "gzip, br"}});
+  REQUIRE(answer);
+  CHECK(answer->status == 200);
+  CHECK_FALSE(answer->has_header("Content-Encoding"));
+}
+
+TEST_CASE("console: a change with a million levels is refused, and does not end the broker") {
+  served_node served;
+  const auto deep = std::string(1'000'000, '[') + std::string(1'000'000, ']');
+  const auto answer =
+    browser(served.console)
+      .Post("/api/run", {{"X-CafMQ", "1"}}, R"({"command":)" + deep + "}", "application/json");
+  REQUIRE(answer);
+  CHECK(answer->status == 400);
+}
+
 TEST_CASE("console: those who connect and say nothing keep no probe waiting") {
   web::console_server console{with_console()};
   const auto place = parse_address(console.address().substr(std::strlen("http://")));
