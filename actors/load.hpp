@@ -1,14 +1,42 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 
 #include "actors/broker/name_rules.hpp"
 #include "actors/traffic_table.hpp"
+#include "messages/admin.hpp"
 #include "messages/consuming.hpp"
 
 namespace cafmq {
+
+/// How the log is. It reports regularly, so that metrics and probes need not ask it.
+struct log_report {
+  store_status store;
+  wall_time_ms oldest_stored = 0; ///< 0: the log is empty
+  /// A log that has not reported again by then is held up.
+  std::chrono::steady_clock::time_point next_due = std::chrono::steady_clock::time_point::max();
+};
+
+/// Keeps the last report. Any thread may use it.
+class report_board {
+public:
+  void post(log_report report) {
+    std::lock_guard lock{mutex_};
+    last_ = std::move(report);
+  }
+  log_report last() const {
+    std::lock_guard lock{mutex_};
+    return last_;
+  }
+
+private:
+  mutable std::mutex mutex_;
+  log_report last_;
+};
 
 /// What the actors of one broker count together, from their different threads.
 struct broker_counters {
@@ -18,24 +46,19 @@ struct broker_counters {
   std::atomic<std::int64_t> bytes_out{0};
   traffic_table topics;
   duration_meter sends; ///< from taking a batch until it was acknowledged
-
-  // The log's thread says where it is, so that others need not ask it.
-  std::atomic<std::int64_t> log_begin{0};
-  std::atomic<std::int64_t> log_end{0};
-  std::atomic<std::int64_t> log_synced{0};
-  std::atomic<bool> accepts_messages{true};
+  report_board log;
 
   broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }
 
   /// `topic`: where the messages are from; null: it was deleted. Tools only look, and count for
   /// nothing.
   void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic) {
-    if (found.count == 0 || is_tools_group(pull.group)) return;
+    if ((found.count == 0 && found.next == pull.from) || is_tools_group(pull.group)) return;
     const auto bytes = static_cast<std::int64_t>(found.records.size());
     messages_out += found.count;
     bytes_out += bytes;
     if (topic != nullptr && !pull.group.value.empty())
-      topic->count_out(pull.group, found.count, bytes);
+      topic->count_out(pull.group, pull.queue, found.next, found.count, bytes);
   }
 };
 

@@ -1,12 +1,49 @@
 #include "actors/traffic_table.hpp"
 
 #include <algorithm>
+#include <numeric>
+
+#include "messages/codec/record.hpp"
 
 namespace cafmq {
 
-void topic_meter::count_out(const group_name& group, std::int64_t messages, std::int64_t bytes) {
+void size_tally::count(std::span<const std::uint8_t> records) {
+  bytes += std::ssize(records);
+  while (!records.empty()) {
+    const std::int64_t size = record_size(records);
+    if (size <= 0 || size > std::ssize(records)) break;
+    const auto at =
+      std::ranges::lower_bound(message_size_limits, size) - message_size_limits.begin();
+    ++counts[static_cast<std::size_t>(at)];
+    records = records.subspan(static_cast<std::size_t>(size));
+  }
+}
+
+std::int64_t size_tally::messages() const { return std::reduce(counts.begin(), counts.end()); }
+
+void topic_meter::count_in(message_type type, const size_tally& stored) {
   std::lock_guard lock{mutex_};
-  out_[group].add(messages, bytes);
+  auto& sum = in_[type];
+  sum.bytes += stored.bytes;
+  for (std::size_t i = 0; i < sum.counts.size(); ++i)
+    sum.counts[i] += stored.counts[i];
+}
+
+void topic_meter::count_out(const group_name& group, queue_id queue, queue_offset next,
+                            std::int64_t messages, std::int64_t bytes) {
+  std::lock_guard lock{mutex_};
+  auto& sum = out_[group];
+  sum.messages += messages;
+  sum.bytes += bytes;
+  sum.next[queue] = next;
+}
+
+queue_offset topic_meter::given(const group_name& group, queue_id queue) const {
+  std::lock_guard lock{mutex_};
+  const auto reader = out_.find(group);
+  if (reader == out_.end()) return {};
+  const auto found = reader->second.next.find(queue);
+  return found == reader->second.next.end() ? queue_offset{} : found->second;
 }
 
 void topic_meter::forget(const group_name& group) {
@@ -15,13 +52,12 @@ void topic_meter::forget(const group_name& group) {
 }
 
 void topic_meter::add_to(broker_traffic& sum) const {
-  for (std::size_t type = 0; type < in_.size(); ++type)
-    if (const auto& stored = in_[type]; stored.messages > 0)
-      sum.topics.push_back(
-        {topic_, {}, stored.messages, stored.bytes, static_cast<message_type>(type)});
+  if (rolled_back_ > 0) sum.rolled_back[topic_] = rolled_back_;
   std::lock_guard lock{mutex_};
-  for (const auto& [group, given] : out_)
-    sum.topics.push_back({topic_, group, given.messages, given.bytes});
+  for (const auto& [type, stored] : in_)
+    sum.topics.push_back({topic_, {}, stored.messages(), stored.bytes, type, stored.counts});
+  for (const auto& [group, read] : out_)
+    sum.topics.push_back({topic_, group, read.messages, read.bytes});
 }
 
 std::shared_ptr<topic_meter> traffic_table::of(const topic_name& topic) {

@@ -7,21 +7,20 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <vector>
 
 #include "messages/figures.hpp"
 
 namespace cafmq {
 
-/// Messages of one kind since the start. Any thread may add and read.
-struct traffic {
-  std::atomic<std::int64_t> messages{0};
-  std::atomic<std::int64_t> bytes{0};
+/// Messages by their size.
+struct size_tally {
+  size_counts counts{};
+  std::int64_t bytes = 0;
 
-  void add(std::int64_t count, std::int64_t size) {
-    messages.fetch_add(count, std::memory_order_relaxed);
-    bytes.fetch_add(size, std::memory_order_relaxed);
-  }
+  void count(std::span<const std::uint8_t> records);
+  std::int64_t messages() const;
 };
 
 /// What went into one topic, and out of it to each group. Any thread may use it.
@@ -29,17 +28,29 @@ class topic_meter {
 public:
   explicit topic_meter(topic_name topic) : topic_(std::move(topic)) {}
 
-  traffic& in(message_type type) { return in_[static_cast<std::size_t>(type)]; }
-  void count_out(const group_name& group, std::int64_t messages, std::int64_t bytes);
+  void count_in(message_type type, const size_tally& stored);
+  /// `next`: where the group reads on in the queue.
+  void count_out(const group_name& group, queue_id queue, queue_offset next, std::int64_t messages,
+                 std::int64_t bytes);
+  void count_rollback() { ++rolled_back_; }
+  /// Behind what was read for the group last; 0: nothing was.
+  queue_offset given(const group_name& group, queue_id queue) const;
   void forget(const group_name& group);
   /// What was stored comes first, then the groups, sorted.
   void add_to(broker_traffic& sum) const;
 
 private:
+  struct reading {
+    std::int64_t messages = 0;
+    std::int64_t bytes = 0;
+    std::map<queue_id, queue_offset> next;
+  };
+
   const topic_name topic_;
-  std::array<traffic, static_cast<std::size_t>(message_type::priority) + 1> in_;
+  std::atomic<std::int64_t> rolled_back_{0};
   mutable std::mutex mutex_;
-  std::map<group_name, traffic> out_;
+  std::map<message_type, size_tally> in_;
+  std::map<group_name, reading> out_;
 };
 
 /// The meters of a broker's topics. Any thread may use it.

@@ -93,6 +93,10 @@ struct topic_lag {
   topic_name topic;
   std::int64_t messages = 0;
   wall_time_ms waiting_since = 0; ///< when the oldest of them was stored; 0: unknown
+
+  // These stay in the process.
+  std::int64_t ready = 0;       ///< of the messages: not yet read for a member
+  wall_time_ms ready_since = 0; ///< when the oldest of these was stored; 0: unknown
 };
 CAFMQ_INSPECT(topic_lag, topic, messages, waiting_since)
 
@@ -167,9 +171,15 @@ struct group_queue {
   wall_time_ms waiting_since = 0; ///< when the oldest unconsumed message was stored; 0: none waits
   std::int64_t unmoved_ms = 0;    ///< since the offset moved last, while messages wait
 
+  // These stay in the process.
+  queue_offset given{};         ///< behind what was read for a member last
+  wall_time_ms ready_since = 0; ///< when the message at `first_ready` was stored; 0: unknown
+
   /// The oldest message that is not consumed yet; `max` when there is none.
   queue_offset first_waiting() const { return std::min(std::max(committed, min), max); }
   std::int64_t lag() const { return max - first_waiting(); }
+  /// The oldest message that no member has got yet; `max` when there is none.
+  queue_offset first_ready() const { return std::clamp(given, first_waiting(), max); }
 };
 CAFMQ_INSPECT(group_queue, queue, owner, committed, max, min, waiting_since, unmoved_ms)
 
@@ -243,7 +253,10 @@ CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flu
               disk_used_percent)
 
 /// Answer: `broker_status`.
-struct get_broker_status {};
+struct get_broker_status {
+  /// False: the store is shown as the log has reported it last. It stays in the process.
+  bool asks_log = true;
+};
 CAFMQ_INSPECT_EMPTY(get_broker_status)
 
 struct broker_status {

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "messages/ids.hpp"
@@ -47,18 +48,27 @@ CAFMQ_INSPECT(machine_status, clock, open_files, open_files_max, memory_bytes, c
 struct get_traffic {};
 CAFMQ_INSPECT_EMPTY(get_traffic)
 
+/// The size classes of stored messages, in bytes (RocketMQ: BrokerMetricsManager.java).
+inline constexpr std::array<std::int64_t, 6> message_size_limits = {1 << 10, 4 << 10, 512 << 10,
+                                                                    1 << 20, 2 << 20, 4 << 20};
+/// Messages of each class, and then the larger ones.
+using size_counts = std::array<std::int64_t, message_size_limits.size() + 1>;
+
 struct topic_traffic {
   topic_name topic;
   group_name group{}; ///< who was given them; empty: they were stored
   std::int64_t messages = 0;
   std::int64_t bytes = 0;
-  /// Of those that were stored. It stays in the process: others get a sum of each type, without it.
+
+  // Of stored messages. These stay in the process: others get a sum of each type, without its name.
   message_type type = message_type::any;
+  size_counts sizes{};
 };
 CAFMQ_INSPECT(topic_traffic, topic, group, messages, bytes)
 
 struct broker_traffic {
   std::vector<topic_traffic> topics;
+  std::map<topic_name, std::int64_t> rolled_back{}; ///< transactions; it stays in the process
 };
 CAFMQ_INSPECT(broker_traffic, topics)
 

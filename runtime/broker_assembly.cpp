@@ -72,13 +72,18 @@ auto queue_maker(const broker_config& config, const std::shared_ptr<const store_
 auto group_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const log_past& past, const broker_parts& of,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader](
-           caf::actor_system& in, group_progress stored, const group_host_handle& host_of) {
-    auto group_actor =
-      spawn_consumer_group(in, config,
-                           {stored.group, std::move(stored.offsets), metadata, host_of,
-                            [view](const local_queue& queue) { return view->offsets(queue); },
-                            clock, past, cold, std::move(stored.owners), std::move(stored.popped)});
+  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
+          counters = of.counters](caf::actor_system& in, group_progress stored,
+                                  const group_host_handle& host_of) {
+    const auto given = [counters, group = stored.group](const local_queue& queue) {
+      const auto meter = counters->topics.find(queue.topic);
+      return meter ? meter->given(group, queue.id) : queue_offset{};
+    };
+    auto group_actor = spawn_consumer_group(
+      in, config,
+      {stored.group, std::move(stored.offsets), metadata, host_of,
+       [view](const local_queue& queue) { return view->offsets(queue); }, clock, past, cold,
+       std::move(stored.owners), std::move(stored.popped), given});
     owned->push_back(group_actor.address());
     return group_actor;
   };
@@ -129,8 +134,8 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
 auto transactions_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                         const broker_parts& of,
                         const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
-          home = of.home](caf::actor_system& in, const transaction_host_handle& broker) {
+  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader, home = of.home,
+          counters = of.counters](caf::actor_system& in, const transaction_host_handle& broker) {
     const auto end = [view](std::string_view topic) {
       return view->max({{std::string{topic}}, {0}});
     };
@@ -138,7 +143,8 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
       in, config,
       {broker, metadata, cold, clock,
        [view](const pull_messages& pull) { return view->read_resident(pull); }, end,
-       [view] { return view->deletions(); }, end(half_topic), due_bytes_max(config.store), home});
+       [view] { return view->deletions(); }, end(half_topic), due_bytes_max(config.store), home,
+       [counters](const topic_name& topic) { counters->topics.of(topic)->count_rollback(); }});
     owned->push_back(made.address());
     return made;
   };

@@ -3,6 +3,7 @@
 #include <caf/scoped_actor.hpp>
 #include <utility>
 
+#include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/actor_system.hpp"
 #include "runtime/machine.hpp"
@@ -11,10 +12,24 @@ namespace cafmq {
 
 namespace {
 
+/// A log whose report is later than this hangs.
+constexpr std::chrono::seconds report_delay_max{1};
+
 template <class Answer, class Asked>
 std::optional<Answer> answer_of(Asked& asked) {
   std::optional<Answer> heard;
   asked.receive([&](Answer& answer) { heard = std::move(answer); }, [](const caf::error&) {});
+  return heard;
+}
+
+/// A broker that refuses has no groups: it is a slave, and another one tells their lag.
+template <class Asked>
+std::optional<group_list> groups_in(Asked& asked) {
+  std::optional<group_list> heard;
+  asked.receive([&](group_list& answer) { heard = std::move(answer); },
+                [&](const caf::error& why) {
+                  if (code_of(why) != errc::request_timeout) heard.emplace();
+                });
   return heard;
 }
 
@@ -26,10 +41,11 @@ void figures_desk::count(broker_figures& found) const {
   found.messages_out = counted.messages_out;
   found.work = counted.work();
   found.traffic = counted.topics.all();
-  found.log_begin = {counted.log_begin};
-  found.log_end = {counted.log_end};
-  found.log_synced = {counted.log_synced};
-  found.accepts_messages = counted.accepts_messages;
+  auto log = counted.log.last();
+  found.store = std::move(log.store);
+  found.oldest_stored = log.oldest_stored;
+  if (const auto now = std::chrono::steady_clock::now(); now > log.next_due)
+    found.age = std::chrono::ceil<std::chrono::milliseconds>(now - log.next_due);
 }
 
 void figures_desk::remember(std::optional<broker_status> status, std::optional<group_list> groups,
@@ -43,11 +59,11 @@ void figures_desk::remember(std::optional<broker_status> status, std::optional<g
   }
   found.status = status_;
   found.groups = groups_;
-  if (status_) found.age = std::chrono::ceil<std::chrono::milliseconds>(now - heard_);
+  if (status_)
+    found.age = std::max(found.age, std::chrono::ceil<std::chrono::milliseconds>(now - heard_));
 }
 
-/// All are asked before any is waited for. A broker's status needs its log, which may hang; its
-/// groups do not.
+/// All are asked before any is waited for. The log is not asked: it may hang with its disk.
 node_figures figures_desk::look(std::chrono::milliseconds patience) {
   visit here;
   node_figures found;
@@ -58,7 +74,7 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
     if (role) asked.emplace(self->request(role, patience, question));
     return asked;
   };
-  auto status = ask(roles_.broker, get_broker_status{});
+  auto status = ask(roles_.broker, get_broker_status{.asks_log = false});
   auto groups = ask(roles_.broker, list_groups{});
   auto cluster = ask(roles_.name_server, get_cluster_info{});
   auto controller = ask(roles_.controller, get_controller_status{});
@@ -66,7 +82,8 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
     count(found.broker.emplace());
     auto heard = answer_of<broker_status>(*status);
     if (!heard) found.silent.emplace_back("broker");
-    remember(std::move(heard), answer_of<group_list>(*groups), *found.broker);
+    if (found.broker->age > report_delay_max) found.silent.emplace_back("store");
+    remember(std::move(heard), groups_in(*groups), *found.broker);
   }
   if (cluster && !(found.cluster = answer_of<cluster_info>(*cluster)))
     found.silent.emplace_back("name server");

@@ -30,13 +30,13 @@ public:
     using namespace std::chrono_literals;
     std::lock_guard lock{mutex_};
     const auto age = std::chrono::steady_clock::now() - begun_;
-    if (!next_.valid() && age > 5s) {
+    if (next_.valid() && next_.wait_for(0s) == std::future_status::ready) last_ = next_.get();
+    const bool is_too_old = last_ == 0 || age > 15s; // nobody has asked for a while
+    if (!next_.valid() && (is_too_old || age > 5s)) {
       begun_ = std::chrono::steady_clock::now();
       next_ = std::async(std::launch::async, count_open_files);
+      if (is_too_old) last_ = next_.get();
     }
-    const bool is_too_old = age > 15s; // nobody has asked for a while
-    if (next_.valid() && (is_too_old || next_.wait_for(0s) == std::future_status::ready))
-      last_ = next_.get();
     return last_;
   }
 

@@ -20,15 +20,15 @@ struct broker_figures {
   std::int64_t messages_out = 0;
   broker_work work;
   broker_traffic traffic;
-  log_position log_begin;
-  log_position log_end;
-  log_position log_synced;
-  bool accepts_messages = true;
+  store_status store;
+  wall_time_ms oldest_stored = 0; ///< 0: the log is empty
 
   // What its actors have said.
   std::optional<broker_status> status; ///< nothing: not a word yet
   std::vector<group_summary> groups;
-  std::chrono::milliseconds age{0}; ///< since they said it
+
+  /// Since they said it, or since the log should have reported, whichever is longer.
+  std::chrono::milliseconds age{0};
 };
 
 struct node_figures {
@@ -36,7 +36,7 @@ struct node_figures {
   std::optional<broker_figures> broker;
   std::optional<cluster_info> cluster;         ///< of its name server
   std::optional<controller_status> controller; ///< of its own
-  /// Roles of this node that have not answered in time, such as "broker".
+  /// Parts of this node that have not answered in time, such as "broker".
   std::vector<std::string> silent{};
 };
 

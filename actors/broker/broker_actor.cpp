@@ -148,7 +148,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::writing, take_endings),
     while_serving(self, service::writing, list_open),
     while_serving(self, service::writing, take_check),
-    [=](const get_broker_status&) { return status(self); },
+    [=](const get_broker_status& query) { return status(self, query); },
     [=](const get_traffic&) { return self->state.parts.counters->topics.all(); },
     [=](const get_settings&) { return self->state.parts.settings; },
     [=](access_request& request) { return ask_for_access(self, request); },

@@ -83,7 +83,7 @@ void count_messages(pointer self) {
   broker.messages_out.count(counters.messages_out, self->clock().now());
 }
 
-caf::result<broker_status> status(pointer self) {
+caf::result<broker_status> status(pointer self, const get_broker_status& query) {
   auto& broker = self->state;
   broker_status result;
   result.cluster = {broker.config.broker_cluster_name};
@@ -102,26 +102,28 @@ caf::result<broker_status> status(pointer self) {
   result.work = broker.parts.counters->work();
   if (broker.parts.machine) result.machine = broker.parts.machine();
   auto promise = self->make_response_promise<broker_status>();
-  self->request(broker.parts.commit_log, caf::infinite, get_store_status{})
-    .then(
-      [=](const store_status& store) mutable {
-        result.store = store;
-        if (auto refused = refused_because(self->state); !refused.empty()) {
-          result.store.accepts_messages = false;
-          result.store.refusal = std::move(refused);
-        }
-        ask_keeper(self, [=](replication_status replication) mutable {
-          result.replication = std::move(replication);
-          count_delayed(self, [=](std::int64_t messages) mutable {
-            result.delayed = messages;
-            count_transactions(self, [=](std::int64_t open) mutable {
-              result.transactions = open;
-              promise.deliver(std::move(result));
-            });
-          });
+  auto complete = [=](const store_status& store) mutable {
+    result.store = store;
+    if (auto refused = refused_because(self->state); !refused.empty()) {
+      result.store.accepts_messages = false;
+      result.store.refusal = std::move(refused);
+    }
+    ask_keeper(self, [=](replication_status replication) mutable {
+      result.replication = std::move(replication);
+      count_delayed(self, [=](std::int64_t messages) mutable {
+        result.delayed = messages;
+        count_transactions(self, [=](std::int64_t open) mutable {
+          result.transactions = open;
+          promise.deliver(std::move(result));
         });
-      },
-      [=](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
+      });
+    });
+  };
+  if (query.asks_log)
+    self->request(broker.parts.commit_log, caf::infinite, get_store_status{})
+      .then(complete, [=](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
+  else
+    complete(broker.parts.counters->log.last().store);
   return promise;
 }
 

@@ -24,11 +24,11 @@ bool is_open_to_clients(const topic_name& topic);
 inline constexpr std::string_view tools_group = "TOOLS_CONSUMER";
 /// Whether this is the group of tools, or a broker's own. Pulls under it need no group and make
 /// none.
+bool is_tools_group(const group_name& group);
+
 /// Answers to requests go there.
 std::string reply_topic_of(const broker_config& config);
 bool is_reply_topic(const topic_name& topic, const broker_config& config);
-
-bool is_tools_group(const group_name& group);
 
 /// The topics a broker has from its first start on (RocketMQ: TopicConfigManager.java): the key for
 /// creating topics by sending, where the configuration allows that; topics named like cluster and

@@ -27,6 +27,8 @@ struct consumer_group_parts {
   /// Members that had queues at another broker of this name. Each gets its own back, if it comes.
   std::vector<queue_owner> former_owners{};
   std::vector<pop_progress> popped{}; ///< what members had popped there
+  /// Behind what was read for the group last; null: nobody knows.
+  std::function<queue_offset(const local_queue&)> given{};
 };
 
 /// Starts a consumer group: it watches its members, shares this broker's queues among them, and

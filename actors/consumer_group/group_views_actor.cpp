@@ -57,6 +57,9 @@ void add_queues(const consumer_group_state& state, group_description& group) {
     const auto bounds = state.parts.bounds(queue);
     group.queues.push_back({queue, state.owners.owner_of(queue).client,
                             state.offsets.find(queue).offset, bounds.max, bounds.min});
+    // What former members had got is ready again.
+    if (state.parts.given && !group.members.empty())
+      group.queues.back().given = state.parts.given(queue);
   }
 }
 

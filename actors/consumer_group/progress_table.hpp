@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "actors/rate_meter.hpp"
@@ -27,22 +28,24 @@ public:
   /// The topic was deleted.
   void forget(const topic_name& topic);
 
-  /// The first messages that wait in these queues, as far as their age is not known yet.
+  /// The first message that waits and the first that is ready, of each queue in which the age of
+  /// one of them is not known yet.
   std::vector<queue_position> unknown_ages(const std::vector<group_queue>& queues) const;
-  /// When these messages were stored; 0: there is no such message. Pre: both have one length.
+  /// When these messages were stored; 0: there is no such message. Other ages in their queues are
+  /// forgotten. Pre: both have one length.
   void learn(const std::vector<queue_position>& messages, const std::vector<wall_time_ms>& stored);
-  /// Fills in `waiting_since` and `unmoved_ms`.
+  /// Fills in `waiting_since`, `ready_since` and `unmoved_ms`.
   void describe(group_queue& queue, time_point now, wall_time_ms wall_now) const;
 
 private:
   struct entry {
     time_point moved;
-    queue_offset message = no_offset; ///< whose age is known
-    wall_time_ms stored = 0;
+    std::map<queue_offset, wall_time_ms> stored{}; ///< two at most
   };
   entry& at(const local_queue& queue) {
     return queues_.try_emplace(queue, entry{start_}).first->second;
   }
+  std::optional<wall_time_ms> store_time(const local_queue& queue, queue_offset message) const;
 
   time_point start_;
   std::map<local_queue, entry> queues_;

@@ -86,15 +86,14 @@ void commit_log_state::note(const send_batch& batch) {
   }
   if (runs.empty() || runs.back().meter != meter || runs.back().type != batch.type)
     runs.push_back({meter, batch.type});
-  runs.back().messages += batch.count;
-  runs.back().bytes += static_cast<std::int64_t>(batch.drafts.size());
+  runs.back().sizes.count(batch.drafts.span());
 }
 
 void commit_log_state::count_stored() {
-  for (const auto& [topic, type, messages, bytes] : runs) {
-    topic->in(type).add(messages, bytes);
-    parts.counters->messages_in += messages;
-    parts.counters->bytes_in += bytes;
+  for (const auto& [topic, type, sizes] : runs) {
+    topic->count_in(type, sizes);
+    parts.counters->messages_in += sizes.messages();
+    parts.counters->bytes_in += sizes.bytes;
   }
 }
 
@@ -164,14 +163,9 @@ void commit_log_state::tell_damage() {
 /// line too many.
 void commit_log_state::tell_change() {
   auto reason = store().refusal();
-  if (parts.counters) {
-    parts.counters->log_begin = store().begin().value;
-    parts.counters->log_end = store().end().value;
-    parts.counters->log_synced = store().synced_end().value;
-    parts.counters->accepts_messages = !reason;
-  }
   if (reason.has_value() == refusing) return;
   refusing = reason.has_value();
+  report();
   if (refusing)
     log::error("store-refuses", "the store takes no messages: ", *reason);
   else
@@ -213,6 +207,14 @@ store_status commit_log_state::status() {
           store().disk_used_percent()};
 }
 
+void commit_log_state::report() {
+  if (!parts.counters) return;
+  const auto last = parts.counters->log.last();
+  auto oldest = last.store.log_min == store().begin() ? last.oldest_stored : 0;
+  if (oldest == 0 && store().end() > store().begin()) oldest = store().view()->oldest_time();
+  parts.counters->log.post({status(), oldest, now() + config.flush_interval_commit_log});
+}
+
 /// The flusher ends first: until then it uses the store's directory, and what it was given to
 /// sync may fail.
 void commit_log_state::stop(caf::error reason) {
@@ -250,6 +252,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
   state.copies = copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit};
   state.start_flusher();
   state.tell_recovery();
+  state.report();
   state.thorough_due = self->clock().now() + config.flush_consume_queue_thorough_interval;
   state.log_flush_due = self->clock().now();
   // What a crash has left waits no second time: the first flush syncs it.
@@ -281,6 +284,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
     [=](const commit_burst&) { self->state.close_burst(); },
     [=](const flush_store& reminder) {
       self->state.flush_tick();
+      self->state.report();
       self->delayed_send(self, self->state.config.flush_interval_commit_log, reminder);
     },
     [=](const clean_store& reminder) {

@@ -50,8 +50,7 @@ struct commit_log_state {
   struct batch_run {
     std::shared_ptr<topic_meter> meter;
     message_type type = message_type::normal;
-    std::int64_t messages = 0;
-    std::int64_t bytes = 0;
+    size_tally sizes{};
   };
 
   log_waiters<waiting_send> sends; // of the open burst, and so are the charges and the runs
@@ -91,6 +90,7 @@ struct commit_log_state {
   void tell_recovery();
   void tell_damage();
   void tell_change();
+  void report();
   void note(const send_batch& batch);
   void count_stored();
   void tell_slow(const waiting_send& send);

@@ -369,6 +369,8 @@ std::int64_t store_view::log_epoch() const { return contents_->epochs.newest(); 
 
 wall_time_ms store_view::newest_time() const { return contents_->newest_time; }
 
+wall_time_ms store_view::oldest_time() const { return store_time(contents_->log.begin()); }
+
 queue_offset store_view::first_rewritten(const local_queue& queue, std::int64_t epoch) const {
   auto found = contents_->queues.find(queue.topic.value, queue.id);
   if (!found) return {};

@@ -66,6 +66,8 @@ public:
   /// When the newest message was stored; 0: there is none. It never goes back, whatever the clock
   /// does.
   wall_time_ms newest_time() const;
+  /// When the oldest message was stored; 0: there is none, or it is damaged. May wait for the disk.
+  wall_time_ms oldest_time() const;
   /// The log is a copy of a master's, which may be longer.
   bool is_copy() const;
   /// The first offset of the queue that may stand for another message now than it did in log epoch

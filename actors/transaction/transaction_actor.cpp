@@ -143,6 +143,10 @@ void judge(pointer self, decisions& all, const record_view& half) {
                 log::one_message{wanted.unique_key, trace_id_in(half.properties)},
                 " is committed, but its topic was deleted; it is gone with it");
     }
+  } else if (state.parts.count_rollback) {
+    const topic_name topic{own_topic_of(half.properties)};
+    if (!state.parts.deletions().covers(topic.value, half.position))
+      state.parts.count_rollback(topic);
   }
   all.endings.push_back({index, half.offset, facts.first, how});
 }

@@ -27,6 +27,7 @@ struct transaction_parts {
   queue_offset former_end;             ///< where the half messages ended before this broker led
   std::size_t batch_bytes_max = 0;     ///< what the log surely takes at once
   caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
+  std::function<void(const topic_name&)> count_rollback{}; ///< null: nobody counts
 };
 
 /// Starts the actor that ends a broker's transactions as their producers say, and asks them when

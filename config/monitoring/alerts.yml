@@ -49,7 +49,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the disk of {{ $labels.node_id }} is {{ $value }} % full"
-          way_out: "From 85 % on messages are deleted before their time. Free space, or lower store.fileReservedTime."
+          way_out: "Above 90 % new messages are refused. Free space, or lower store.fileReservedTime."
       - alert: CafmqSlowSends
         expr: histogram_quantile(0.99, rate(cafmq_send_seconds_bucket[5m])) > 1
         for: 5m
@@ -72,7 +72,7 @@ groups:
           summary: "group {{ $labels.consumer_group }} stands still in {{ $value }} queues"
           way_out: "The console shows at which message. Look at the log of the member that has the queue."
       - alert: CafmqGroupLate
-        expr: rocketmq_consumer_lag_latency > 300000
+        expr: rocketmq_consumer_lag_latency_milliseconds > 300000
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -5,6 +5,7 @@
 #include <limits>
 #include <map>
 #include <prometheus/text_serializer.h>
+#include <span>
 #include <utility>
 
 #include "actors/broker/name_rules.hpp"
@@ -34,15 +35,22 @@ public:
     add(name, help, MetricType::Gauge, std::move(own)).gauge.value = value;
   }
 
-  void durations(const char* name, const char* help, const duration_counts& what) {
-    auto& shown = add(name, help, MetricType::Histogram, {}).histogram;
-    shown.sample_sum = static_cast<double>(what.total_us) / us_a_second;
+  /// `counts` has one more than `limits`. Limits and sum are divided by `unit`.
+  struct classes {
+    std::span<const std::int64_t> limits;
+    std::span<const std::int64_t> counts;
+    std::int64_t sum = 0;
+    double unit = 1;
+  };
+  void histogram(const char* name, const char* help, const classes& what, labels own = {}) {
+    auto& shown = add(name, help, MetricType::Histogram, std::move(own)).histogram;
+    shown.sample_sum = static_cast<double>(what.sum) / what.unit;
     for (std::size_t i = 0; i < what.counts.size(); ++i) {
       shown.sample_count += static_cast<std::uint64_t>(what.counts[i]);
-      const auto& limits = duration_counts::limits_us;
-      shown.bucket.push_back({shown.sample_count, i < limits.size()
-                                                    ? static_cast<double>(limits[i]) / us_a_second
-                                                    : std::numeric_limits<double>::infinity()});
+      shown.bucket.push_back(
+        {shown.sample_count, i < what.limits.size()
+                               ? static_cast<double>(what.limits[i]) / what.unit
+                               : std::numeric_limits<double>::infinity()});
     }
   }
 
@@ -64,6 +72,18 @@ private:
 };
 
 std::string flag(bool value) { return value ? "true" : "false"; }
+
+/// In milliseconds; 0 when the time is not known.
+double age_of(wall_time_ms since, wall_time_ms now) {
+  return since == 0 ? 0 : static_cast<double>(std::max<wall_time_ms>(now - since, 0));
+}
+
+labels group_labels(const std::string& group) {
+  return {{"consumer_group", group}, {"is_system", flag(is_tools_group({group}))}};
+}
+
+/// RocketMQ tells its own disk from tiered storage by these.
+labels store_labels() { return {{"storage_type", "local"}, {"storage_medium", "disk"}}; }
 
 /// The labels of topics and groups on a broker.
 struct name_labels {
@@ -96,16 +116,18 @@ labels name_labels::of(const topic_name& topic, const group_name& group) const {
 }
 
 void add_traffic(family_list& to, const broker_traffic& traffic, const name_labels& names) {
-  std::map<std::string, double> given_up; // by group
-  for (const auto& [topic, group, messages, bytes, type] : traffic.topics) {
+  for (const auto& [topic, group, messages, bytes, type, sizes] : traffic.topics) {
     const auto count = static_cast<double>(messages), size = static_cast<double>(bytes);
     if (group.value.empty()) {
       to.count("rocketmq_messages_in_total", "Messages that were stored", count,
                names.of(topic, type));
       to.count("rocketmq_throughput_in_total", "Bytes of messages that were stored", size,
                names.of(topic, type));
-      if (is_dead_letter_topic(topic))
-        given_up[topic.value.substr(dead_letter_topic_prefix.size())] += count;
+      to.histogram("rocketmq_message_size", "Bytes of each message that was stored",
+                   {message_size_limits, sizes, bytes}, names.of(topic, type));
+      if (type == message_type::transaction && is_open_to_clients(topic))
+        to.count("rocketmq_commit_messages_total", "Transactions that were committed", count,
+                 names.of(topic));
     } else {
       to.count("rocketmq_messages_out_total", "Messages that were given to consumers", count,
                names.of(topic, group));
@@ -113,9 +135,38 @@ void add_traffic(family_list& to, const broker_traffic& traffic, const name_labe
                size, names.of(topic, group));
     }
   }
+  for (const auto& [topic, count] : traffic.rolled_back)
+    to.count("rocketmq_rollback_messages_total", "Transactions that were rolled back",
+             static_cast<double>(count), names.of(topic));
+}
+
+/// Each group begins with 0: Prometheus sees no increase in a counter that begins with 1.
+void add_dead_letters(family_list& to, const broker_figures& broker) {
+  std::map<std::string, std::int64_t> given_up; // by group
+  for (const auto& group : broker.groups)
+    if (group.consumers) given_up[group.group.value] = 0;
+  for (const auto& one : broker.traffic.topics)
+    if (one.group.value.empty() && is_dead_letter_topic(one.topic))
+      given_up[one.topic.value.substr(dead_letter_topic_prefix.size())] += one.messages;
   for (const auto& [group, count] : given_up)
-    to.count("rocketmq_send_to_dlq_messages_total", "Messages that a group has given up", count,
-             {{"consumer_group", group}});
+    to.count("rocketmq_send_to_dlq_messages_total", "Messages that a group has given up",
+             static_cast<double>(count), group_labels(group));
+}
+
+void add_lag(family_list& to, const topic_lag& lag, const labels& whose, wall_time_ms now) {
+  to.gauge("rocketmq_consumer_lag_messages", "Messages that a group has not consumed yet",
+           static_cast<double>(lag.messages), whose);
+  to.gauge("rocketmq_consumer_lag_latency_milliseconds",
+           "Age of the oldest message that a group has not consumed yet",
+           age_of(lag.waiting_since, now), whose);
+  to.gauge("rocketmq_consumer_inflight_messages",
+           "Messages that were read for members, and are not committed yet",
+           static_cast<double>(lag.messages - lag.ready), whose);
+  to.gauge("rocketmq_consumer_ready_messages", "Messages that were not read for a member yet",
+           static_cast<double>(lag.ready), whose);
+  to.gauge("rocketmq_consumer_queueing_latency_milliseconds",
+           "Age of the oldest message that was not read for a member yet",
+           age_of(lag.ready_since, now), whose);
 }
 
 void add_groups(family_list& to, const std::vector<group_summary>& groups, const name_labels& names,
@@ -127,21 +178,16 @@ void add_groups(family_list& to, const std::vector<group_summary>& groups, const
       continue;
     }
     const labels name{{"consumer_group", group.group.value}};
-    to.gauge("rocketmq_consumer_connections", "Members of a consumer group", group.members, name);
+    to.gauge("rocketmq_consumer_connections", "Members of a consumer group", group.members,
+             group_labels(group.group.value));
     to.gauge("cafmq_consumer_stuck_queues",
              "Queues in which messages wait and nothing was consumed for a minute",
              group.stuck_queues, name);
     to.gauge("cafmq_consumer_subscription_sets",
              "Above 1: members of the group subscribe to different messages, and some are lost",
              group.subscription_sets, name);
-    for (const auto& [topic, lag, since] : group.topics) {
-      to.gauge("rocketmq_consumer_lag_messages", "Messages that a group has not consumed yet",
-               static_cast<double>(lag), names.of(topic, group.group));
-      to.gauge("rocketmq_consumer_lag_latency",
-               "Age of the oldest message that a group has not consumed yet, in milliseconds",
-               since == 0 ? 0 : static_cast<double>(std::max<wall_time_ms>(now - since, 0)),
-               names.of(topic, group.group));
-    }
+    for (const auto& lag : group.topics)
+      add_lag(to, lag, names.of(lag.topic, group.group), now);
   }
   to.gauge("rocketmq_producer_connections", "Members of producer groups", producers);
 }
@@ -167,36 +213,45 @@ void add_status(family_list& to, const broker_status& status, wall_time_ms now) 
   to.gauge("rocketmq_half_messages", "Transactions that wait for a decision",
            static_cast<double>(status.transactions));
   to.gauge("rocketmq_timing_messages", "Messages that wait for their delivery time",
-           static_cast<double>(status.delayed));
-  to.gauge("cafmq_disk_used_percent", "Used share of the store's disk",
-           status.store.disk_used_percent);
-  to.gauge("cafmq_store_problems", "Damaged places and others that need an operator",
-           static_cast<double>(status.store.problems.size()));
+           static_cast<double>(status.delayed), store_labels());
   to.gauge("cafmq_uptime_seconds", "Since the broker started",
            static_cast<double>(now - status.started_at) / ms_a_second);
   add_replication(to, status.replication);
 }
 
+void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) {
+  const auto& store = broker.store;
+  to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
+  to.gauge("cafmq_disk_used_percent", "Used share of the store's disk", store.disk_used_percent);
+  to.gauge("cafmq_store_problems", "Damaged places and others that need an operator",
+           static_cast<double>(store.problems.size()));
+  to.gauge("rocketmq_storage_size_bytes", "Bytes of the log",
+           static_cast<double>(store.log_max - store.log_min), store_labels());
+  to.gauge("rocketmq_storage_flush_behind_bytes", "Bytes of the log that are not synced yet",
+           static_cast<double>(store.log_max - store.log_flushed), store_labels());
+  to.gauge("rocketmq_storage_message_reserve_time_milliseconds",
+           "Age of the oldest message in the log", age_of(broker.oldest_stored, now),
+           store_labels());
+}
+
 void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now) {
-  to.gauge("cafmq_accepts_messages", "0: the store refuses messages", broker.accepts_messages);
+  add_store(to, broker, now);
   to.count("cafmq_messages_in_total", "All messages that were stored",
            static_cast<double>(broker.messages_in));
   to.count("cafmq_messages_out_total", "All messages that were read",
            static_cast<double>(broker.messages_out));
-  to.durations(
+  const auto& sends = broker.work.sends;
+  to.histogram(
     "cafmq_send_seconds",
     "From taking a batch of messages until it was acknowledged, disk and slaves included",
-    broker.work.sends);
-  to.gauge("rocketmq_storage_size", "Bytes of the log",
-           static_cast<double>(broker.log_end - broker.log_begin));
-  to.gauge("rocketmq_storage_flush_behind_bytes", "Bytes of the log that are not synced yet",
-           static_cast<double>(broker.log_end - broker.log_synced));
+    {duration_counts::limits_us, sends.counts, sends.total_us, us_a_second});
   to.gauge("cafmq_figures_age_seconds",
            "How old the figures of groups, replication and disk are; above 10, the broker hangs",
            static_cast<double>(broker.age.count()) / ms_a_second);
   name_labels names;
   if (broker.status) names = {broker.status->cluster, broker.status->broker};
   add_traffic(to, broker.traffic, names);
+  add_dead_letters(to, broker);
   add_groups(to, broker.groups, names, now);
   if (broker.status) add_status(to, *broker.status, now);
 }
@@ -222,9 +277,9 @@ std::string metrics_text(const node_figures& figures, wall_time_ms now) {
               static_cast<double>(figures.cluster->missing.size()));
   }
   if (figures.controller) {
-    all.gauge("rocketmq_controller_role", "1: this controller leads",
+    all.gauge("cafmq_controller_leads", "1: this controller leads",
               figures.controller->leader == figures.controller->id);
-    all.gauge("rocketmq_controller_active_broker_num", "Broker names that have a master",
+    all.gauge("cafmq_controller_broker_names", "Broker names whose master the controllers choose",
               static_cast<double>(figures.controller->reigns.size()));
   }
   const auto& machine = figures.machine;

@@ -25,8 +25,8 @@ struct fixture {
 
 TEST_CASE_FIXTURE(fixture, "traffic_table: what was stored, and what each group was given") {
   CHECK(all().empty());
-  orders->in(message_type::normal).add(3, 300);
-  orders->in(message_type::delay).add(1, 100);
+  orders->count_in(message_type::normal, {{3}, 300});
+  orders->count_in(message_type::delay, {{1}, 100});
   pull({"mail"}, 0); // no line for nothing
   CHECK(all().size() == 2);
   pull({"mail"}, 2);
@@ -44,7 +44,7 @@ TEST_CASE_FIXTURE(fixture, "traffic_table: deleted topics and groups do not come
   REQUIRE(all().size() == 1);
   CHECK(all()[0].group.value == "pay");
   counters.topics.forget(topic_name{"orders"});
-  orders->in(message_type::normal).add(1, 1); // a late one
+  orders->count_in(message_type::normal, {{1}, 1}); // a late one
   pull({"pay"}, 1);
   CHECK(all().empty());
   CHECK(counters.topics.find({"orders"}) == nullptr);
@@ -67,4 +67,16 @@ TEST_CASE("duration_meter: a limit belongs to the class below it") {
   CHECK(counts.counts[1] == 2);
   CHECK(counts.counts.back() == 1);
   CHECK(counts.total_us == 3'600'000'091);
+}
+
+TEST_CASE_FIXTURE(fixture, "traffic_table: a group has also got past what its filter leaves out") {
+  pull_messages request;
+  request.group = {"mail"};
+  request.queue = {2};
+  pulled_messages nothing;
+  nothing.next = {40};
+  counters.count_pulled(request, nothing, orders.get());
+  CHECK(orders->given({"mail"}, {2}).value == 40);
+  CHECK(orders->given({"mail"}, {1}).value == 0);
+  CHECK(orders->given({"pay"}, {2}).value == 0);
 }

@@ -152,14 +152,14 @@ tests:
         exp_samples: [] # alertname: CafmqGroupStuck
   - interval: 1m
     input_series:
-      - {series: 'rocketmq_consumer_lag_latency{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",topic="orders",is_system="false",consumer_group="mail",is_retry="false"}', values: '600000x40'}
+      - {series: 'rocketmq_consumer_lag_latency_milliseconds{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",topic="orders",is_system="false",consumer_group="mail",is_retry="false"}', values: '600000x40'}
     promql_expr_test:
       - expr: count(ALERTS{alertname="CafmqGroupLate",alertstate="firing"})
         eval_time: 30m
         exp_samples: [{value: 1}] # alertname: CafmqGroupLate
   - interval: 1m
     input_series:
-      - {series: 'rocketmq_consumer_lag_latency{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",topic="orders",is_system="false",consumer_group="mail",is_retry="false"}', values: '1000x40'}
+      - {series: 'rocketmq_consumer_lag_latency_milliseconds{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",topic="orders",is_system="false",consumer_group="mail",is_retry="false"}', values: '1000x40'}
     promql_expr_test:
       - expr: count(ALERTS{alertname="CafmqGroupLate",alertstate="firing"})
         eval_time: 30m

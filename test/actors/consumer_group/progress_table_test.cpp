@@ -60,6 +60,30 @@ TEST_CASE("progress_table: a topic that is made again begins anew") {
   CHECK(table.unknown_ages({at(0, 1)}).size() == 1);
 }
 
+TEST_CASE("progress_table: messages that members have got still wait, but are not ready") {
+  progress_table table{start};
+  group_description group;
+  auto& queue = group.queues.emplace_back(at(5, 9));
+  const auto look = [&](std::int64_t given) {
+    queue.given = {given};
+    const auto unknown = table.unknown_ages({queue});
+    std::vector<wall_time_ms> times;
+    for (const auto& message : unknown)
+      times.push_back(stored_at + message.offset.value);
+    table.learn(unknown, times);
+    CHECK(table.unknown_ages({queue}).empty());
+    table.describe(queue, start, stored_at);
+    sum_up_queues(group);
+    CHECK(group.summary.waiting_since == stored_at + 5);
+    return group.summary.topics.at(0);
+  };
+  CHECK(look(0).ready == 4);
+  CHECK(look(7).ready == 2);
+  CHECK(look(8).ready_since == stored_at + 8);
+  CHECK(look(9).ready_since == 0);
+  CHECK(look(12).ready == 0); // the log has lost its end
+}
+
 TEST_CASE("group_description: the summary counts what all queues say") {
   group_description group;
   group.queues = {at(5, 7), at(7, 7), at(no_offset.value, 10)};

@@ -439,3 +439,16 @@ TEST_CASE("commit_log: a send that waits for slaves says that it were they") {
   CHECK(heard.lines.back().sentence.find("storing it took 0 ms, waiting for other members 3000 ms")
         != std::string::npos);
 }
+
+TEST_CASE("commit_log: reports how it is without being asked") {
+  log_stage s{flush_disk_type::async_flush};
+  CHECK(s.counters->log.last().oldest_stored == 0);
+  REQUIRE(s.send(batch_of("orders", 0, {"a", std::string(1'024, 'b'), "c"})));
+  CHECK(s.counters->topics.all().topics.at(0).sizes == size_counts{2, 1});
+  s.system.advance(1s);
+  const auto report = s.counters->log.last();
+  CHECK(report.oldest_stored == 1'000);
+  CHECK(report.store.log_max.value == s.counters->bytes_in);
+  CHECK(report.next_due >= s.system.now());
+  CHECK(report.next_due <= s.system.now() + s.config.flush_interval_commit_log);
+}

@@ -24,8 +24,8 @@ TEST_CASE("metrics_text: RocketMQ's names and labels") {
                            {{"%DLQ%mail"}, {}, 2, 200, message_type::normal},
                            {{"%DLQ%mail"}, {}, 1, 100, message_type::fifo},
                            {{"shops"}, {}, 1, 10, message_type::normal}};
-  broker.log_end = {700};
-  broker.log_synced = {600};
+  broker.store.log_max = {700};
+  broker.store.log_flushed = {600};
   broker.work.sends = {{1, 2}, 1'500'000};
   group_summary mail;
   mail.group = {"mail"};
@@ -48,13 +48,14 @@ TEST_CASE("metrics_text: RocketMQ's names and labels") {
   has("rocketmq_messages_in_total", R"(topic="shops",is_system="true",message_type="normal")", "1");
   has("rocketmq_messages_out_total",
       R"(topic="orders",is_system="false",consumer_group="mail",is_retry="false")", "3");
-  has("rocketmq_send_to_dlq_messages_total", R"(consumer_group="mail")", "3");
+  has("rocketmq_send_to_dlq_messages_total", R"(consumer_group="mail",is_system="false")", "3");
   has("rocketmq_consumer_lag_messages",
       R"(topic="orders",is_system="false",consumer_group="mail",is_retry="false")", "2");
-  has("rocketmq_consumer_lag_latency",
+  has("rocketmq_consumer_lag_latency_milliseconds",
       R"(topic="orders",is_system="false",consumer_group="mail",is_retry="false")", "3000");
-  has("rocketmq_consumer_connections", R"(consumer_group="mail")", "2");
-  has("rocketmq_storage_flush_behind_bytes", "", "100");
+  has("rocketmq_consumer_connections", R"(consumer_group="mail",is_system="false")", "2");
+  has("rocketmq_storage_flush_behind_bytes", R"(storage_type="local",storage_medium="disk")",
+      "100");
   has("cafmq_send_seconds_bucket", R"(le="5e-05")", "3");
   has("cafmq_send_seconds_sum", "", "1.5");
   CHECK(holds(text, "# TYPE rocketmq_messages_in_total counter"));
@@ -67,4 +68,12 @@ TEST_CASE("metrics_text: nodes without a broker, and one that has not answered y
   figures = {};
   figures.broker.emplace();
   CHECK(holds(web::metrics_text(figures, 0), R"(cafmq_accepts_messages{node_type="broker"} 1)"));
+}
+
+TEST_CASE("metrics_text: dead letters are counted from 0, so that the first one raises an alert") {
+  node_figures figures;
+  figures.broker.emplace().groups.emplace_back().group = {"mail"};
+  CHECK(holds(web::metrics_text(figures, 0),
+              R"(rocketmq_send_to_dlq_messages_total{node_type="broker",consumer_group="mail",)"
+              R"(is_system="false"} 0)"));
 }
