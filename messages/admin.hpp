@@ -224,8 +224,8 @@ CAFMQ_INSPECT(message_recalled, topic, due)
 /// Messages of a topic with a key, by the key index. Answer: `found_messages`; hash collisions are
 /// still in it, the asker compares.
 struct query_messages {
-  topic_name topic;
-  std::string key; ///< a message key or a unique key
+  topic_name topic; ///< empty: all topics; more than `count_max` messages are an error then
+  std::string key;  ///< a message key or a unique key
   std::int32_t count_max = 32;
   wall_time_ms begin = 0;
   wall_time_ms end = INT64_MAX;

@@ -20,6 +20,49 @@ namespace {
 /// Records that one key query may ask for at most.
 constexpr std::int32_t key_query_count_limit = 1'024;
 
+/// The index knows a key only together with its topic, so each topic needs a question.
+struct key_search {
+  query_messages query;
+  std::vector<topic_config> unasked;
+  caf::typed_response_promise<found_messages> promise;
+  std::size_t open = 0; ///< questions
+  std::int32_t count = 0;
+  byte_block::bytes records{};
+
+  void fail(caf::error why) {
+    if (promise.pending()) promise.deliver(std::move(why));
+  }
+  void add(const found_messages& found) {
+    count += found.count;
+    if (count > query.count_max)
+      return fail(
+        make_error(errc::invalid_parameter, "too many messages have this key; name a topic"));
+    const auto more = found.records.span();
+    records.insert(records.end(), more.begin(), more.end());
+  }
+};
+
+/// Asks for a few topics at a time, so that sends and pulls do not wait behind thousands.
+void search_on(pointer self, const std::shared_ptr<key_search>& search) {
+  constexpr std::size_t at_once = 128;
+  if (!search->promise.pending()) return;
+  if (search->unasked.empty()) {
+    search->promise.deliver(found_messages{search->count, byte_block{std::move(search->records)}});
+    return;
+  }
+  for (; search->open < at_once && !search->unasked.empty(); ++search->open) {
+    search->query.topic = std::move(search->unasked.back().topic);
+    search->unasked.pop_back();
+    self->request(self->state.parts.cold_reader, caf::infinite, search->query)
+      .then(
+        [=](const found_messages& found) {
+          search->add(found);
+          if (--search->open == 0) search_on(self, search);
+        },
+        [=](caf::error& why) { search->fail(std::move(why)); });
+  }
+}
+
 } // namespace
 
 caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& query) {
@@ -58,13 +101,19 @@ caf::result<found_messages> view(pointer self, const view_message& query) {
 
 caf::result<found_messages> find_by_key(pointer self, const query_messages& query) {
   auto& broker = self->state;
-  const auto* topic = open_topic(broker, query.topic);
-  if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
   if (query.key.empty() || query.count_max < 1 || query.begin > query.end)
     return make_error(errc::invalid_parameter,
                       "a key query needs a key, a count and a time span that is not empty");
   auto bounded = query;
   bounded.count_max = std::min(query.count_max, key_query_count_limit);
+  if (query.topic.value.empty()) {
+    auto promise = self->make_response_promise<found_messages>();
+    search_on(self,
+              std::make_shared<key_search>(key_search{bounded, topics_of(broker).all(), promise}));
+    return promise;
+  }
+  const auto* topic = open_topic(broker, query.topic);
+  if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
   return self->delegate(broker.parts.cold_reader, bounded);
 }
 

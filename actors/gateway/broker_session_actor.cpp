@@ -175,6 +175,8 @@ void take_query(session_pointer self, const command& request, const answer_slip&
   query.end = fields.number("endTimestamp");
   if (!fields.is_true("_UNIQUE_KEY_QUERY")) query.count_max = fields.small_number("maxNum");
   if (fields.problem()) return refuse(self, to, fields.problem());
+  if (query.topic.value.empty()) // it would search topics that this user may not read
+    return refuse(self, to, make_error(errc::topic_not_exist, "a key query needs a topic"));
   ask_broker<found_messages>(self, to, std::move(query), [=](const found_messages& found) {
     remoting::answer result{response_code::success, {}, {}};
     const auto now = std::to_string(self->state.parts->clock());

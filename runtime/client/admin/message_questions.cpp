@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -119,24 +120,42 @@ std::vector<received_message> first_with_key(const cluster_questions& cluster,
   return std::move(*first);
 }
 
+std::vector<topic_name> all_topics(const cluster_questions& cluster) {
+  std::vector<topic_name> topics;
+  for (const auto& each : cluster.ask_name_server<topic_overview>(describe_topics{}).topics)
+    if (!each.queues.empty()) topics.push_back(each.topic);
+  return topics;
+}
+
+/// The topics that may have this key. These are all when a broker finds too many, or takes too
+/// long.
+std::vector<topic_name> topics_to_search(const cluster_questions& cluster,
+                                         const std::vector<broker_info>& masters,
+                                         const std::string& key) {
+  std::set<topic_name> topics;
+  for (const auto& answer :
+       cluster.ask_all<found_messages>(masters, cafmq::query_messages{{}, key})) {
+    if (!answer) return all_topics(cluster);
+    for_each_record(answer->records.span(), [&](const record_view& record) {
+      topics.insert(topic_name{std::string{record.topic}});
+    });
+  }
+  return {topics.begin(), topics.end()};
+}
+
 } // namespace
 
 received_message view_message(const cluster_questions& cluster, const std::string& id,
                               const topic_name& topic) {
   if (auto found = at_offset_id(cluster, id)) return std::move(*found);
   // A unique key looks like an offset id, but its address is that of a client.
-  std::vector<topic_name> searched{topic};
-  if (topic.value.empty()) {
-    searched.clear();
-    for (const auto& each : cluster.ask_name_server<topic_overview>(describe_topics{}).topics)
-      if (!each.queues.empty()) searched.push_back(each.topic);
-  }
+  const auto masters = cluster.masters();
+  auto searched = topic.value.empty() ? topics_to_search(cluster, masters, id) : std::vector{topic};
   // First where consumers get it: others hold what waits, has failed, or tells of it.
   std::stable_partition(searched.begin(), searched.end(), [](const topic_name& each) {
     return !is_retry_topic(each) && !is_dead_letter_topic(each) && is_open_to_clients(each)
            && each.value != trace_topic;
   });
-  const auto masters = cluster.masters();
   constexpr std::size_t at_once = 500;
   for (std::span<const topic_name> rest{searched}; !rest.empty();) {
     const auto some = rest.first(std::min(at_once, rest.size()));

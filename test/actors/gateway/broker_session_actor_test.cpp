@@ -157,6 +157,12 @@ TEST_CASE_FIXTURE(session_stage, "broker_session: a broker that cannot tell a gr
   CHECK(code(ask(14, offset)) == response_code::system_busy);
 }
 
+TEST_CASE_FIXTURE(session_stage, "broker_session: a key query cannot search all topics") {
+  const auto* query =
+    R"("topic":"","key":"k","maxNum":"32","beginTimestamp":"0","endTimestamp":"9")";
+  CHECK(code(ask(12, query)) == response_code::topic_not_exist);
+}
+
 TEST_CASE_FIXTURE(session_stage, "broker_session: nothing follows a frame that cannot be read") {
   system.send(session, client_input{std::vector<char>{0, 0, 0, 5, 0, 0, 0, 1, '['}});
   CHECK(ask(9'999, "").empty());

@@ -210,6 +210,25 @@ TEST_CASE_FIXTURE(fixture, "admin: messages are found by id, key, time and offse
   CHECK(stored == 5);
 }
 
+TEST_CASE_FIXTURE(fixture, "admin: a message is found without its topic, among many topics") {
+  std::vector<std::string> ids;
+  for (int i = 0; i < 150; ++i) {
+    auto topic = orders(1);
+    topic.topic = {"topic-" + std::to_string(i)};
+    REQUIRE(cluster.create_topic(topic));
+    send(1, "key", topic.topic.value);
+    ids.push_back(last.msg_id());
+  }
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    const auto found = cluster.view_message(ids[i]);
+    REQUIRE_MESSAGE(found, found.sentence());
+    CHECK(found->topic() == "topic-" + std::to_string(i));
+  }
+  const auto everywhere = cluster.view_message("all"); // too many for one answer
+  REQUIRE_MESSAGE(everywhere, everywhere.sentence());
+  CHECK(everywhere->topic() == "topic-0");
+}
+
 TEST_CASE_FIXTURE(fixture, "admin: to look at messages is no consuming, and makes no group") {
   REQUIRE(cluster.create_topic(orders()));
   send(1, "key-", "orders");
