@@ -18,13 +18,49 @@ const permissions = [
   ['w', 'send only'],
 ];
 const kinds = [
-  ['', 'of all types'],
   ['normal', 'normal'],
   ['fifo', 'fifo: in order by message group'],
   ['delay', 'delay: for a later time'],
   ['transaction', 'transaction'],
   ['priority', 'priority'],
 ];
+
+/// Fields that few people need. Each has the name of its option.
+const rare = (...fields) => fields.map((field) => ({...field, isRare: true}));
+const optionsOf = (fields, values) =>
+  fields.flatMap(({name, is}) => {
+    const [word, value] = [`--${name}`, values[name]];
+    if (is === 'check') return value ? [word] : [];
+    if (is === 'long') return value.split('\n').flatMap((line) => option(word, line));
+    return option(word, is === 'time' ? utc(value) : value);
+  });
+
+const oneBroker = {name: 'broker', label: 'Only on this broker'};
+const brokerChoice = rare(oneBroker, {name: 'cluster', label: 'Only on brokers of this cluster'});
+const queueChoice = rare(oneBroker, {name: 'queue', label: 'Only in this queue', is: 'number'});
+const topicDetails = rare(
+  {name: 'read-queues', label: 'Queues that can be consumed', is: 'number'},
+  {name: 'write-queues', label: 'Queues that can be sent to', is: 'number'},
+  {name: 'order', label: 'Mark it as an order topic', is: 'check'},
+  ...brokerChoice,
+);
+const messageDetails = rare(
+  {name: 'property', label: 'Properties', is: 'long', help: 'Each line is NAME=VALUE.'},
+  {name: 'message-group', label: 'Message group', help: 'Its messages stay in order. A fifo topic needs one.'},
+  {name: 'priority', label: 'Priority', is: 'number'},
+  {name: 'at', label: 'Deliver it at', is: 'time'},
+  {
+    name: 'transaction',
+    label: 'Transaction',
+    is: 'choice',
+    options: [
+      ['', 'none'],
+      ['commit', 'commit it'],
+      ['rollback', 'roll it back'],
+      ['unknown', 'leave it open'],
+    ],
+  },
+);
 
 export const createTopic = () => ({
   title: 'New topic',
@@ -39,18 +75,23 @@ export const createTopic = () => ({
       help: 'This many members of a group can consume it at the same time.',
     },
     {name: 'perm', label: 'Clients may', is: 'choice', options: permissions, value: 'rw'},
-    {name: 'type', label: 'Messages', is: 'choice', options: kinds},
+    {name: 'type', label: 'Messages', is: 'choice', options: [['', 'of all types'], ...kinds]},
+    ...topicDetails,
   ],
-  command: ({topic, queues, perm, type}) => [
+  command: ({topic, queues, perm, type, ...details}) => [
     'topic',
     'create',
     topic,
     ...option('--queues', queues),
     ...(perm === 'rw' ? [] : ['--perm', perm]),
     ...option('--type', type),
+    ...optionsOf(topicDetails, details),
   ],
   then: ({topic}) => go('topic', {topic})(),
 });
+
+const isShrunk = (values, queues) =>
+  [values.queues, values['read-queues']].some((wanted) => wanted !== '' && Number(wanted) < queues);
 
 export const changeTopic = (topic, queues) => ({
   title: `Change ${topic}`,
@@ -65,12 +106,14 @@ export const changeTopic = (topic, queues) => ({
       help: 'With fewer, the last queues get no new messages, and are removed when every group has consumed them.',
     },
     {name: 'perm', label: 'Clients may', is: 'choice', options: [['', 'as now'], ...permissions]},
+    {name: 'type', label: 'Messages', is: 'choice', options: [['', 'as now'], ['mixed', 'of all types'], ...kinds]},
     {
       name: 'drop',
       label: 'Remove queues at once, even with messages that are not consumed yet',
       is: 'check',
-      when: (values) => values.queues !== '' && Number(values.queues) < queues,
+      when: (values) => isShrunk(values, queues),
     },
+    ...topicDetails,
   ],
   command: (values) => [
     'topic',
@@ -78,7 +121,9 @@ export const changeTopic = (topic, queues) => ({
     topic,
     ...option('--queues', values.queues),
     ...option('--perm', values.perm),
-    ...(values.drop === true ? ['--drop-unread'] : []),
+    ...option('--type', values.type),
+    ...(values.drop === true && isShrunk(values, queues) ? ['--drop-unread'] : []),
+    ...optionsOf(topicDetails, values),
   ],
 });
 
@@ -89,7 +134,8 @@ export const deleteTopic = (topic, messages, groups) => ({
   about:
     `${counted(messages, 'message')} will be gone for good` +
     (groups > 0 ? `, and ${counted(groups, 'group')} will find nothing there.` : '.'),
-  command: () => ['topic', 'delete', topic],
+  fields: brokerChoice,
+  command: (values) => ['topic', 'delete', topic, ...optionsOf(brokerChoice, values)],
   then: go('topics'),
 });
 
@@ -102,6 +148,7 @@ export const sendMessage = (topic = '', given = {}) => ({
     {name: 'tag', label: 'Tag', value: given.tag},
     {name: 'key', label: 'Keys', value: given.key},
     {name: 'delay', label: 'Deliver it later', placeholder: '90s, 10m, 2h, 1d'},
+    ...messageDetails,
   ],
   command: (values) => [
     'produce',
@@ -109,6 +156,7 @@ export const sendMessage = (topic = '', given = {}) => ({
     ...option('--tag', values.tag),
     ...option('--key', values.key),
     ...option('--delay', values.delay),
+    ...optionsOf(messageDetails, values),
   ],
   input: ({body}) => `${body.replace(/\n$/, '')}\n`,
 });
@@ -139,14 +187,16 @@ export const moveGroup = (group, topics) => ({
     {name: 'time', label: 'First message stored at or after', is: 'time', when: ({place}) => place === 'time'},
     {name: 'offset', label: 'Offset', is: 'number', value: '0', when: ({place}) => place === 'offset'},
     {name: 'like', label: 'Group', when: ({place}) => place === 'like'},
+    ...queueChoice,
   ],
-  command: ({topic, place, time, offset, like}) => [
+  command: ({topic, place, time, offset, like, ...details}) => [
     'group',
     'reset',
     group,
     '--topic',
     topic,
     ...(place === 'like' ? ['--like', like] : ['--to', {time: utc(time), offset}[place] ?? place]),
+    ...optionsOf(queueChoice, details),
   ],
 });
 

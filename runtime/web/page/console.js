@@ -14,7 +14,7 @@ import {clockTime, setClock} from './text.js';
 import {topicPage, topicsPage} from './topics.js';
 import {timersPage, transactionsPage} from './waiting.js';
 
-/// `load(fields)` asks the node, `draw(answer, fields)` describes the page; `every` so many
+/// `load(fields)` asks the node, `draw(answer, fields)` describes the page; `every` this many
 /// milliseconds it is asked again.
 const pages = {
   '': clusterPage,

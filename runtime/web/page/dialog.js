@@ -56,17 +56,24 @@ const lineOf = (words) => ['cafmq', ...words.map((word) => quoted(String(word)))
 /// `question`: what is asked before a change.
 /// - title, about: for people; `danger`: it destroys something
 /// - verb: what the button says
-/// - fields: {name, label, is, value, options, help, when(values)}; `is`: text, number, choice, check, long,
-///   time
+/// - fields: {name, label, is, value, options, help, isRare, when(values)}; `is`: text, number, choice, check,
+///   long, time; rare ones are shown on request
 /// - command(values): the words of the command; input(values): its standard input
 /// - isShownFirst: the command knows --dry-run, and the dialog shows what it says
 /// - carryOut(values): instead of a command; returns what to tell
 export function askFirst(question) {
   const values = Object.fromEntries((question.fields ?? []).map(({name, value}) => [name, value ?? '']));
-  const state = {problem: '', isBusy: false, shown: '', shownFor: ''};
+  const state = {problem: '', isBusy: false, shown: '', shownFor: '', showsAll: false};
   openDialog(question.title, (close, redraw) => {
     const words = question.command?.(values);
     if (question.isShownFirst) showFirst(words, state, redraw);
+    const fields = (question.fields ?? []).filter(({when}) => !when || when(values));
+    const rare = fields.find(({isRare}) => isRare);
+    const showAll = () => {
+      state.showsAll = true;
+      redraw();
+      document.getElementById(`field-${rare.name}`).focus();
+    };
     return h(
       'form',
       {
@@ -77,7 +84,8 @@ export function askFirst(question) {
         },
       },
       question.about && h('p', null, question.about),
-      (question.fields ?? []).filter(({when}) => !when || when(values)).map((field) => fieldOf(field, values, redraw)),
+      fields.filter(({isRare}) => state.showsAll || !isRare).map((field) => fieldOf(field, values, redraw)),
+      rare && !state.showsAll && h('p', {key: 'more'}, action('More options', showAll)),
       state.shown && h('pre', {class: 'shown', 'aria-live': 'polite'}, state.shown),
       words &&
         h(
