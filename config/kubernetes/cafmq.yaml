@@ -6,6 +6,7 @@ metadata:
   name: cafmq
   labels: {app.kubernetes.io/name: cafmq}
 data:
+  console-users: "" # nobody, until the Secret cafmq-console has a file of this name
   name-server.json: |
     {
       "node": {"trustedNetwork": true},
@@ -20,7 +21,7 @@ data:
         ],
         "controllerStorePath": "/var/lib/cafmq/controller"
       },
-      "console": {"bindAddress": "0.0.0.0", "listenPort": 9880}
+      "console": {"bindAddress": "0.0.0.0", "listenPort": 9880, "usersFile": "/etc/cafmq/console-users"}
     }
   broker.json: |
     {
@@ -153,7 +154,10 @@ spec:
             - {name: store, mountPath: /var/lib/cafmq}
       volumes:
         - name: configuration
-          configMap: {name: cafmq}
+          projected:
+            sources:
+              - configMap: {name: cafmq}
+              - secret: {name: cafmq-console, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: store
