@@ -86,10 +86,6 @@ function(cafmq_compile_together target)
     if(path MATCHES "_actor.cpp$")
       string(APPEND group "_actors")
     endif()
-    # Apart from what clients need: a program that only sends does not carry the broker.
-    if(path MATCHES "^runtime/(node|broker_[a-z]+|controller_role|figures_desk|log_host|failure_report).cpp$")
-      string(APPEND group "_node")
-    endif()
     set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${group})
   endforeach()
 endfunction()
@@ -98,7 +94,7 @@ endfunction()
 # them: cmake/package.cmake makes the library for others of the same objects.
 function(cafmq_folder name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/${name}/*.cpp")
-  list(FILTER sources EXCLUDE REGEX "/runtime/(program|scenario|web)/")
+  list(FILTER sources EXCLUDE REGEX "/runtime/(cli/|testing/|console/|metrics/metrics_text)")
   add_library(cafmq_${name} STATIC ${sources})
   cafmq_compile_together(cafmq_${name} ${sources})
   target_include_directories(cafmq_${name} PUBLIC "${PROJECT_SOURCE_DIR}")
@@ -130,11 +126,13 @@ function(cafmq_compile_quickly target)
 endfunction()
 cafmq_compile_quickly(cafmq_config)
 
-file(GLOB_RECURSE scenario_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/scenario/*.cpp")
-add_library(cafmq_scenario STATIC ${scenario_sources})
-cafmq_compile_together(cafmq_scenario ${scenario_sources})
-cafmq_compile_quickly(cafmq_scenario)
-target_link_libraries(cafmq_scenario PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json)
+# Clusters on virtual time, scenarios and the explorer. Nothing that serves messages depends on it.
+file(GLOB_RECURSE simulator_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/testing/*.cpp")
+add_library(cafmq_simulator STATIC ${simulator_sources})
+cafmq_compile_together(cafmq_simulator ${simulator_sources})
+cafmq_compile_quickly(cafmq_simulator)
+target_link_libraries(cafmq_simulator PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json)
+add_library(cafmq_scenario ALIAS cafmq_simulator)
 
 # The console: pages, figures and probes over HTTP. Its files become parts of the program.
 if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
@@ -142,28 +140,33 @@ if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
   pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
   pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
   find_file(CAFMQ_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED)
-  file(GLOB web_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/web/*.cpp")
-  file(GLOB page_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/web/page/*")
+  file(GLOB web_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/console/*.cpp"
+       "${PROJECT_SOURCE_DIR}/runtime/metrics/metrics_text.cpp")
+  file(GLOB page_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/console/page/*")
   add_library(cafmq_web STATIC ${web_sources})
   cafmq_compile_together(cafmq_web ${web_sources})
   cafmq_compile_quickly(cafmq_web)
-  set_source_files_properties(runtime/web/page_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+  set_source_files_properties(runtime/console/page_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     OBJECT_DEPENDS "${page_files}"
-    COMPILE_DEFINITIONS "CAFMQ_PAGE_DIR=\"${PROJECT_SOURCE_DIR}/runtime/web/page\";CAFMQ_CHART_JS=\"${CAFMQ_CHART_JS}\"")
+    COMPILE_DEFINITIONS "CAFMQ_PAGE_DIR=\"${PROJECT_SOURCE_DIR}/runtime/console/page\";CAFMQ_CHART_JS=\"${CAFMQ_CHART_JS}\"")
   target_link_libraries(cafmq_web PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json
                         PkgConfig::httplib PkgConfig::prometheus crypt)
+
+  # The commands, with main(). Tests link to parts of them.
+  file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/cli/*.cpp")
+  add_library(cafmq_cli STATIC ${cli_sources})
+  cafmq_compile_together(cafmq_cli ${cli_sources})
+  cafmq_compile_quickly(cafmq_cli)
+  set_source_files_properties(runtime/cli/events_page.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+    OBJECT_DEPENDS "${PROJECT_SOURCE_DIR}/docs/events.md"
+    COMPILE_DEFINITIONS "CAFMQ_EVENTS_PAGE=\"${PROJECT_SOURCE_DIR}/docs/events.md\"")
+  target_link_libraries(cafmq_cli PUBLIC cafmq_simulator cafmq_web PRIVATE cafmq_warnings nlohmann_json::nlohmann_json spdlog::spdlog)
 endif()
 
 if(CAFMQ_PROGRAM)
-  file(GLOB program_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/program/*.cpp")
-  add_executable(cafmq_program ${program_sources})
-  cafmq_compile_together(cafmq_program ${program_sources})
+  add_executable(cafmq_program $<TARGET_OBJECTS:cafmq_cli>)
   set_target_properties(cafmq_program PROPERTIES OUTPUT_NAME cafmq RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
-  cafmq_compile_quickly(cafmq_program)
-  set_source_files_properties(runtime/program/events_page.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-    OBJECT_DEPENDS "${PROJECT_SOURCE_DIR}/docs/events.md"
-    COMPILE_DEFINITIONS "CAFMQ_EVENTS_PAGE=\"${PROJECT_SOURCE_DIR}/docs/events.md\"")
-  target_link_libraries(cafmq_program PRIVATE cafmq_scenario cafmq_web cafmq_warnings nlohmann_json::nlohmann_json spdlog::spdlog)
+  target_link_libraries(cafmq_program PRIVATE cafmq_cli)
 endif()
 
 include(cmake/package.cmake)

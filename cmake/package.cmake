@@ -8,7 +8,7 @@ cafmq_write_public_headers("${PROJECT_BINARY_DIR}/include")
 
 # It takes the objects of the folders' libraries, so nothing is compiled twice.
 add_library(cafmq_library $<TARGET_OBJECTS:cafmq_messages> $<TARGET_OBJECTS:cafmq_config> $<TARGET_OBJECTS:cafmq_actors>
-            $<TARGET_OBJECTS:cafmq_runtime> $<TARGET_OBJECTS:cafmq_scenario>)
+            $<TARGET_OBJECTS:cafmq_runtime> $<TARGET_OBJECTS:cafmq_simulator>)
 add_library(cafmq::cafmq ALIAS cafmq_library)
 set_target_properties(cafmq_library PROPERTIES OUTPUT_NAME cafmq EXPORT_NAME cafmq LINKER_LANGUAGE CXX
                       VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})

@@ -4,7 +4,7 @@
 # What programs include by name: <cafmq/producer.hpp>. What these include in turn keeps its folder:
 # <cafmq/messages/ids.hpp>.
 set(public_headers
-  runtime/client/admin.hpp
+  runtime/admin/admin.hpp
   runtime/client/client.hpp
   runtime/client/client_callbacks.hpp
   runtime/client/consumed_queue_state.hpp
@@ -13,9 +13,9 @@ set(public_headers
   runtime/client/push_consumer.hpp
   runtime/client/result.hpp
   runtime/client/simple_consumer.hpp
-  runtime/node.hpp
-  runtime/scenario/test_cluster.hpp
-  actors/log.hpp
+  runtime/node/node.hpp
+  runtime/testing/scenario/test_cluster.hpp
+  actors/support/log.hpp
   config/client_config.hpp
   config/node_config.hpp
   config/version.hpp
@@ -27,21 +27,34 @@ set(public_headers
   messages/send_result.hpp
   messages/topic.hpp
   # for programs with an actor system of their own
-  actors/client/client_actor.hpp
-  actors/consumer/consumer_actor.hpp
-  actors/producer/producer_actor.hpp
-  actors/simple_consumer/simple_consumer_actor.hpp
+  actors/client/routing/client_actor.hpp
+  actors/client/consumer/consumer_actor.hpp
+  actors/client/producer/producer_actor.hpp
+  actors/client/simple_consumer/simple_consumer_actor.hpp
   runtime/net/connector_actor.hpp
   messages/errors.hpp
   messages/handles.hpp
   messages/register_messages.hpp
   messages/type_ids.hpp)
 
+# Installed paths never change. These headers have moved in the repository since they were first installed:
+# "start of the path here=start of the installed path".
+set(moved_headers
+  actors/client/consumer/=actors/consumer/
+  actors/client/producer/=actors/producer/
+  actors/client/client_news.hpp=actors/client_news.hpp
+  actors/support/ports.hpp=actors/ports.hpp
+  runtime/metrics/node_figures.hpp=runtime/node_figures.hpp)
+
 # The name of `header`, a path in this repository, for programs.
 function(cafmq_public_name header result)
   if(header IN_LIST public_headers)
     get_filename_component(header "${header}" NAME)
   endif()
+  foreach(move IN LISTS moved_headers)
+    string(REGEX MATCH "(.+)=(.+)" move "${move}")
+    string(REPLACE "${CMAKE_MATCH_1}" "${CMAKE_MATCH_2}" header "${header}")
+  endforeach()
   set(${result} "cafmq/${header}" PARENT_SCOPE)
 endfunction()
 

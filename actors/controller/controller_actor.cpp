@@ -9,9 +9,9 @@
 #include <optional>
 #include <utility>
 
-#include "actors/controller/raft_node.hpp"
+#include "actors/controller/raft/raft_node.hpp"
 #include "actors/controller/reign_course.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq {

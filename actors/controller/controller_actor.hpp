@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/ports.hpp"
-#include "actors/store/store_directory.hpp"
+#include "actors/broker/store/store_directory.hpp"
+#include "actors/support/ports.hpp"
 #include "config/controller_config.hpp"
 #include "messages/client.hpp"
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "actors/controller/raft_codec.hpp"
+#include "actors/controller/raft/raft_codec.hpp"
 
 namespace cafmq {
 

@@ -10,7 +10,7 @@
 
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::name_server {

@@ -12,7 +12,7 @@
 #include <stdexcept>
 #include <unistd.h>
 
-#include "actors/client/client_actor.hpp"
+#include "actors/client/routing/client_actor.hpp"
 #include "config/config_check.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/net/connector_actor.hpp"

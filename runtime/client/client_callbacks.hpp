@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/log.hpp"
+#include "actors/support/log.hpp"
 #include "messages/client_events.hpp"
 
 namespace cafmq {

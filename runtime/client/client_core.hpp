@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/ports.hpp"
+#include "actors/support/ports.hpp"
 #include "config/client_config.hpp"
 #include "messages/client.hpp"
 #include "messages/codec/message_id.hpp"
-#include "runtime/actor_system.hpp"
 #include "runtime/client/news_delivery.hpp"
 #include "runtime/client/result.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq {
 

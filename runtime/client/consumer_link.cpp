@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "actors/producer/message_encoder.hpp"
-#include "actors/subscription_expression.hpp"
+#include "actors/client/producer/message_encoder.hpp"
+#include "actors/rules/subscription_expression.hpp"
 #include "config/config_check.hpp"
 #include "runtime/client/local_offsets_actor.hpp"
 

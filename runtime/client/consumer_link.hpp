@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/consumer/consumer_actor.hpp"
+#include "actors/client/consumer/consumer_actor.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/client/consumed_queue_state.hpp"

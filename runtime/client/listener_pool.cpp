@@ -4,8 +4,8 @@
 #include <exception>
 #include <utility>
 
-#include "actors/consumer/batch_sizing.hpp"
-#include "actors/log_redirection.hpp"
+#include "actors/client/consumer/batch_sizing.hpp"
+#include "actors/support/log_redirection.hpp"
 #include "messages/batch_messages.hpp"
 
 namespace cafmq {

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "actors/consumer/shared_batch.hpp"
-#include "actors/log.hpp"
+#include "actors/client/consumer/shared_batch.hpp"
+#include "actors/support/log.hpp"
 #include "messages/received_message.hpp"
 #include "runtime/client/consume_outcome.hpp"
 #include "runtime/client/watched_call.hpp"

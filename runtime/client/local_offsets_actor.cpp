@@ -10,7 +10,7 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
-#include "actors/safe_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq {

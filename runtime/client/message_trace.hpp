@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/ports.hpp"
+#include "actors/support/ports.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "runtime/client/consume_outcome.hpp"
 #include "runtime/client/producer.hpp"

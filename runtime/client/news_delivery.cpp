@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "runtime/console/time_text.hpp"
+#include "runtime/format/time_text.hpp"
 
 namespace cafmq {
 

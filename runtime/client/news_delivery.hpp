@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "actors/client_news.hpp"
+#include "actors/client/client_news.hpp"
 #include "runtime/client/client_callbacks.hpp"
 
 namespace cafmq {

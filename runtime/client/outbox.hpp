@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/producer/outgoing.hpp"
+#include "actors/client/producer/outgoing.hpp"
 
 namespace cafmq {
 

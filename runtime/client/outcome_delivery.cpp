@@ -4,7 +4,7 @@
 #include <exception>
 #include <mutex>
 
-#include "actors/log_redirection.hpp"
+#include "actors/support/log_redirection.hpp"
 
 namespace cafmq {
 

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "actors/log.hpp"
+#include "actors/support/log.hpp"
 #include "messages/send_result.hpp"
 #include "runtime/client/outbox.hpp"
 #include "runtime/client/result.hpp"

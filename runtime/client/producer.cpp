@@ -10,9 +10,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "actors/log_redirection.hpp"
-#include "actors/producer/open_requests.hpp"
-#include "actors/producer/producer_actor.hpp"
+#include "actors/client/producer/open_requests.hpp"
+#include "actors/client/producer/producer_actor.hpp"
+#include "actors/support/log_redirection.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/client/message_trace.hpp"

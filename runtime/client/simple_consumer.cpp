@@ -7,9 +7,9 @@
 #include <mutex>
 #include <utility>
 
-#include "actors/producer/message_encoder.hpp"
-#include "actors/simple_consumer/simple_consumer_actor.hpp"
-#include "actors/subscription_expression.hpp"
+#include "actors/client/producer/message_encoder.hpp"
+#include "actors/client/simple_consumer/simple_consumer_actor.hpp"
+#include "actors/rules/subscription_expression.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/client/client_core.hpp"

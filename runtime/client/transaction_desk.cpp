@@ -4,7 +4,7 @@
 #include <exception>
 #include <utility>
 
-#include "actors/log.hpp"
+#include "actors/support/log.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq {

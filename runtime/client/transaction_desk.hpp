@@ -7,7 +7,7 @@
 #include <mutex>
 #include <vector>
 
-#include "actors/producer/transaction_endings.hpp"
+#include "actors/client/producer/transaction_endings.hpp"
 #include "messages/received_message.hpp"
 
 namespace cafmq {

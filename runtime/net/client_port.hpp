@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/gateway/client_link.hpp"
+#include "actors/gateway/remoting/client_link.hpp"
 #include "runtime/net/shared_port.hpp"
 #include "runtime/net/tls_session.hpp"
 

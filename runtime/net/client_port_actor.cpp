@@ -12,15 +12,15 @@
 #include <unistd.h>
 #include <utility>
 
-#include "actors/log.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/link_doorman.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/tls_session.hpp"
-#include "runtime/socket_host.hpp"
+#include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
 

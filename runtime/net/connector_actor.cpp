@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <utility>
 
-#include "actors/safe_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"

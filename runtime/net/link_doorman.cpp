@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include <utility>
 
-#include "actors/log.hpp"
+#include "actors/support/log.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/message_id.hpp"
 #include "runtime/net/file_limit.hpp"

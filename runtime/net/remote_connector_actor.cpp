@@ -13,9 +13,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "actors/remote/remote_broker_actor.hpp"
-#include "actors/remote/remote_name_server_actor.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/client/remoting/remote_broker_actor.hpp"
+#include "actors/client/remoting/remote_name_server_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/remoting/frame.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/net/dial.hpp"

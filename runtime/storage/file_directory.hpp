@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/store/store_directory.hpp"
+#include "actors/broker/store/store_directory.hpp"
 #include "runtime/storage/disk_reserve.hpp"
 
 namespace cafmq {

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <string>
 
-#include "actors/store/store_directory.hpp"
+#include "actors/broker/store/store_directory.hpp"
 
 namespace cafmq {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "actors/metadata_store/metadata_files.hpp"
+#include "actors/broker/metadata_store/metadata_files.hpp"
 
 namespace cafmq {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/store/store_directory.hpp"
+#include "actors/broker/store/store_directory.hpp"
 
 namespace cafmq {
 

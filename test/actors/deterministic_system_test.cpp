@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 #include <vector>
 
-#include "actors/load.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/broker/load.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/name_server.hpp"
 #include "support/deterministic_system.hpp"
 

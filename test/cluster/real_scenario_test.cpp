@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "messages/errors.hpp"
-#include "runtime/scenario/play.hpp"
-#include "runtime/scenario/real/real_stage.hpp"
+#include "runtime/testing/scenario/play.hpp"
+#include "runtime/testing/scenario/real/real_stage.hpp"
 #include "support/child_process.hpp"
 #include "support/places.hpp"
 

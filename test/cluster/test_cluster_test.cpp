@@ -4,7 +4,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "runtime/scenario/test_cluster.hpp"
+#include "runtime/testing/scenario/test_cluster.hpp"
 #include "support/places.hpp"
 
 namespace cafmq {

@@ -4,8 +4,8 @@
 
 #include <cstdlib>
 
-#include "actors/gateway/pull_translation.hpp"
-#include "actors/gateway/send_translation.hpp"
+#include "actors/gateway/remoting/pull_translation.hpp"
+#include "actors/gateway/remoting/send_translation.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/frame.hpp"
 

@@ -9,10 +9,10 @@
 #include <memory>
 #include <string>
 
-#include "actors/gateway/broker_session_actor.hpp"
+#include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "messages/remoting/codes.hpp"
 #include "messages/remoting/command.hpp"
-#include "runtime/simulation/simulated_cluster.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace {
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/consumer/stored_records.hpp"
+#include "actors/client/consumer/stored_records.hpp"
 #include "messages/batch_messages.hpp"
 #include "messages/codec/compression.hpp"
 

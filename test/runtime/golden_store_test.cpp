@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "actors/store/message_store.hpp"
+#include "actors/broker/store/message_store.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/properties.hpp"

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "messages/errors.hpp"
-#include "runtime/scenario/play.hpp"
-#include "runtime/scenario/story_file.hpp"
-#include "runtime/scenario/virtual/virtual_stage.hpp"
+#include "runtime/testing/scenario/play.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 #include "support/places.hpp"
 
 namespace {

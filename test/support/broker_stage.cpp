@@ -2,10 +2,10 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
-#include "actors/metadata_store/metadata_store_actor.hpp"
+#include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "actors/broker/producer_group/producer_group_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
-#include "actors/producer_group/producer_group_actor.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "support/refusals.hpp"
 
 namespace cafmq::test {

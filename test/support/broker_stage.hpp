@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/broker/broker_actor.hpp"
+#include "actors/broker/dispatch/broker_actor.hpp"
 #include "messages/handles.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/simulation/deterministic_system.hpp"
+#include "runtime/testing/simulation/deterministic_system.hpp"
 
 namespace cafmq::test {
 

@@ -6,8 +6,8 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <utility>
 
-#include "actors/consumer/stored_records.hpp"
-#include "actors/safe_actor.hpp"
+#include "actors/client/consumer/stored_records.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 #include "support/refusals.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/simulation/faulty_directory.hpp"
+#include "runtime/testing/simulation/faulty_directory.hpp"
 
 namespace cafmq::test {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/simulation/memory_files.hpp"
+#include "runtime/testing/simulation/memory_files.hpp"
 
 namespace cafmq::test {
 

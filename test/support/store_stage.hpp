@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/store/message_store.hpp"
+#include "actors/broker/store/message_store.hpp"
 #include "messages/codec/properties.hpp"
 
 namespace cafmq::test {

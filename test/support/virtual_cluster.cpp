@@ -6,7 +6,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <doctest/doctest.h>
 
-#include "actors/safe_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/batch_messages.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

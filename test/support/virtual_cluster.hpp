@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "actors/consumer/consumer_actor.hpp"
+#include "actors/client/consumer/consumer_actor.hpp"
 #include "config/broker_config.hpp"
 #include "messages/client_consuming.hpp"
-#include "runtime/simulation/simulated_cluster.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/faulty_directory.hpp"
 

@@ -17,14 +17,22 @@ SHELL_HEADERS = re.compile(r"caf/(event_based_actor|typed_event_based_actor|stat
 IMPURE = re.compile(r"\b(std::this_thread|std::thread\b|std::chrono::(system|steady)_clock::now|::now\(\)|std::random_device|"
                     r"std::getenv|std::ofstream|std::ifstream|std::cout|std::cerr|printf\()")
 # The state of the log sink is process-wide by nature; the safe defaults belong to every actor shell.
-PURE_EXCEPTIONS = {"actors/log.cpp", "actors/safe_actor.hpp"}
+PURE_EXCEPTIONS = {"actors/support/log.cpp", "actors/support/safe_actor.hpp"}
+SHARED = ("actors/support/", "actors/rules/")
+ALSO_ALLOWED = [
+    ("actors/broker/", "actors/broker/store/store_view.hpp"),
+    ("actors/controller/", "actors/controller/raft/"),
+    ("actors/gateway/", "actors/security/"),
+    (("actors/broker/", "actors/controller/", "actors/security/"), "actors/broker/store/store_directory.hpp"),
+]
+SIMULATOR_USERS = ("runtime/testing/", "runtime/cli/")
 
 SEVERITIES = ["debug", "info", "warn", "error"]
 EVENT_SECTIONS = {"Errors": "error", "Warnings": "warn", "Information": "info", "Details": "debug"}
 EVENT = re.compile(r'\b(debug|info|warn|error)[(,]\s*"([a-z]+(?:-[a-z]+)+)"')
 
-PUBLIC_HEADERS = ["runtime/node.hpp", "runtime/scenario/test_cluster.hpp"] + [f"runtime/client/{name}.hpp" for name in (
-    "admin", "client", "producer", "pull_consumer", "push_consumer")]
+PUBLIC_HEADERS = ["runtime/node/node.hpp", "runtime/admin/admin.hpp", "runtime/testing/scenario/test_cluster.hpp"] + [
+    f"runtime/client/{name}.hpp" for name in ("client", "producer", "pull_consumer", "push_consumer")]
 
 
 def tracked(*patterns):
@@ -50,6 +58,12 @@ def long_functions(text):
                 if number - start + 1 > FUNCTION_LINES_MAX:
                     yield start, number - start + 1
                 start = None
+
+
+def may_include(path, include):
+    """A folder of actors/ may use the shared folders, its own files, and those of its parent folders."""
+    return (include.startswith(SHARED) or Path(include).parent in Path(path).parents
+            or any(path.startswith(user) and include.startswith(used) for user, used in ALSO_ALLOWED))
 
 
 def faults_of(path):
@@ -79,11 +93,12 @@ def faults_of(path):
         shell = re.search(r"_actor\.(hpp|cpp)$", path)
         if layer == "actors" and SHELL_HEADERS.search(include) and not shell and path not in PURE_EXCEPTIONS:
             yield f"{path}: includes {include}: only *_actor files touch CAF's actors; move the decision out of the shell"
-        if layer == "actors" and target == "actors":
-            role, own = include.split("/")[1], path.split("/")[1]
-            if "/" in include[7:] and "/" in path[7:] and role != own and not re.search(
-                    r"^actors/store/(store_view|log_device|store_directory)\.hpp$", include):
-                yield f"{path}: includes {include}: role folders meet through messages/, not through each other"
+        if layer == "actors" and target == "actors" and not may_include(path, include):
+            yield f"{path}: includes {include}: roles meet through messages/; a rule that several need goes to actors/rules/"
+        if include.startswith("runtime/testing/") and layer == "runtime" and not path.startswith(SIMULATOR_USERS):
+            yield f"{path}: includes {include}: only commands and tests may depend on the simulator"
+    if re.fullmatch(r"(actors|runtime)/[^/]+", path):
+        yield f"{path}: belongs to no subsystem: move it into a folder"
     if layer == "actors" and path not in PURE_EXCEPTIONS and not re.search(r"_actor\.(hpp|cpp)$", path):
         for match in IMPURE.finditer(code):
             line = code[:match.start()].count("\n") + 1

@@ -2,7 +2,7 @@
 #include <map>
 #include <string>
 
-#include "runtime/simulation/simulated_cluster.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
 
 using namespace cafmq;
 using namespace std::chrono_literals;

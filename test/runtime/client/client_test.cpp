@@ -10,7 +10,7 @@
 
 #include "runtime/client/producer.hpp"
 #include "runtime/client/push_consumer.hpp"
-#include "runtime/node.hpp"
+#include "runtime/node/node.hpp"
 #include "support/child_process.hpp"
 
 using namespace cafmq;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "runtime/client/producer.hpp"
-#include "runtime/node.hpp"
+#include "runtime/node/node.hpp"
 
 namespace cafmq::test {
 

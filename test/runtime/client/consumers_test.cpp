@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "runtime/client/admin.hpp"
+#include "runtime/admin/admin.hpp"
 #include "runtime/client/consumer_fixture.hpp"
 #include "runtime/client/push_consumer.hpp"
 #include "support/child_process.hpp"

@@ -7,7 +7,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "actors/consumer/stored_records.hpp"
+#include "actors/client/consumer/stored_records.hpp"
 #include "runtime/client/listener_pool.hpp"
 
 using namespace cafmq;

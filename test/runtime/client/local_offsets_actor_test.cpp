@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "messages/type_ids.hpp"
-#include "runtime/actor_system.hpp"
 #include "runtime/client/local_offsets_actor.hpp"
+#include "runtime/system/actor_system.hpp"
 #include "support/child_process.hpp"
 
 using namespace cafmq;

@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "actors/log_redirection.hpp"
+#include "actors/support/log_redirection.hpp"
 #include "runtime/client/news_delivery.hpp"
 
 using namespace cafmq;

@@ -8,12 +8,12 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
-#include "runtime/actor_system.hpp"
-#include "runtime/client/admin.hpp"
+#include "runtime/admin/admin.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/push_consumer.hpp"
 #include "runtime/net/publish.hpp"
-#include "runtime/node.hpp"
+#include "runtime/node/node.hpp"
+#include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
 using namespace cafmq;

@@ -5,7 +5,7 @@
 #include <set>
 #include <thread>
 
-#include "runtime/client/admin.hpp"
+#include "runtime/admin/admin.hpp"
 #include "runtime/client/consumer_fixture.hpp"
 #include "runtime/client/simple_consumer.hpp"
 

@@ -9,7 +9,7 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_port.hpp"
-#include "runtime/node.hpp"
+#include "runtime/node/node.hpp"
 
 namespace cafmq::test {
 namespace {

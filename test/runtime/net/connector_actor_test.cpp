@@ -5,10 +5,10 @@
 #include <unistd.h>
 
 #include "messages/type_ids.hpp"
-#include "runtime/actor_system.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/publish.hpp"
+#include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
 using namespace cafmq;

@@ -20,13 +20,13 @@
 #include <utility>
 #include <vector>
 
-#include "actors/log.hpp"
+#include "actors/support/log.hpp"
 #include "messages/type_ids.hpp"
-#include "runtime/actor_system.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/file_limit.hpp"
 #include "runtime/net/publish.hpp"
 #include "runtime/net/shared_port.hpp"
+#include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
 namespace cafmq::test {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/store/message_store.hpp"
+#include "actors/broker/store/message_store.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/store_dump.hpp"
 #include "runtime/storage/store_inspection.hpp"

@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "actors/store/message_store.hpp"
+#include "actors/broker/store/message_store.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "support/small_disk.hpp"
 #include "support/store_stage.hpp"

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <vector>
 
-#include "actors/store/message_store.hpp"
+#include "actors/broker/store/message_store.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/store_inspection.hpp"
 #include "runtime/storage/store_mending.hpp"

@@ -1,0 +1,429 @@
+#include "actors/broker/consumer_group/consumer_group_actor.hpp"
+
+#include <caf/actor_addr.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/actor_system.hpp>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+#include "actors/broker/consumer_group/group_choosers_actor.hpp"
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/consumer_group/group_resets_actor.hpp"
+#include "actors/broker/consumer_group/group_views_actor.hpp"
+#include "actors/rules/heartbeat.hpp"
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq {
+
+namespace {
+
+using namespace consumers;
+using farewell = ownership_table::farewell;
+
+/// A revision is this many times a wall time in milliseconds: a new group actor begins above all
+/// that the one before it gave, unless that gave more than a thousand a millisecond all its life.
+constexpr std::int64_t revisions_per_ms = 1'000;
+
+/// Who sends, as the member that `client` names; a sign of life.
+group_member hear(pointer self, const client_id& client) {
+  auto& state = self->state;
+  auto known = state.tickets.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  group_member who{client, known == state.tickets.end() ? 0 : known->second};
+  state.owners.hear(who, self->clock().now());
+  state.membership.hear(client, who.process, self->clock().now());
+  return who;
+}
+
+void push_assignment(pointer self, const group_member& who) {
+  auto& state = self->state;
+  auto to = state.processes.find(who.process);
+  auto assigned = state.owners.assignment_of(who);
+  if (assigned.revision == 0 || to == state.processes.end()) return;
+  queue_assignment letter{state.parts.group, state.broker, assigned.revision, {}};
+  for (auto& queue : assigned.queues) {
+    const auto [committed, history] = state.offsets.find(queue);
+    letter.queues.push_back({std::move(queue), committed, history});
+  }
+  self->send(to->second, std::move(letter));
+}
+
+} // namespace
+
+void consumers::schedule_rebalance(pointer self) {
+  if (self->state.is_rebalance_due) return;
+  self->state.is_rebalance_due = true;
+  self->send(self, rebalance{});
+}
+
+void consumers::tell(pointer self, const ownership_table::news& news) {
+  for (const auto& who : news)
+    push_assignment(self, who);
+  if (move_free_queues(self)) schedule_rebalance(self);
+  wake_pops(self);
+  save_soon(self);
+}
+
+namespace {
+
+/// Sees to it that overdue queues are taken in time. Reminders cannot be taken back, so one is only
+/// added where it is the earliest.
+void watch_deadline(pointer self) {
+  auto& state = self->state;
+  auto next = state.owners.next_deadline();
+  if (!next || (state.overdue_check && *state.overdue_check <= *next)) return;
+  state.overdue_check = next;
+  self->delayed_send(self, *next - self->clock().now(), take_overdue{});
+}
+
+/// Waits until the broker has told the queues of all topics: a member that comes back to a new
+/// group actor would else lose its queues for a moment.
+void share_out(pointer self) {
+  auto& state = self->state;
+  state.is_rebalance_due = false;
+  for (const auto& [topic, subscription] : state.membership.subscriptions())
+    if (!state.queues.knows(topic)) return;
+  auto sharers = state.membership.sharers();
+  std::vector<group_member> members;
+  for (const auto& sharer : sharers)
+    members.push_back(sharer.member());
+  const auto now = self->clock().now();
+  const auto held = state.former.hold(members, now);
+  auto fixed = state.owners.claimed();
+  for (const auto& [queue, who] : held.owners)
+    if (who.client.value.empty()) fixed.insert(queue);
+  auto wanted = state.queues.wanted_owners(sharers, fixed);
+  for (const auto& queue : state.queues.local())
+    if (auto one = held.owners.find(queue); one != held.owners.end() && !fixed.contains(queue))
+      wanted.insert_or_assign(queue, one->second);
+  keep_from_members(state, wanted);
+  tell(self, state.owners.want(members, wanted, now));
+  watch_deadline(self);
+  if (held.is_passing) schedule_rebalance(self);
+}
+
+/// The group's topics are others: asks the broker for their queues.
+void watch_subscriptions(pointer self) {
+  auto& state = self->state;
+  watch_topics wanted;
+  for (const auto& [topic, subscription] : state.membership.subscriptions())
+    wanted.topics.push_back(topic);
+  state.queues.keep(wanted.topics);
+  self->send(state.parts.host, std::move(wanted));
+}
+
+void release_process(pointer self, group_membership::process ticket) {
+  auto& state = self->state;
+  const auto& members = state.membership;
+  if (!members.clients_of(ticket).empty() || !members.replaced_of(ticket).empty()) return;
+  auto process = state.processes.find(ticket);
+  if (process == state.processes.end()) return;
+  auto address = process->second.address();
+  state.processes.erase(process);
+  state.tickets.erase(address);
+  self->demonitor(address);
+}
+
+/// After members went: what was theirs is free.
+void clear_up(pointer self, const std::vector<group_member>& gone, farewell how) {
+  auto& state = self->state;
+  if (gone.empty()) return;
+  for (const auto& who : gone) {
+    state.owners.remove(who, how);
+    settle_commit(self, who);
+    forget_pops_of(self, who.client);
+  }
+  state.is_deserted = how == farewell::silent;
+  save_soon(self);
+  if (state.membership.subscriptions().empty()) watch_subscriptions(self);
+  schedule_rebalance(self);
+  tell_choosing_members(self, members_changed{state.parts.group});
+}
+
+/// The client is back in another process. What the former one has is asked back from it as from any
+/// other owner, so that the two are never at work in one queue.
+void replace(pointer self, const group_member& former) {
+  auto& state = self->state;
+  log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
+            " again from another process, which takes the place of the first");
+  self->send(state.processes.at(former.process), member_replaced{state.parts.group, state.broker});
+}
+
+caf::result<group_joined> join(pointer self, const join_consumer_group& request) {
+  auto& state = self->state;
+  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  if (!address) return make_error(errc::invalid_parameter, "a join request needs a sender");
+  auto who = hear(self, request.client);
+  const auto is_known = who.process != 0;
+  if (!is_known) who.process = state.next_ticket;
+  auto joined = state.membership.join(request, who.process, self->clock().now());
+  if (!joined) return joined.error();
+  if (!is_known) {
+    ++state.next_ticket;
+    state.tickets[address] = who.process;
+    state.processes[who.process] = caf::actor_cast<group_member_handle>(self->current_sender());
+    self->monitor(address);
+  }
+  if (joined->replaced) replace(self, {request.client, *joined->replaced});
+  if (joined->is_new || joined->replaced)
+    tell_choosing_members(self, members_changed{state.parts.group});
+  if (joined->is_new) log::info("member-joined", request.client, " joins group ", request.group);
+  if (joined->changed_topics) watch_subscriptions(self);
+  auto warning = state.membership.wishes().disagreement(request.group, request.client);
+  if (joined->disagrees) log::warn("subscriptions-differ", warning, log::about(request.group));
+  if (joined->changed_topics || joined->changed_shares)
+    schedule_rebalance(self);
+  else
+    push_assignment(self, who); // in case that an earlier one got lost
+  return group_joined{state.owners.assignment_of(who).revision, state.heartbeat,
+                      std::move(warning)};
+}
+
+caf::result<group_left> leave(pointer self, const leave_consumer_group& request) {
+  auto& state = self->state;
+  const auto who = hear(self, request.client);
+  auto member = state.membership.members().find(request.client);
+  if (state.membership.was_replaced(who.client, who.process))
+    state.membership.forget_replaced(who.client, who.process);
+  else if (member != state.membership.members().end() && member->second.sender == who.process)
+    state.membership.leave(request.client);
+  else
+    return group_left{};
+  log::info("member-left", request.client, " leaves group ", request.group);
+  clear_up(self, {who}, farewell::left);
+  release_process(self, who.process);
+  return group_left{};
+}
+
+void bury(pointer self, const caf::actor_addr& address) {
+  auto& state = self->state;
+  auto known = state.tickets.find(address);
+  if (known == state.tickets.end()) return;
+  const auto process = known->second;
+  state.processes.erase(process);
+  state.tickets.erase(known);
+  std::vector<group_member> gone;
+  for (const auto& client : state.membership.replaced_of(process)) {
+    state.membership.forget_replaced(client, process);
+    gone.push_back({client, process});
+  }
+  for (const auto& client : state.membership.clients_of(process)) {
+    state.membership.leave(client);
+    gone.push_back({client, process});
+    log::info("member-died", client, " of group ", state.parts.group,
+              " died; its queues go to the others");
+  }
+  clear_up(self, gone, farewell::silent);
+}
+
+void expire(pointer self) {
+  auto& state = self->state;
+  std::map<client_id, group_membership::process> senders;
+  for (const auto& [client, member] : state.membership.members())
+    senders[client] = member.sender;
+  std::vector<group_member> silent;
+  for (const auto& client : state.membership.expire(self->clock().now())) {
+    silent.push_back({client, senders.at(client)});
+    log::warn("member-expired", client, " of group ", state.parts.group,
+              " was silent for too long; its queues go to the others");
+  }
+  clear_up(self, silent, farewell::silent);
+  for (const auto& who : silent)
+    release_process(self, who.process);
+}
+
+/// A member whose program names its queues takes part in nothing but offsets.
+bool names_its_queues(const consumer_group_state& state, const client_id& client) {
+  auto member = state.membership.members().find(client);
+  return member != state.membership.members().end() && !takes_part(member->second.sharing)
+         && !is_choosing(state, client);
+}
+
+/// A commit by a member whose queue was taken from it is from before that, and has no effect. One
+/// that counts messages which the log has lost is told where the group goes on.
+bool commit(pointer self, const group_member& who, const std::vector<queue_position>& positions) {
+  auto& state = self->state;
+  const auto may_all = names_its_queues(state, who.client);
+  auto has_room = true;
+  auto is_set_back = false;
+  for (const auto& position : positions) {
+    if (!may_all && !state.owners.may_commit(who, position.queue)) continue;
+    const auto before = state.offsets.find(position.queue).offset;
+    const auto outcome = state.offsets.commit(position);
+    const auto after = state.offsets.find(position.queue).offset;
+    if (after != before)
+      state.progress.consumed(position.queue, before, after, self->clock().now());
+    has_room = has_room && outcome != offset_table::outcome::no_room;
+    is_set_back = is_set_back || outcome == offset_table::outcome::set_back;
+  }
+  if (state.offsets.has_changes()) save_soon(self);
+  if (is_set_back) push_assignment(self, who);
+  return has_room;
+}
+
+void release(pointer self, const release_queues& notice) {
+  const auto who = hear(self, notice.client);
+  commit(self, who, notice.queues);
+  std::vector<local_queue> queues;
+  for (const auto& position : notice.queues)
+    queues.push_back(position.queue);
+  tell(self, self->state.owners.release(who, queues));
+}
+
+/// The topic was deleted. Its queues are shared out anew once their owners have given them back.
+void forget(pointer self, const topic_name& topic) {
+  auto& state = self->state;
+  tell(self, state.owners.forget(topic, self->clock().now()));
+  watch_deadline(self);
+  schedule_rebalance(self);
+  state.progress.forget(topic);
+  state.former.forget(topic);
+  forget_popped(self, topic);
+  if (state.offsets.forget(topic))
+    self->send(state.parts.metadata_store, forget_offsets{topic, state.parts.group});
+}
+
+void take_from_slow_owners(pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  if (state.overdue_check && *state.overdue_check <= now) state.overdue_check.reset();
+  tell(self, state.owners.expire(now));
+  watch_deadline(self);
+}
+
+/// For a member that chooses its queues itself; false when it has to ask again.
+bool claim(pointer self, const group_member& who, const local_queue& queue) {
+  if (self->state.resets.contains(queue)) return false;
+  auto& owners = self->state.owners;
+  const auto former = owners.owner_of(queue);
+  if (former != who && is_choosing(self->state, former.client) && !owners.is_locked(queue))
+    tell(self, owners.release(former, {queue}));
+  const auto outcome = owners.claim(who, queue, self->clock().now());
+  tell(self, outcome.told);
+  watch_deadline(self);
+  return outcome.is_granted;
+}
+
+/// Only a queue's owner may lock it; one that has to give it back may keep its lock until it has.
+/// A member names all queues that it has: so a lost `release_queues` does not hold one for ever.
+locked_queues lock(pointer self, const lock_queues& request) {
+  const auto who = hear(self, request.client);
+  auto& owners = self->state.owners;
+  if (is_choosing(self->state, who.client))
+    for (const auto& queue : request.queues)
+      claim(self, who, queue);
+  else
+    tell(self, owners.keep_only(who, request.queues));
+  locked_queues result;
+  for (const auto& queue : request.queues)
+    if (self->state.owners.lock(who, queue)) result.queues.push_back(queue);
+  return result;
+}
+
+void begin(pointer self, const broker_config& config, consumer_group_parts& parts) {
+  auto& state = self->state;
+  state.broker = {config.broker_name};
+  state.heartbeat = heartbeat_of(config);
+  state.membership = group_membership{config};
+  state.queues = cluster_queues{state.broker};
+  state.owners =
+    ownership_table{{config.queue_release_timeout, config.rebalance_lock_max_live_time},
+                    parts.clock() * revisions_per_ms};
+  state.offsets = offset_table{parts.committed, parts.past};
+  state.progress = progress_table{self->clock().now()};
+  state.parts = std::move(parts);
+  state.parts.committed.clear();
+  await_former_owners(self, config);
+}
+
+void stop(pointer self, caf::error why) {
+  save(self);
+  save_pops(self);
+  self->state.parts.cold_reader = nullptr; // who looks at the group is answered at once
+  end_round(self);
+  self->state.parts = {};        // the host holds this actor
+  self->state.processes.clear(); // and so may its members
+  self->quit(std::move(why));
+}
+
+inbox::behavior_type consumer_group_actor(pointer self, const broker_config& config,
+                                          consumer_group_parts parts) {
+  make_safe(self);
+  self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
+  self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
+  begin(self, config, parts);
+  const auto scan = config.scan_not_active_channel_interval;
+  self->delayed_send(self, scan, expire_silent{});
+  return {
+    [=](const join_consumer_group& request) { return join(self, request); },
+    [=](const leave_consumer_group& request) { return leave(self, request); },
+    [=](const release_queues& notice) { release(self, notice); },
+    [=](const commit_offsets& request) -> caf::result<offsets_committed> {
+      const auto who = hear(self, request.client);
+      const auto has_room = commit(self, who, request.positions);
+      settle_commit(self, who);
+      if (has_room) return offsets_committed{};
+      return make_error(errc::system_busy, "group " + request.group.value + " keeps offsets of "
+                                             + std::to_string(offset_table::queues_max)
+                                             + " queues and no more");
+    },
+    [=](const fetch_offsets& query) -> caf::result<committed_offsets> {
+      committed_offsets result;
+      for (const auto& queue : query.queues)
+        result.positions.push_back(self->state.offsets.position_of(queue));
+      return result;
+    },
+    [=](const lock_queues& request) -> caf::result<locked_queues> { return lock(self, request); },
+    [=](const unlock_queues& notice) {
+      const auto who = hear(self, notice.client);
+      for (const auto& queue : notice.queues)
+        self->state.owners.unlock(who, queue);
+      if (is_choosing(self->state, who.client)) // it leaves them to others
+        tell(self, self->state.owners.release(who, notice.queues));
+      save_soon(self);
+    },
+    [=](const topic_queues_changed& news) {
+      if (!self->state.membership.subscriptions().contains(news.topic)) return;
+      self->state.queues.set(news.topic, news.queues);
+      schedule_rebalance(self);
+    },
+    [=](const forget_topic& letter) { forget(self, letter.topic); },
+    [=](const merge_progress& theirs) { merge(self, theirs); },
+    [=](const reset_offsets& request) { return reset(self, request); },
+    [=](const describe_group& request) { return describe(self, request.fresh); },
+    [=](const get_group_summary& request) { return summarize(self, request.fresh); },
+    [=](pop_messages& wanted) { return pop(self, wanted); },
+    [=](const settle_popped& request) { return settle_pops(self, request); },
+    [=](expire_silent) {
+      expire(self);
+      keep_popped_queues(self);
+      self->delayed_send(self, scan, expire_silent{});
+    },
+    [=](rebalance) { share_out(self); },
+    [=](take_overdue) { take_from_slow_owners(self); },
+    [=](save_changes) { save(self); },
+    [=](end_commit_round) { end_round(self); },
+    [=](save_popped_soon) {
+      self->state.pops.is_save_due = false;
+      save_pops(self);
+    },
+    [=](const look_at_popped& reminder) { look_at_pops(self, reminder); },
+    [=](const claim_queue& wanted) {
+      const auto who = hear(self, wanted.client);
+      return queue_claimed{claim(self, who, wanted.queue)};
+    },
+    [=](const choose_queues& wanted) { return choose(self, wanted); },
+  };
+}
+
+} // namespace
+
+consumer_group_handle spawn_consumer_group(caf::actor_system& system, const broker_config& config,
+                                           consumer_group_parts parts) {
+  return caf::actor_cast<consumer_group_handle>(
+    system.spawn(consumer_group_actor, config, std::move(parts)));
+}
+
+} // namespace cafmq

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "actors/broker/log_past.hpp"
+#include "actors/support/ports.hpp"
+#include "config/broker_config.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+}
+
+namespace cafmq {
+
+/// What a consumer group of a broker is built from.
+struct consumer_group_parts {
+  group_name group;
+  std::vector<queue_position> committed; ///< stored offsets
+  metadata_store_handle metadata_store;
+  group_host_handle host;                                 ///< asked for the queues of topics
+  std::function<queue_bounds(const local_queue&)> bounds; ///< for the lag in descriptions
+  wall_clock clock;
+  log_past past{};                  ///< what has become of offsets of earlier lives of the log
+  cold_reader_handle cold_reader{}; ///< knows how old messages are; null: nobody does
+  /// Members that had queues at another broker of this name. Each gets its own back, if it comes.
+  std::vector<queue_owner> former_owners{};
+  std::vector<pop_progress> popped{}; ///< what members had popped there
+  /// Behind what was read for the group last; null: nobody knows.
+  std::function<queue_offset(const local_queue&)> given{};
+};
+
+/// Starts a consumer group: it watches its members, shares this broker's queues among them, and
+/// keeps their offsets and locks. Changed offsets go to the metadata store within 100 ms and when
+/// an exit message ends it.
+///
+/// After its death a new one starts from the stored offsets; members come back with their next
+/// heartbeat. Revisions of assignments go on growing, because they begin at the wall time.
+consumer_group_handle spawn_consumer_group(caf::actor_system& system, const broker_config& config,
+                                           consumer_group_parts parts);
+
+} // namespace cafmq

@@ -1,0 +1,136 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "actors/broker/consumer_group/cluster_queues.hpp"
+#include "actors/broker/consumer_group/commit_round.hpp"
+#include "actors/broker/consumer_group/consumer_group_actor.hpp"
+#include "actors/broker/consumer_group/former_owners.hpp"
+#include "actors/broker/consumer_group/group_membership.hpp"
+#include "actors/broker/consumer_group/offset_table.hpp"
+#include "actors/broker/consumer_group/ownership_table.hpp"
+#include "actors/broker/consumer_group/popped_queue.hpp"
+#include "actors/broker/consumer_group/progress_table.hpp"
+#include "messages/choosing_members.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::consumers {
+
+// Reminders to itself.
+struct expire_silent {};    ///< look for silent members
+struct rebalance {};        ///< share out anew; behind all that waits in the mailbox now
+struct take_overdue {};     ///< some queue is not released in time
+struct save_changes {};     ///< offsets to the metadata store
+struct end_commit_round {}; ///< who looks at the group has waited long enough
+struct save_popped_soon {}; ///< what is popped, to the metadata store
+struct look_at_popped {     ///< some deliveries in this topic, or waits for messages, are over
+  topic_name topic;
+  caf::actor_clock::time_point at;
+};
+
+} // namespace cafmq::consumers
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::expire_silent)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::rebalance)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::take_overdue)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::save_changes)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::end_commit_round)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::save_popped_soon)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::look_at_popped)
+
+namespace cafmq::consumers {
+
+using inbox =
+  extended_handle<consumer_group_handle, void(expire_silent), void(rebalance), void(take_overdue),
+                  void(save_changes), void(end_commit_round), void(save_popped_soon),
+                  void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues)>;
+
+/// An operator waits until the group has been moved in these queues.
+struct group_reset {
+  std::set<local_queue> open;
+  caf::typed_response_promise<offsets_committed> promise;
+};
+
+/// Queues whose messages are popped, and who waits for some.
+struct popped_state {
+  enum class reading : std::uint8_t { nothing, what_is_there, news };
+
+  struct one_queue {
+    popped_queue content;
+    std::uint64_t number = 0; ///< another one each time that popping begins
+    reading reads = reading::nothing;
+    bool is_reading_again = false;
+    bool is_changed = false;     ///< since the last `commit_pops`
+    std::uint64_t empty_for = 0; ///< there was nothing new when this pop came
+    /// The broker does not let reads wait for news (longPollingEnable): the next one is then.
+    popped_queue::time_point rests_until{};
+  };
+  struct waiting_pop {
+    pop_messages wanted;
+    caf::typed_response_promise<popped_messages> promise;
+    popped_queue::time_point until;
+    std::uint64_t number = 0;
+  };
+
+  std::map<local_queue, one_queue> queues;
+  /// The oldest first. Members are alike: while there is nothing for that, there is nothing for
+  /// any.
+  std::map<topic_name, std::deque<waiting_pop>> waiting;
+  std::map<topic_name, message_filter> filters; ///< the last member to ask says them
+  std::map<topic_name, popped_queue::time_point> reminders;
+  std::uint64_t last_number = 0;
+  std::size_t turn = 0; ///< which queue comes first
+  popped_queue::time_point last_pop{};
+  wall_time_ms last_since = 0; ///< as in `pop_progress`
+  bool is_unsaved = false;
+  bool is_save_due = false;
+};
+
+/// The inside of a consumer group actor. consumer_group_actor.cpp has members, queues and offsets,
+/// group_pops_actor.cpp messages that are given out one by one, group_views_actor.cpp what is shown
+/// of all that, group_resets_actor.cpp what operators change.
+struct consumer_group_state {
+  static inline const char* name = "consumer_group";
+
+  consumer_group_parts parts;
+  broker_name broker;
+  std::chrono::milliseconds heartbeat{0}; ///< what members are asked for
+  group_membership membership;
+  cluster_queues queues;
+  ownership_table owners;
+  former_owners former;
+  std::vector<queue_owner> saved_owners; ///< as the metadata store knows them
+  bool is_deserted = false; ///< its last members did not say goodbye: they may still be at work
+  offset_table offsets;
+  progress_table progress;
+  /// Who joined members, monitored while one of them is in, or was replaced and still lives.
+  std::map<caf::actor_addr, group_membership::process> tickets;
+  std::map<group_membership::process, group_member_handle> processes;
+  group_membership::process next_ticket = 1;
+  bool is_rebalance_due = false; ///< a reminder is under way; likewise the next two
+  bool is_save_due = false;
+  std::optional<ownership_table::time_point> overdue_check;
+  std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
+  std::vector<group_reset> waiting_resets;
+  popped_state pops;
+  commit_round round;
+  /// Those who look at the group, and wait for the members' commits.
+  std::vector<std::function<void(const group_description&)>> onlookers;
+};
+
+using pointer = inbox::stateful_pointer<consumer_group_state>;
+
+void schedule_rebalance(pointer self);
+/// Whenever a queue may have another owner than before, or may be locked.
+void tell(pointer self, const ownership_table::news& news);
+
+} // namespace cafmq::consumers

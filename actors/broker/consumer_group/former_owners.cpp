@@ -1,0 +1,50 @@
+#include "actors/broker/consumer_group/former_owners.hpp"
+
+#include <algorithm>
+
+namespace cafmq {
+
+former_owners::former_owners(const std::vector<queue_owner>& owners, time_limits limits,
+                             time_point now)
+    : settled_(now + limits.settling), unlocked_(now + limits.locked) {
+  for (const auto& one : owners)
+    queues_.insert_or_assign(one.queue, former{one.client, one.is_locked});
+}
+
+former_owners::held_queues former_owners::hold(const std::vector<group_member>& members,
+                                               time_point now) {
+  std::map<client_id, group_member> present;
+  for (const auto& who : members)
+    present.insert_or_assign(who.client, who);
+  const bool all_are_back = std::all_of(queues_.begin(), queues_.end(), [&](const auto& one) {
+    return present.contains(one.second.client);
+  });
+  const bool is_settling = now < settled_ && !all_are_back;
+  held_queues held;
+  std::erase_if(queues_, [&](const auto& one) {
+    const auto& [queue, owner] = one;
+    const auto back = present.find(owner.client);
+    if (back != present.end()) {
+      held.owners.emplace(queue, back->second);
+      held.is_passing = held.is_passing || !is_settling;
+      return !is_settling;
+    }
+    if (!is_settling && !(owner.is_locked && now < unlocked_)) return true;
+    held.owners.emplace(queue, group_member{});
+    return false;
+  });
+  return held;
+}
+
+void former_owners::forget(const topic_name& topic) {
+  std::erase_if(queues_, [&](const auto& one) { return one.first.topic == topic; });
+}
+
+std::vector<queue_owner> former_owners::waiting() const {
+  std::vector<queue_owner> result;
+  for (const auto& [queue, owner] : queues_)
+    result.push_back({queue, owner.client, owner.is_locked});
+  return result;
+}
+
+} // namespace cafmq

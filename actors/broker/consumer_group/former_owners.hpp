@@ -1,0 +1,57 @@
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <vector>
+
+#include "actors/rules/group_member.hpp"
+#include "messages/message.hpp"
+#include "messages/replication.hpp"
+
+namespace cafmq {
+
+/// Who had the queues of a group before it began here: at another member of the broker's name, or
+/// before its actor died. The members come back one after the other, and each gets its own queues
+/// first. So nothing moves without need, and a queue that is consumed in order never has two at
+/// work.
+class former_owners {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  struct time_limits {
+    /// How long all queues wait for members to come back.
+    std::chrono::milliseconds settling{3'000}; ///< `hold` gives up some after it
+    /// How long a locked queue waits for its owner, as for one that has fallen silent.
+    std::chrono::milliseconds locked{60'000}; ///< likewise
+  };
+
+  former_owners() = default;
+  former_owners(const std::vector<queue_owner>& owners, time_limits limits, time_point now);
+
+  struct held_queues {
+    /// These are not shared out now: each is for its former owner, or for nobody while that is
+    /// away.
+    std::map<local_queue, group_member> owners;
+    /// Some have their owner back, and may move from the next round on.
+    bool is_passing = false;
+  };
+  /// What the next round has to leave alone, now that these are the members. Queues that nobody has
+  /// to wait for any more are forgotten.
+  held_queues hold(const std::vector<group_member>& members, time_point now);
+  void forget(const topic_name& topic);
+
+  /// All that are not given back yet, sorted.
+  std::vector<queue_owner> waiting() const;
+
+private:
+  struct former {
+    client_id client;
+    bool is_locked = false;
+  };
+
+  std::map<local_queue, former> queues_;
+  time_point settled_{};
+  time_point unlocked_{};
+};
+
+} // namespace cafmq

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <caf/actor_cast.hpp>
+
+#include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+#include "messages/choosing_members.hpp"
+
+namespace cafmq::consumers {
+
+inline bool is_choosing(const consumer_group_state& state, const client_id& client) {
+  const auto member = state.membership.members().find(client);
+  return member != state.membership.members().end()
+         && member->second.sharing.strategy == choosing_strategy;
+}
+
+/// Everybody pops, from all brokers. What failed before anybody popped lies in a retry topic of the
+/// group, which is shared out among these members, as RocketMQ's clients would do it.
+caf::result<chosen_queues> choose(pointer self, const choose_queues& wanted);
+
+/// Tells all members that choose their queues themselves. These are sessions of the gateway, so
+/// they live in this process.
+template <class News>
+void tell_choosing_members(pointer self, const News& news) {
+  using choosing_handle = typed_handle<void(News)>;
+  const auto& state = self->state;
+  for (const auto& [client, member] : state.membership.members()) {
+    const auto process = state.processes.find(member.sender);
+    if (member.sharing.strategy == choosing_strategy && process != state.processes.end()
+        && process->second.node() == self->node())
+      self->send(caf::actor_cast<choosing_handle>(process->second), news);
+  }
+}
+
+} // namespace cafmq::consumers

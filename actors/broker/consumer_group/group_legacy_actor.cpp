@@ -1,0 +1,87 @@
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
+
+namespace cafmq::consumers {
+
+namespace {
+
+/// Gathers the commits of a moment into one letter. The metadata store itself writes every
+/// flushConsumerOffsetInterval.
+constexpr std::chrono::milliseconds save_delay{100};
+/// Thousands of messages may be popped at a time, and all are told.
+constexpr std::chrono::seconds popped_save_delay{1};
+
+void tell_offsets(pointer self) {
+  auto& state = self->state;
+  if (!state.offsets.has_changes()) return;
+  self->send(state.parts.metadata_store,
+             save_offsets{state.parts.group, state.offsets.take_changes()});
+}
+
+/// For the next leader of the group. When all members are lost at once, it is more likely that this
+/// broker is cut off: they go on elsewhere, with the queues that they had.
+void tell_owners(pointer self) {
+  auto& state = self->state;
+  if (state.is_deserted && state.membership.members().empty()) return;
+  auto owners = state.owners.owners();
+  for (auto& one : state.former.waiting())
+    if (state.owners.state_of(one.queue) == ownership_table::state::free)
+      owners.push_back(std::move(one));
+  std::sort(owners.begin(), owners.end(),
+            [](const auto& x, const auto& y) { return x.queue < y.queue; });
+  if (owners == state.saved_owners) return;
+  state.saved_owners = owners;
+  self->send(state.parts.metadata_store, save_owners{state.parts.group, std::move(owners)});
+}
+
+} // namespace
+
+void save_soon(pointer self) {
+  if (std::exchange(self->state.is_save_due, true)) return;
+  self->delayed_send(self, save_delay, save_changes{});
+}
+
+void save(pointer self) {
+  auto& state = self->state;
+  state.is_save_due = false;
+  commit_pops(self);
+  if (state.pops.is_unsaved && !std::exchange(state.pops.is_save_due, true))
+    self->delayed_send(self, popped_save_delay, save_popped_soon{});
+  tell_offsets(self);
+  tell_owners(self);
+}
+
+void merge(pointer self, const merge_progress& theirs) {
+  auto& state = self->state;
+  const auto rule =
+    theirs.is_newer ? offset_table::precedence::theirs : offset_table::precedence::higher;
+  for (const auto& one : theirs.groups) {
+    if (one.group != state.parts.group) continue;
+    for (const auto& position : one.offsets) {
+      if (!state.offsets.merge(position, rule)) continue;
+      state.progress.moved(position.queue, self->clock().now());
+      end_popping(self, position.queue);
+    }
+    for (const auto& popped : one.popped) // as the metadata store has it now
+      if (!state.pops.queues.contains(popped.queue)) state.parts.popped.push_back(popped);
+  }
+  if (state.offsets.has_changes()) save_soon(self);
+}
+
+void await_former_owners(pointer self, const broker_config& config) {
+  auto& state = self->state;
+  const auto& owners = state.parts.former_owners;
+  if (owners.empty()) return;
+  const former_owners::time_limits limits{.locked = config.rebalance_lock_max_live_time};
+  state.former = former_owners{owners, limits, self->clock().now()};
+  state.saved_owners = owners;
+  self->delayed_send(self, limits.settling, rebalance{});
+  if (std::any_of(owners.begin(), owners.end(), [](const auto& one) { return one.is_locked; }))
+    self->delayed_send(self, limits.locked, rebalance{});
+}
+
+} // namespace cafmq::consumers

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+
+namespace cafmq::consumers {
+
+// What a consumer group leaves to its next leader, here or at another member of the broker's name,
+// and what it takes over from the last one.
+
+/// Offsets and owners go to the metadata store within a moment, as far as they have changed.
+void save_soon(pointer self);
+void save(pointer self);
+
+/// The queues of former members wait for them, each for a limited time.
+void await_former_owners(pointer self, const broker_config& config);
+/// What the group has done at another member, while this one seemed dead.
+void merge(pointer self, const merge_progress& theirs);
+
+} // namespace cafmq::consumers

@@ -1,0 +1,101 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "actors/broker/consumer_group/subscription_sets.hpp"
+#include "actors/rules/queue_allocation.hpp"
+#include "config/broker_config.hpp"
+#include "messages/groups.hpp"
+
+namespace cafmq {
+
+/// Who is in a consumer group, and what the group subscribes to.
+///
+/// All members are meant to subscribe alike. When they do not, the latest heartbeat wins for all:
+/// its topics are the group's topics, and of two expressions for a topic that with the newer
+/// version counts (RocketMQ: ConsumerGroupInfo.updateSubscription).
+class group_membership {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+  using process = std::uint64_t; ///< a ticket of the shell for whoever sends
+
+  struct member {
+    process sender = 0;
+    message_model model = message_model::clustering;
+    allocation sharing;
+    time_point last_heartbeat{};
+    time_point last_heard{}; ///< commits count, too
+  };
+
+  struct join_outcome {
+    bool is_new = false;         ///< a member more
+    bool changed_shares = false; ///< who owns which queue has to be found out again
+    bool changed_topics = false; ///< the group has other topics than before
+    bool disagrees =
+      false; ///< it is the first to subscribe to this, and others subscribe otherwise
+    std::optional<process> replaced{}; ///< who had this client id until now
+  };
+
+  explicit group_membership(const broker_config& config = {});
+
+  /// A member joins, or beats. Of two processes with one client id the last to join counts, as with
+  /// RocketMQ: it is the same program that came back, and what it left behind may seem alive for
+  /// minutes. Errors: already_member for the heartbeat of one that was replaced; system_busy beyond
+  /// the limits of members and subscriptions; invalid_parameter for an unknown strategy. After an
+  /// error nothing has changed.
+  caf::expected<join_outcome> join(const join_consumer_group& request, process sender,
+                                   time_point now);
+
+  /// A sign of life. It keeps nobody in the group; only heartbeats do.
+  void hear(const client_id& client, process sender, time_point now);
+
+  /// False when there is no such member.
+  bool leave(const client_id& client);
+
+  /// Whether `client` of `sender` was replaced by another process.
+  bool was_replaced(const client_id& client, process sender) const {
+    return replaced_.contains({sender, client});
+  }
+  /// One that was replaced has left or died; a next join of it is a new one.
+  void forget_replaced(const client_id& client, process sender) {
+    replaced_.erase({sender, client});
+  }
+
+  /// Takes out all members unheard for longer than channelExpiredTimeout.
+  std::vector<client_id> expire(time_point now);
+
+  /// The clients that `sender` joined, without those that were replaced.
+  std::vector<client_id> clients_of(process sender) const;
+  /// Those that were.
+  std::vector<client_id> replaced_of(process sender) const;
+
+  /// Those that share queues: clustering members with a strategy, sorted by client id.
+  std::vector<sharing_member> sharers() const;
+
+  const std::map<client_id, member>& members() const { return members_; }
+  const std::map<topic_name, subscription>& subscriptions() const { return subscriptions_; }
+  message_model model() const { return model_; } ///< as the latest heartbeat says
+  /// What each member subscribes to, of those that have a say.
+  const subscription_sets& wishes() const { return wishes_; }
+
+private:
+  bool subscribe(const std::vector<subscription>& wanted);
+
+  std::chrono::milliseconds silence_max_;
+  std::size_t members_max_;
+  std::map<client_id, member> members_;
+  std::set<std::pair<process, client_id>>
+    replaced_; ///< while they live; at most as many as members
+  std::map<topic_name, subscription> subscriptions_;
+  subscription_sets wishes_;
+  message_model model_ = message_model::clustering;
+};
+
+} // namespace cafmq

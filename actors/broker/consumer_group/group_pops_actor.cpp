@@ -1,0 +1,499 @@
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
+#include "actors/rules/pop_rules.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
+#include "messages/short_epoch.hpp"
+
+namespace cafmq::consumers {
+
+namespace {
+
+using time_point = popped_queue::time_point;
+
+/// Members that pop have no queues of their own; they are shown as their owner together.
+const group_member& popping_members() {
+  static const group_member who{{"members that pop"}, 0};
+  return who;
+}
+
+constexpr const char* reader_of_new = "pops";
+constexpr const char* reader_of_returned = "pops again";
+/// How long a read waits for news before it is repeated.
+constexpr std::chrono::milliseconds news_limit{15'000};
+/// Without members that say so, pops in the last minute count.
+constexpr std::chrono::minutes idle_limit{1};
+constexpr std::chrono::milliseconds short_polling{1'000};
+constexpr std::size_t waiting_max = 10'000;
+
+void serve(pointer self, const topic_name& topic);
+
+// -- the queues -----------------------------------------------------------------------------------
+
+void note_change(pointer self, popped_state::one_queue& of) {
+  of.is_changed = true;
+  save_soon(self);
+}
+
+/// How far the group is, by its offsets and by what was popped there before.
+pop_progress progress_in(consumer_group_state& state, const local_queue& queue, consume_from from) {
+  const auto committed = state.offsets.find(queue).offset;
+  auto& last = state.pops.last_since;
+  last = std::max(last + 1, state.parts.clock()); // no two are alike
+  pop_progress begin{queue, last, last, committed};
+  if (committed == no_offset) {
+    const auto bounds = state.parts.bounds(queue);
+    const auto is_young = bounds.min.value <= 0; // as for all other members
+    begin.next = from == consume_from::first_offset || is_young ? bounds.min : bounds.max;
+    begin.next = std::max(begin.next, queue_offset{0});
+    return begin;
+  }
+  for (auto known : state.parts.popped) {
+    last = std::max(last, known.since);
+    if (known.queue != queue || known.committed() > committed) continue;
+    known.advance(committed);
+    return known;
+  }
+  return begin;
+}
+
+/// Null while another member has the queue: it is asked to give it back.
+popped_state::one_queue* open(pointer self, const local_queue& queue, consume_from from) {
+  auto& state = self->state;
+  if (state.resets.contains(queue)) return nullptr;
+  const auto claimed = state.owners.claim(popping_members(), queue, self->clock().now());
+  if (!claimed.told.empty()) tell(self, claimed.told);
+  if (!claimed.is_granted) return nullptr;
+  if (const auto known = state.pops.queues.find(queue); known != state.pops.queues.end())
+    return &known->second;
+  const auto begin = progress_in(state, queue, from);
+  auto& made = state.pops.queues
+                 .emplace(queue, popped_state::one_queue{popped_queue{begin, self->clock().now(),
+                                                                      state.parts.clock()},
+                                                         ++state.pops.last_number})
+                 .first->second;
+  note_change(self, made);
+  return &made;
+}
+
+/// The queues of a topic that are popped, in their order.
+auto queues_in(popped_state& pops, const topic_name& topic) {
+  std::vector<std::pair<const local_queue*, popped_state::one_queue*>> found;
+  for (auto i = pops.queues.lower_bound({topic, {0}});
+       i != pops.queues.end() && i->first.topic == topic; ++i)
+    found.emplace_back(&i->first, &i->second);
+  return found;
+}
+
+// -- dead letters ---------------------------------------------------------------------------------
+
+void bury(pointer self, const local_queue& queue, const popped_messages& dead) {
+  const auto offset = check_record(dead.records.span()).record.offset;
+  const auto delivery = dead.deliveries.front();
+  return_messages letter;
+  letter.group = self->state.parts.group;
+  letter.records = dead.records;
+  letter.failures = delivery - 1; // this delivery is ours
+  letter.delay_level = -1;
+  const settle_popped done{letter.group, {{queue, dead.history, dead.since, offset, delivery}}};
+  self->request(self->state.parts.host, caf::infinite, std::move(letter))
+    .then([=](const send_receipt&) { settle_pops(self, done); },
+          [=](const caf::error& why) { // it is tried again
+            log::warn("dead-letter-not-stored", "a message of group ", done.group,
+                      " that failed too often is not with its dead letters yet: ", sentence(why));
+          });
+}
+
+void bury_all(pointer self, const local_queue& queue, popped_state::one_queue& of,
+              std::int32_t deliveries_max) {
+  const auto now = self->clock().now();
+  for (auto dead = of.content.give_dead(deliveries_max, now); dead.count > 0;
+       dead = of.content.give_dead(deliveries_max, now))
+    bury(self, queue, dead);
+}
+
+// -- reading --------------------------------------------------------------------------------------
+
+pull_messages question(pointer self, const local_queue& queue, const popped_queue::wish& wanted,
+                       const char* reader) {
+  pull_messages pull;
+  pull.group = self->state.parts.group;
+  pull.client.value = reader;
+  pull.topic = queue.topic;
+  pull.queue = queue.id;
+  pull.from = wanted.from;
+  pull.count_max = wanted.count;
+  if (const auto& open = self->state.pops.queues.at(queue); open.content.history().log_epoch != 0)
+    pull.history = open.content.history();
+  else
+    pull.history = self->state.offsets.find(queue).history;
+  return pull;
+}
+
+void refuse_all(pointer self, const topic_name& topic, const caf::error& why) {
+  auto& waiting = self->state.pops.waiting;
+  const auto found = waiting.extract(topic);
+  if (found.empty()) return;
+  for (auto& one : found.mapped())
+    one.promise.deliver(why);
+}
+
+/// Calls `use` with what was read, unless the queue was given up meanwhile.
+template <class Use>
+void read(pointer self, const local_queue& queue, const pull_messages& pull, Use use) {
+  const auto since = self->state.pops.queues.at(queue).number;
+  const auto find = [=]() -> popped_state::one_queue* {
+    const auto known = self->state.pops.queues.find(queue);
+    if (known == self->state.pops.queues.end() || known->second.number != since) return nullptr;
+    return &known->second;
+  };
+  self->request(self->state.parts.host, caf::infinite, pull)
+    .then(
+      [=](const pulled_messages& found) {
+        auto* of = find();
+        if (of == nullptr) return;
+        const auto before = of->content.committed();
+        use(*of, &found);
+        // Messages that nobody needs any more, or that do not match the filter, are passed.
+        if (of->content.committed() != before) note_change(self, *of);
+        serve(self, queue.topic);
+      },
+      [=](const caf::error& why) {
+        auto* of = find();
+        if (of == nullptr) return;
+        use(*of, nullptr);
+        refuse_all(self, queue.topic, why);
+      });
+}
+
+void read_again(pointer self, const local_queue& queue, popped_state::one_queue& of) {
+  const auto wanted = of.content.next_again();
+  if (of.is_reading_again || !wanted) return;
+  of.is_reading_again = true;
+  read(self, queue, question(self, queue, *wanted, reader_of_returned),
+       [=](popped_state::one_queue& mine, const pulled_messages* found) {
+         mine.is_reading_again = false;
+         if (found != nullptr) mine.content.take_again(*wanted, *found);
+       });
+}
+
+void read_new(pointer self, const local_queue& queue, popped_state::one_queue& of,
+              const std::deque<popped_state::waiting_pop>& waiting) {
+  using reading = popped_state::reading;
+  const auto wanted = of.content.next_new();
+  if (of.reads != reading::nothing || !wanted) return;
+  auto& pops = self->state.pops;
+  const auto now = self->clock().now();
+  auto pull = question(self, queue, *wanted, reader_of_new);
+  pull.filter = pops.filters[queue.topic];
+  of.reads = reading::what_is_there;
+  if (of.empty_for >= waiting.back().number) { // nothing is there: wait for news
+    const auto last =
+      std::ranges::max_element(waiting, {}, &popped_state::waiting_pop::until)->until;
+    const auto rest = std::chrono::ceil<std::chrono::milliseconds>(last - now);
+    if (rest.count() <= 0 || now < of.rests_until) {
+      of.reads = reading::nothing;
+      return;
+    }
+    pull.suspend = std::min(rest, news_limit);
+    of.reads = reading::news;
+  }
+  const auto number = pops.last_number;
+  read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
+    mine.reads = reading::nothing;
+    if (found == nullptr || self->state.pops.filters[queue.topic] != pull.filter) return;
+    mine.content.take_new(*wanted, *found);
+    if (found->status == pull_status::found || found->next < found->max) return;
+    mine.empty_for = number;
+    if (pull.suspend.count() > 0) mine.rests_until = now + std::min(pull.suspend, short_polling);
+  });
+}
+
+// -- giving ---------------------------------------------------------------------------------------
+
+/// In turn, or the last queue first.
+auto in_order(pointer self, const pop_messages& wanted) {
+  auto queues = queues_in(self->state.pops, wanted.topic);
+  if (wanted.is_by_priority)
+    std::ranges::reverse(queues);
+  else if (!queues.empty())
+    std::rotate(queues.begin(),
+                queues.begin()
+                  + static_cast<std::ptrdiff_t>(self->state.pops.turn++ % queues.size()),
+                queues.end());
+  return queues;
+}
+
+bool is_being_read(const popped_state::one_queue& of) {
+  return of.is_reading_again || of.reads == popped_state::reading::what_is_there;
+}
+
+/// False: there is nothing for it now.
+bool answer(pointer self, popped_state::waiting_pop& one) {
+  const popped_queue::terms terms{one.wanted.count_max, one.wanted.bytes_max, one.wanted.invisible,
+                                  one.wanted.order, one.wanted.attempt};
+  for (const auto& [queue, of] : in_order(self, one.wanted)) {
+    if (one.wanted.order == pop_order::in_runs
+        && !of->content.has_run(one.wanted.count_max, of->empty_for >= one.number))
+      continue;
+    auto messages = of->content.give(terms, self->clock().now());
+    if (messages.count == 0 && one.wanted.is_by_priority && is_being_read(*of)) return false;
+    if (messages.count == 0) continue;
+    messages.queue = *queue;
+    note_change(self, *of);
+    one.promise.deliver(std::move(messages));
+    return true;
+  }
+  return false;
+}
+
+/// Nothing that is read now can help it, and its time is over.
+bool is_over(pointer self, const popped_state::waiting_pop& one) {
+  if (one.until > self->clock().now()) return false;
+  return std::ranges::none_of(queues_in(self->state.pops, one.wanted.topic),
+                              [](const auto& open) { return is_being_read(*open.second); });
+}
+
+/// Reminders cannot be taken back, so one is only added where it is the earliest.
+void remind_by(pointer self, const topic_name& topic, time_point next) {
+  const auto now = self->clock().now();
+  next = std::max(next, now + std::chrono::milliseconds{1});
+  auto& reminder = self->state.pops.reminders[topic];
+  if (reminder > now && reminder <= next) return;
+  reminder = next;
+  self->delayed_send(self, next - now, look_at_popped{topic, next});
+}
+
+void remind(pointer self, const topic_name& topic) {
+  auto& pops = self->state.pops;
+  const auto waiting = pops.waiting.find(topic);
+  if (waiting == pops.waiting.end()) return;
+  auto next =
+    std::ranges::min_element(waiting->second, {}, &popped_state::waiting_pop::until)->until;
+  const auto now = self->clock().now();
+  for (const auto& [queue, of] : queues_in(pops, topic)) {
+    if (const auto expiry = of->content.next_expiry()) next = std::min(next, *expiry);
+    if (of->rests_until > now) next = std::min(next, of->rests_until);
+  }
+  remind_by(self, topic, next);
+}
+
+/// Gives those who wait what there is, and reads more for the others.
+void serve(pointer self, const topic_name& topic) {
+  auto& pops = self->state.pops;
+  const auto found = pops.waiting.find(topic);
+  if (found == pops.waiting.end()) return;
+  auto& waiting = found->second;
+  const auto& last = waiting.back().wanted;
+  for (queue_id id; id.value < last.queues; ++id.value) // it may have been given back
+    open(self, {topic, id}, last.from);
+  for (const auto& [queue, of] : queues_in(pops, topic)) {
+    of->content.expire(self->clock().now());
+    bury_all(self, *queue, *of, last.deliveries_max);
+  }
+  while (!waiting.empty() && answer(self, waiting.front()))
+    waiting.pop_front();
+  if (!waiting.empty())
+    for (const auto& [queue, of] : queues_in(pops, topic)) {
+      read_again(self, *queue, *of);
+      read_new(self, *queue, *of, waiting);
+    }
+  std::erase_if(waiting, [&](auto& one) {
+    if (!is_over(self, one)) return false;
+    one.promise.deliver(popped_messages{});
+    return true;
+  });
+  if (waiting.empty())
+    pops.waiting.erase(found);
+  else
+    remind(self, topic);
+}
+
+} // namespace
+
+caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
+  auto& pops = self->state.pops;
+  if (auto refused = check_pop(wanted)) return refused;
+  if (pops.waiting[wanted.topic].size() >= waiting_max)
+    return make_error(errc::system_busy, "group " + wanted.group.value + " has "
+                                           + std::to_string(waiting_max)
+                                           + " requests for messages that wait, and takes no more");
+  wanted.count_max = std::min(wanted.count_max, pop_count_limit);
+  pops.last_pop = self->clock().now();
+  forget_popped(self, wanted.topic, wanted.queues); // the topic may have lost some
+  if (auto& filter = pops.filters[wanted.topic]; filter != wanted.filter) {
+    filter = wanted.filter;
+    for (const auto& [queue, of] : queues_in(pops, wanted.topic))
+      of->content.drop_unused();
+  }
+  for (const auto& [queue, of] : queues_in(pops, wanted.topic))
+    of->content.repeat(wanted.attempt);
+  auto promise = self->make_response_promise<popped_messages>();
+  const auto topic = wanted.topic;
+  const auto until = pops.last_pop + std::max(wanted.suspend, std::chrono::milliseconds{0});
+  auto& waiting = pops.waiting[topic];
+  waiting.push_back({std::move(wanted), promise, until, ++pops.last_number});
+  if (waiting.size() > 1 && until > pops.last_pop)
+    remind_by(self, topic, until); // behind others
+  else
+    serve(self, topic);
+  return promise;
+}
+
+namespace {
+
+/// Whether an offset of that time still means the same message, and nobody else has the queue.
+bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
+  const auto owner = state.owners.owner_of(receipt.queue);
+  if (!owner.client.value.empty() && owner != popping_members()) return false;
+  const auto now = state.offsets.find(receipt.queue).history;
+  const auto created = receipt.history.topic_created;
+  if (created != 0 && now.topic_created != 0 && created != now.topic_created) return false;
+  const auto& past = state.parts.past;
+  auto epoch = receipt.history.log_epoch;
+  if (epoch < 0) {
+    const auto present = past.epoch();
+    if (short_epoch(present) != epoch) return false;
+    epoch = present;
+  }
+  const auto behind = receipt.offset + 1;
+  return past.settle(receipt.queue, behind, epoch) == behind;
+}
+
+} // namespace
+
+caf::result<popped_settled> settle_pops(pointer self, const settle_popped& request) {
+  popped_settled result;
+  std::set<topic_name> touched;
+  std::int32_t at = 0;
+  for (const auto& receipt : request.receipts) {
+    auto* of = is_sound(self->state, receipt) ? open(self, receipt.queue, consume_from::last_offset)
+                                              : nullptr;
+    if (of == nullptr
+        || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),
+                               self->clock().now())) {
+      result.late.push_back(at++);
+      continue;
+    }
+    ++at;
+    note_change(self, *of);
+    touched.insert(receipt.queue.topic);
+  }
+  for (const auto& topic : touched) // others of their groups may be next
+    serve(self, topic);
+  return result;
+}
+
+void forget_pops_of(pointer self, const client_id& client) {
+  auto& waiting = self->state.pops.waiting;
+  for (auto& [topic, all] : waiting)
+    std::erase_if(all, [&](auto& one) {
+      if (one.wanted.client != client) return false;
+      one.promise.deliver(popped_messages{});
+      return true;
+    });
+  std::erase_if(waiting, [](const auto& one) { return one.second.empty(); });
+}
+
+void wake_pops(pointer self) {
+  for (const auto& [topic, waiting] : self->state.pops.waiting)
+    self->send(self, look_at_popped{topic, self->clock().now()});
+}
+
+void look_at_pops(pointer self, const look_at_popped& reminder) {
+  auto& known = self->state.pops.reminders;
+  if (const auto last = known.find(reminder.topic);
+      last != known.end() && last->second == reminder.at)
+    known.erase(last);
+  serve(self, reminder.topic);
+}
+
+void commit_pops(pointer self) {
+  auto& state = self->state;
+  for (auto& [queue, of] : state.pops.queues) {
+    if (!std::exchange(of.is_changed, false)) continue;
+    state.pops.is_unsaved = true;
+    const auto committed = of.content.committed();
+    auto before = state.offsets.find(queue);
+    if (before.offset == committed) continue;
+    const auto history = of.content.history();
+    state.offsets.commit({queue, committed, history.log_epoch != 0 ? history : before.history});
+    state.progress.consumed(queue, before.offset, committed, self->clock().now());
+  }
+}
+
+void save_pops(pointer self) {
+  auto& state = self->state;
+  if (!std::exchange(state.pops.is_unsaved, false)) return;
+  save_popped all{state.parts.group, {}};
+  for (const auto& [queue, of] : state.pops.queues)
+    all.popped.push_back(of.content.progress(queue, self->clock().now(), state.parts.clock()));
+  for (const auto& known : state.parts.popped) // nobody has popped there since
+    if (!state.pops.queues.contains(known.queue)) all.popped.push_back(known);
+  std::ranges::sort(all.popped, {}, &pop_progress::queue);
+  self->send(state.parts.metadata_store, std::move(all));
+}
+
+namespace {
+
+/// The queue is free for other members.
+void give_back(pointer self, const local_queue& queue) {
+  auto& state = self->state;
+  if (state.pops.queues.erase(queue) > 0)
+    tell(self, state.owners.release(popping_members(), {queue}));
+  state.pops.is_unsaved = true;
+  save_soon(self);
+  schedule_rebalance(self);
+}
+
+void forget_progress(consumer_group_state& state, const local_queue& queue) {
+  std::erase_if(state.parts.popped, [&](const auto& known) { return known.queue == queue; });
+}
+
+} // namespace
+
+void end_popping(pointer self, const local_queue& queue) {
+  forget_progress(self->state, queue);
+  give_back(self, queue);
+}
+
+void forget_popped(pointer self, const topic_name& topic, std::int32_t from) {
+  std::vector<local_queue> gone;
+  for (const auto& [queue, of] : queues_in(self->state.pops, topic))
+    if (queue->id.value >= from) gone.push_back(*queue);
+  for (const auto& known : self->state.parts.popped)
+    if (known.queue.topic == topic && known.queue.id.value >= from) gone.push_back(known.queue);
+  for (const auto& queue : gone)
+    end_popping(self, queue);
+}
+
+void keep_popped_queues(pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  const auto is_popping =
+    now - state.pops.last_pop < idle_limit
+    || std::ranges::any_of(state.membership.members(), [](const auto& member) {
+         return member.second.sharing.strategy == popping_strategy;
+       });
+  std::vector<local_queue> unused;
+  for (const auto& [queue, of] : state.pops.queues)
+    if (is_popping)
+      state.owners.claim(popping_members(), queue, now);
+    else
+      unused.push_back(queue);
+  if (unused.empty()) return;
+  commit_pops(self);
+  for (const auto& queue : unused) { // whoever pops again later goes on there
+    auto progress = state.pops.queues.at(queue).content.progress(queue, now, state.parts.clock());
+    forget_progress(state, queue);
+    state.parts.popped.push_back(std::move(progress));
+    give_back(self, queue);
+  }
+}
+
+} // namespace cafmq::consumers

@@ -1,0 +1,67 @@
+#include "actors/broker/consumer_group/group_resets_actor.hpp"
+
+#include <utility>
+
+#include "actors/broker/consumer_group/group_choosers_actor.hpp"
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/support/log.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq::consumers {
+
+caf::result<offsets_committed> reset(pointer self, const reset_offsets& request) {
+  auto& state = self->state;
+  if (state.membership.model() == message_model::broadcasting)
+    return make_error(errc::no_permission,
+                      "group " + state.parts.group.value
+                        + " is not moved, because its members keep their offsets themselves");
+  if (request.positions.empty()) return offsets_committed{};
+  auto promise = self->make_response_promise<offsets_committed>();
+  group_reset wanted{{}, promise};
+  for (const auto& position : request.positions) {
+    state.resets.insert_or_assign(position.queue, position.offset);
+    wanted.open.insert(position.queue);
+  }
+  state.waiting_resets.push_back(std::move(wanted));
+  for (const auto& position : request.positions)
+    if (state.pops.queues.contains(position.queue))
+      end_popping(self, position.queue);
+    else // its member hears of it, and claims the queue again to go on there
+      tell(self, state.owners.revoke(position.queue));
+  self->send(self, rebalance{});
+  return promise;
+}
+
+void keep_from_members(const consumer_group_state& state,
+                       std::map<local_queue, group_member>& wanted) {
+  for (const auto& [queue, offset] : state.resets)
+    wanted.erase(queue);
+}
+
+bool move_free_queues(pointer self) {
+  auto& state = self->state;
+  group_moved news{state.parts.group, {}};
+  const auto moved = std::erase_if(state.resets, [&](const auto& one) {
+    const auto& [queue, offset] = one;
+    if (!state.owners.owner_of(queue).client.value.empty()) return false;
+    const auto before = state.offsets.find(queue);
+    state.offsets.commit({queue, offset, {before.history.topic_created, 0}});
+    state.progress.moved(queue, self->clock().now());
+    log::info("group-reset", "an operator has moved group ", state.parts.group, " from ",
+              log::as{"from", before.offset.value}, " to ", log::as{"to", offset.value},
+              " in queue ", queue.id, " of topic ", queue.topic);
+    for (auto& waiting : state.waiting_resets)
+      waiting.open.erase(queue);
+    news.positions.push_back({queue, offset});
+    return true;
+  });
+  if (!news.positions.empty()) tell_choosing_members(self, news);
+  std::erase_if(state.waiting_resets, [](group_reset& one) {
+    if (!one.open.empty()) return false;
+    one.promise.deliver(offsets_committed{});
+    return true;
+  });
+  return moved > 0;
+}
+
+} // namespace cafmq::consumers

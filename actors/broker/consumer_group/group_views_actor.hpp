@@ -1,0 +1,18 @@
+#pragma once
+
+#include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+
+namespace cafmq::consumers {
+
+// What a consumer group shows to those who look at it. `fresh`: its members are asked to commit
+// first.
+
+caf::result<group_description> describe(pointer self, bool fresh);
+caf::result<group_summary> summarize(pointer self, bool fresh);
+
+/// A member has committed, or is none any more.
+void settle_commit(pointer self, const group_member& who);
+/// Shows the group to those who wait, as it is now.
+void end_round(pointer self);
+
+} // namespace cafmq::consumers

@@ -1,0 +1,342 @@
+#include "actors/broker/consumer_group/popped_queue.hpp"
+
+#include <algorithm>
+
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr std::size_t unused_max = 4'096; ///< also of those that wait for others of their group
+constexpr std::int32_t read_at_once = 1'024;
+
+/// FNV-1a. Two groups with one number only wait for each other.
+std::uint32_t order_of(std::span<const std::uint8_t> bytes) {
+  std::uint32_t hash = 2'166'136'261;
+  for (const auto letter :
+       find_property(check_record(bytes).record.properties, property::sharding_key))
+    hash = (hash ^ static_cast<std::uint8_t>(letter)) * 16'777'619;
+  return std::max<std::uint32_t>(hash, 1);
+}
+
+} // namespace
+
+popped_queue::popped_queue(const pop_progress& known, time_point now, wall_time_ms wall)
+    : since_(known.since), next_(known.next), given_end_(known.next) {
+  for (const auto& one : known.open) {
+    auto& mine = open_[one.offset];
+    mine.count = one.deliveries;
+    mine.order = one.order;
+    if (one.order != 0) orders_.emplace(one.order, one.offset);
+    // The clock of the former leader may have been far ahead.
+    const auto rest =
+      std::min({one.visible_at - wall, one.visible_at - known.saved_at, invisible_limit.count()});
+    if (one.deliveries == 0 || rest <= 0) {
+      unread_.insert(one.offset);
+      continue;
+    }
+    mine.visible_at = now + std::chrono::milliseconds{rest};
+    held_.emplace(mine.visible_at, one.offset);
+  }
+}
+
+// -- reading --------------------------------------------------------------------------------------
+
+std::optional<popped_queue::wish> popped_queue::next_new() const {
+  if (unused_.size() >= unused_max / 2 || open_.size() >= open_max) return std::nullopt;
+  return wish{next_, read_at_once};
+}
+
+void popped_queue::begin_at(const pulled_messages& found) {
+  // The queue begins later now, ends earlier, or belongs to another topic.
+  const auto is_gone = [&](queue_offset offset) {
+    return offset < found.min || offset >= found.max;
+  };
+  const auto begins_anew = found.status == pull_status::history_changed;
+  std::vector<queue_offset> gone;
+  for (const auto& [offset, one] : open_)
+    if (is_gone(offset) || (begins_anew && offset >= found.next)) gone.push_back(offset);
+  for (const auto offset : gone)
+    finish(offset);
+  unused_.clear();
+  early_.clear();
+  next_ = given_end_ = found.next;
+}
+
+void popped_queue::take_new(const wish& asked, const pulled_messages& found) {
+  if (asked.from != next_) return; // the queue goes on elsewhere meanwhile
+  history_ = found.history;
+  if (found.status == pull_status::offset_illegal || found.status == pull_status::history_changed)
+    return begin_at(found);
+  const auto bytes = found.records.span();
+  for (std::size_t at = 0; at < bytes.size();) {
+    const auto checked = check_record(bytes.subspan(at));
+    if (checked.kind != record_kind::valid) break;
+    const auto size = static_cast<std::uint32_t>(checked.size);
+    if (early_.erase(checked.record.offset) == 0)
+      unused_.push_back(
+        {checked.record.offset, {found.records, static_cast<std::uint32_t>(at), size}});
+    at += size;
+  }
+  next_ = found.next;
+  early_.erase(early_.begin(), early_.lower_bound(next_));
+}
+
+std::optional<popped_queue::wish> popped_queue::next_again() const {
+  if (unread_.empty() || again_.size() >= unused_max) return std::nullopt;
+  const auto first = *unread_.begin();
+  // Neighbours come together, with those between them that nobody needs.
+  const auto behind = unread_.lower_bound(first + read_at_once);
+  return wish{first, static_cast<std::int32_t>(*std::prev(behind) - first) + 1};
+}
+
+void popped_queue::take_again(const wish& asked, const pulled_messages& found) {
+  const auto bytes = found.records.span();
+  for (std::size_t at = 0; at < bytes.size();) {
+    const auto checked = check_record(bytes.subspan(at));
+    if (checked.kind != record_kind::valid) break;
+    const auto size = static_cast<std::uint32_t>(checked.size);
+    if (const auto offset = checked.record.offset; unread_.erase(offset) > 0) {
+      open_.at(offset).record = {found.records, static_cast<std::uint32_t>(at), size};
+      again_.insert(offset);
+    }
+    at += size;
+  }
+  // What did not come is not there any more: its file has expired, or the disk has damaged it.
+  const auto tried = std::max(found.next, asked.from + 1);
+  const std::vector<queue_offset> gone{unread_.lower_bound(asked.from), unread_.lower_bound(tried)};
+  for (const auto offset : gone)
+    finish(offset);
+}
+
+bool popped_queue::has_run(std::int32_t count_max, bool is_at_end) const {
+  if (next_again()) return false;
+  return is_at_end || !next_new() || std::ssize(again_) + std::ssize(unused_) >= count_max;
+}
+
+void popped_queue::drop_unused() {
+  if (unused_.empty()) return;
+  next_ = std::max(given_end_, unused_.front().offset);
+  for (const auto& one : unused_) {
+    if (one.offset >= next_) break; // others of their groups were not finished
+    const auto order = order_of(one.record.bytes());
+    open_[one.offset].order = order;
+    orders_.emplace(order, one.offset);
+    unread_.insert(one.offset);
+  }
+  unused_.clear();
+}
+
+// -- giving ---------------------------------------------------------------------------------------
+
+std::optional<queue_offset> popped_queue::before(std::uint32_t order, queue_offset offset) const {
+  const auto behind = orders_.lower_bound({order, offset});
+  if (behind == orders_.begin() || std::prev(behind)->first != order) return std::nullopt;
+  return std::prev(behind)->second;
+}
+
+bool popped_queue::may_go(const giving& to, std::uint32_t order, queue_offset offset) const {
+  if (order == 0) return true;
+  const auto earlier = before(order, offset);
+  return !earlier || to.offsets.contains(*earlier); // that one goes with all before it
+}
+
+void popped_queue::hand_out(giving& to, queue_offset offset, const place& record,
+                            std::uint32_t order) {
+  const auto bytes = record.bytes();
+  to.records.insert(to.records.end(), bytes.begin(), bytes.end());
+  auto& mine = open_[offset];
+  kept_.erase({mine.visible_at, offset});
+  mine.visible_at = to.now + to.wanted.invisible;
+  mine.record = {};
+  mine.has_failed = mine.was_done = false;
+  mine.attempt = to.wanted.attempt;
+  if (order != 0) {
+    mine.order = order;
+    orders_.emplace(order, offset);
+  }
+  if (to.wanted.order == pop_order::in_runs) to.offsets.insert(offset);
+  held_.emplace(mine.visible_at, offset);
+  given_end_ = std::max(given_end_, offset + 1);
+  ++to.messages.count;
+  to.messages.deliveries.push_back(++mine.count);
+}
+
+void popped_queue::give_again(giving& to) {
+  for (auto i = again_.begin(); i != again_.end() && to.messages.count < to.wanted.count_max;) {
+    const auto offset = *i;
+    const auto& one = open_.at(offset);
+    const auto record = one.record;
+    const bool is_kept =
+      one.attempt != to.wanted.attempt && kept_.contains({one.visible_at, offset});
+    const auto order = to.wanted.order == pop_order::none ? 0 : order_of(record.bytes());
+    if (is_kept || !may_go(to, order, offset)) {
+      ++i;
+      continue;
+    }
+    if (!to.has_room(record)) return;
+    i = again_.erase(i);
+    hand_out(to, offset, record, order);
+  }
+}
+
+void popped_queue::give_new(giving& to) {
+  auto kept = unused_.begin();
+  auto i = unused_.begin();
+  for (; i != unused_.end() && to.messages.count < to.wanted.count_max && open_.size() < open_max;
+       ++i) {
+    const auto order = to.wanted.order == pop_order::none ? 0 : order_of(i->record.bytes());
+    if (!to.has_room(i->record)) break;
+    if (!may_go(to, order, i->offset)) {
+      if (kept != i) *kept = std::move(*i);
+      ++kept;
+      continue;
+    }
+    hand_out(to, i->offset, i->record, order);
+  }
+  unused_.erase(kept, i);
+}
+
+void popped_queue::repeat(std::uint32_t attempt) {
+  if (attempt == 0) return;
+  std::vector<queue_offset> theirs;
+  for (const auto& [until, offset] : held_)
+    if (const auto& one = open_.at(offset); one.attempt == attempt && !one.has_failed)
+      theirs.push_back(offset);
+  for (const auto offset : theirs) {
+    auto& one = open_.at(offset);
+    lie_ready(offset);
+    --one.count;
+    kept_.emplace(one.visible_at, offset);
+  }
+}
+
+popped_messages popped_queue::give(const terms& wanted, time_point now) {
+  giving to{wanted, now};
+  give_again(to);
+  give_new(to);
+  return finished(std::move(to));
+}
+
+popped_messages popped_queue::give_dead(std::int32_t deliveries_max, time_point now) {
+  constexpr std::chrono::minutes patience{1}; // then it is tried again
+  const terms wanted{.invisible = patience};
+  giving to{wanted, now};
+  const auto dead = std::ranges::find_if(again_, [&](queue_offset offset) {
+    const auto& one = open_.at(offset);
+    return (one.count >= deliveries_max && !one.was_done) || one.is_hopeless;
+  });
+  if (dead == again_.end()) return finished(std::move(to));
+  const auto offset = *dead;
+  again_.erase(dead);
+  const auto& one = open_.at(offset);
+  const auto record = one.record;
+  hand_out(to, offset, record, one.order);
+  return finished(std::move(to));
+}
+
+popped_messages popped_queue::finished(giving what) const {
+  what.messages.history = history_;
+  what.messages.since = since_;
+  what.messages.records = byte_block{std::move(what.records)};
+  return std::move(what.messages);
+}
+
+// -- the end of a delivery ------------------------------------------------------------------------
+
+void popped_queue::finish(queue_offset offset) {
+  const auto known = open_.find(offset);
+  if (known == open_.end()) return;
+  held_.erase({known->second.visible_at, offset});
+  kept_.erase({known->second.visible_at, offset});
+  unread_.erase(offset);
+  again_.erase(offset);
+  orders_.erase({known->second.order, offset});
+  open_.erase(known);
+}
+
+void popped_queue::lie_ready(queue_offset offset) {
+  auto& one = open_.at(offset);
+  held_.erase({one.visible_at, offset});
+  kept_.erase({one.visible_at, offset});
+  if (!again_.contains(offset)) unread_.insert(offset);
+}
+
+/// Only in a run are there others behind it.
+bool popped_queue::follows_failure(const delivery& one, queue_offset offset) const {
+  if (one.order == 0) return false;
+  const auto earlier = before(one.order, offset);
+  return earlier && open_.at(*earlier).has_failed;
+}
+
+bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
+                          std::chrono::milliseconds after, time_point now) {
+  if (receipt.since < since_) return false;
+  const auto known = open_.find(receipt.offset);
+  if (known == open_.end()) {
+    // A former leader may have given it out, and nobody has told this one.
+    if (receipt.offset < next_ || outcome != pop_outcome::done || early_.size() >= open_max)
+      return false;
+    return early_.insert(receipt.offset).second;
+  }
+  auto& one = known->second;
+  if (one.count != receipt.delivery) return false;
+  if (outcome == pop_outcome::done && !follows_failure(one, receipt.offset)) {
+    finish(receipt.offset);
+    return true;
+  }
+  if (outcome == pop_outcome::untried) --one.count;
+  one.has_failed = outcome != pop_outcome::hopeless;
+  one.was_done = outcome == pop_outcome::done;
+  one.is_hopeless = outcome == pop_outcome::hopeless;
+  lie_ready(receipt.offset);
+  if (outcome != pop_outcome::again || after.count() <= 0) return true;
+  again_.erase(receipt.offset);
+  unread_.erase(receipt.offset);
+  one.record = {};
+  one.visible_at = now + after;
+  held_.emplace(one.visible_at, receipt.offset);
+  return true;
+}
+
+void popped_queue::expire(time_point now) {
+  while (!kept_.empty() && kept_.begin()->first <= now)
+    kept_.erase(kept_.begin());
+  while (!held_.empty() && held_.begin()->first <= now)
+    lie_ready(held_.begin()->second);
+}
+
+std::optional<popped_queue::time_point> popped_queue::next_expiry() const {
+  std::optional<time_point> next;
+  for (const auto* some : {&held_, &kept_})
+    if (!some->empty() && (!next || some->begin()->first < *next)) next = some->begin()->first;
+  return next;
+}
+
+queue_offset popped_queue::committed() const {
+  auto first = unused_.empty() ? next_ : unused_.front().offset;
+  if (!open_.empty()) first = std::min(first, open_.begin()->first);
+  return first;
+}
+
+pop_progress popped_queue::progress(const local_queue& queue, time_point now,
+                                    wall_time_ms wall) const {
+  pop_progress result{queue, since_, wall, next_};
+  if (!unused_.empty()) result.next = std::max(given_end_, unused_.front().offset);
+  for (const auto& [offset, one] : open_) {
+    const auto rest =
+      std::chrono::duration_cast<std::chrono::milliseconds>(one.visible_at - now).count();
+    const std::pair until{one.visible_at, offset};
+    const auto is_held = held_.contains(until) || kept_.contains(until);
+    result.open.push_back({offset, one.count, is_held ? wall + rest : 0, one.order});
+  }
+  for (const auto& one : unused_) // passed over, since others of their groups are not finished
+    if (one.offset < result.next)
+      result.open.push_back({one.offset, 0, 0, order_of(one.record.bytes())});
+  std::ranges::sort(result.open, {}, &open_message::offset);
+  return result;
+}
+
+} // namespace cafmq

@@ -1,0 +1,192 @@
+#include "actors/broker/deferred/delay/delay_actor.hpp"
+
+#include <algorithm>
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/broker/deferred/delay/waiting_level.hpp"
+#include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::delaying {
+
+/// A reminder to itself: look at this level again.
+struct look_at_level {
+  std::size_t level = 0; ///< from 0 on
+};
+
+} // namespace cafmq::delaying
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::look_at_level)
+
+namespace cafmq {
+
+namespace delaying {
+
+using namespace delivering;
+
+namespace {
+
+constexpr std::int32_t pulled_bytes_max = 256 * 1024;
+constexpr std::chrono::milliseconds pull_suspend{15'000};
+constexpr std::chrono::milliseconds retry_interval{100};
+/// The clock may be changed while a message waits.
+constexpr std::chrono::milliseconds look_interval_max{1'000};
+
+struct level_state {
+  waiting_level messages;
+  queue_history history; ///< the life of the queue
+  bool has_begun = false;
+  bool is_delivering = false;
+  queue_offset delivered{}; ///< what lies before has arrived
+};
+
+struct delay_state {
+  static inline const char* name = "delay";
+
+  delay_parts parts;
+  std::vector<level_state> levels; ///< none: the progress is not known yet
+};
+
+using pointer = caf::stateful_actor<delay_state>*;
+
+void go_on(pointer self, std::size_t level);
+
+void look_later(pointer self, std::size_t level, std::chrono::milliseconds after) {
+  self->delayed_send(self, after, look_at_level{level});
+}
+
+void pull(pointer self, std::size_t level) {
+  const auto& one = self->state.levels[level];
+  pull_messages request;
+  request.group.value = schedule_group;
+  request.client.value = "level-" + std::to_string(level + 1);
+  request.topic.value = schedule_topic;
+  request.queue.value = static_cast<std::int32_t>(level);
+  request.from = one.messages.next();
+  request.count_max = pull_count_limit;
+  request.bytes_max = pulled_bytes_max;
+  request.suspend = pull_suspend;
+  request.history = one.history;
+  self->request(self->state.parts.broker, caf::infinite, request)
+    .then(
+      [=](const pulled_messages& found) {
+        auto& now = self->state.levels[level];
+        now.history = found.history;
+        now.messages.take(found);
+        if (now.messages.is_empty()) return look_later(self, level, retry_interval);
+        go_on(self, level);
+      },
+      [=](const caf::error& why) {
+        log::debug("delayed-unread", "delayed messages cannot be read now: ", sentence(why));
+        look_later(self, level, retry_interval);
+      });
+}
+
+void save_progress(pointer self, std::size_t level) {
+  const auto& one = self->state.levels[level];
+  const local_queue queue{{std::string{schedule_topic}}, {static_cast<std::int32_t>(level)}};
+  self->send(
+    self->state.parts.metadata_store,
+    save_offsets{{std::string{schedule_group}}, {{queue, one.messages.taken(), one.history}}});
+}
+
+/// The next messages follow when all of these are stored: so they keep their order.
+void go_on(pointer self, std::size_t level) {
+  auto& state = self->state;
+  auto& one = state.levels[level];
+  if (one.is_delivering) return;
+  const auto now = state.parts.clock();
+  auto batches = one.messages.take_due(now, state.parts.batch_bytes_max, state.parts.deletions());
+  if (!batches.empty()) {
+    one.is_delivering = true;
+    return deliver(self, state.parts.broker, message_type::delay, std::move(batches), [=] {
+      auto& arrived = self->state.levels[level];
+      arrived.is_delivering = false;
+      arrived.delivered = arrived.messages.taken();
+      save_progress(self, level);
+      go_on(self, level);
+    });
+  }
+  one.delivered = one.messages.taken(); // some are left out: their topic is gone
+  if (one.messages.is_empty()) return pull(self, level);
+  look_later(self, level, std::min(one.messages.wait(now), look_interval_max));
+}
+
+/// Levels that nobody uses cost nothing.
+void use(pointer self, std::size_t level) {
+  auto& levels = self->state.levels;
+  if (level < levels.size() && !std::exchange(levels[level].has_begun, true)) pull(self, level);
+}
+
+/// The progress is that of the former master, if there was one.
+void begin(pointer self) {
+  self
+    ->request(self->state.parts.metadata_store, caf::infinite,
+              load_offsets{{std::string{schedule_group}}})
+    .then(
+      [=](const group_progress& known) {
+        auto& state = self->state;
+        for (std::int32_t level = 0; level < state.parts.levels.count(); ++level) {
+          const auto position =
+            std::ranges::find(known.offsets, queue_id{level},
+                              [](const queue_position& each) { return each.queue.id; });
+          const bool is_known = position != known.offsets.end();
+          state.levels.push_back(
+            {waiting_level{state.parts.levels.delay(level + 1),
+                           is_known ? position->offset : queue_offset{}, state.parts.clock()},
+             is_known ? position->history : queue_history{}, false, false,
+             is_known ? position->offset : queue_offset{}});
+        }
+        for (std::int32_t level = 0; level < state.parts.levels.count(); ++level)
+          if (state.parts.end(level).value > 0) use(self, static_cast<std::size_t>(level));
+      },
+      [=](caf::error& why) {
+        log::error("delay-progress-unknown",
+                   "it is not known which delayed messages were delivered: ", sentence(why));
+        self->quit(std::move(why)); // the broker starts another one
+      });
+}
+
+delayed_count count_waiting(const delay_state& state) {
+  delayed_count result;
+  for (std::int32_t level = 0; level < state.parts.levels.count(); ++level) {
+    const auto index = static_cast<std::size_t>(level);
+    const auto done = index < state.levels.size() ? state.levels[index].delivered.value : 0;
+    result.messages += std::max<std::int64_t>(state.parts.end(level).value - done, 0);
+  }
+  return result;
+}
+
+caf::behavior delay_actor(pointer self, const delay_parts& parts) {
+  make_safe(self);
+  self->state.parts = parts;
+  self->set_exit_handler([=](caf::exit_msg& message) {
+    self->state.parts = {};
+    self->quit(std::move(message.reason));
+  });
+  begin(self);
+  return {
+    [=](look_at_level next) { go_on(self, next.level); },
+    [=](const level_used& first) {
+      if (first.level != timer_level) use(self, static_cast<std::size_t>(first.level));
+    },
+    [=](get_delayed_count) { return count_waiting(self->state); },
+    [=](const refused_delivery& one) { deliver_again(self, self->state.parts.broker, one); },
+  };
+}
+
+} // namespace
+
+} // namespace delaying
+
+caf::actor spawn_delay(caf::actor_system& system, delay_parts parts) {
+  return system.spawn(delaying::delay_actor, std::move(parts));
+}
+
+} // namespace cafmq

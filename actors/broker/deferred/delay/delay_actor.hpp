@@ -1,0 +1,32 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <functional>
+
+#include "actors/support/ports.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "messages/delay.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+}
+
+namespace cafmq {
+
+struct delay_parts {
+  delay_host_handle broker;
+  metadata_store_handle metadata_store; ///< keeps how far the levels are
+  wall_clock clock;
+  delay_levels levels;
+  std::function<topic_deletions()> deletions;
+  std::function<queue_offset(std::int32_t level)> end; ///< behind the last one on it, from 0 on
+  std::size_t batch_bytes_max = 0;                     ///< what the log surely takes at once
+};
+
+/// Starts the actor that brings delayed messages to their queues when they are due. It lives while
+/// its broker is a master: it reads each level like a consumer, so that a million messages that
+/// wait take no memory. It wants `level_used` when a level gets its first message.
+caf::actor spawn_delay(caf::actor_system& system, delay_parts parts);
+
+} // namespace cafmq

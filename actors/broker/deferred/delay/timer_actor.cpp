@@ -1,0 +1,298 @@
+#include "actors/broker/deferred/delay/timer_actor.hpp"
+
+#include <algorithm>
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "actors/broker/deferred/delay/timer_index.hpp"
+#include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/delay.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::delaying {
+
+/// Reminders to itself.
+struct look_at_timers {
+  caf::actor_clock::time_point at;
+};
+struct watch_timers {};
+struct read_due_again {};
+
+} // namespace cafmq::delaying
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::look_at_timers)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::watch_timers)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::read_due_again)
+
+namespace cafmq {
+
+namespace delaying {
+
+using namespace delivering;
+
+namespace {
+
+constexpr std::size_t taken_max = 1'000;
+constexpr std::int32_t read_bytes_max = 256 * 1024;
+constexpr std::chrono::milliseconds watch_suspend{15'000};
+constexpr std::chrono::milliseconds rest_after_failure{100};
+/// The clock may be changed while a message waits.
+constexpr std::chrono::milliseconds look_longest{1'000};
+constexpr std::chrono::milliseconds between_marks{1'000};
+
+struct timer_state {
+  static inline const char* name = "timer";
+
+  timer_parts parts;
+  bool has_begun = false;           ///< else nobody has used timers yet
+  std::optional<timer_index> index; ///< nullopt: it is not known yet how far the former master was
+  bool is_busy = false;             ///< messages are read or delivered
+  std::optional<caf::actor_clock::time_point> woken; ///< a look is due then
+  std::vector<due_timer> due;                        ///< these are to be read,
+  std::size_t at = 0;                                ///< from here on
+  due_batches found{0};
+  bool wants_mark = false; ///< there are deliveries that the last mark does not count
+  caf::actor_clock::time_point next_mark{};
+};
+
+using timer_pointer = caf::stateful_actor<timer_state>*;
+
+void look(timer_pointer self);
+
+/// Only the earliest reminder counts.
+void look_later(timer_pointer self, std::chrono::milliseconds after) {
+  auto& woken = self->state.woken;
+  const auto at = self->clock().now() + after;
+  if (woken && *woken <= at) return;
+  woken = at;
+  self->delayed_send(self, after, look_at_timers{at});
+}
+
+/// `then` with what a queue holds from `from` on; nothing when it cannot be read now.
+void read(timer_pointer self, std::string_view topic, queue_offset from, std::int32_t count,
+          std::chrono::milliseconds suspend,
+          const std::function<void(const pulled_messages*)>& then) {
+  pull_messages request;
+  request.group.value = schedule_group;
+  request.client.value = count == 1 && suspend.count() > 0 ? "timer-watch" : "timer";
+  request.topic.value = topic;
+  request.from = from;
+  request.count_max = count;
+  request.bytes_max = read_bytes_max;
+  request.suspend = suspend;
+  self->request(self->state.parts.broker, caf::infinite, request)
+    .then([=](const pulled_messages& found) { then(&found); },
+          [=](const caf::error& why) {
+            log::debug("delayed-unread", "delayed messages cannot be read now: ", sentence(why));
+            then(nullptr);
+          });
+}
+
+// -- what waits -----------------------------------------------------------------------------------
+
+void add_new(timer_pointer self) {
+  auto& index = *self->state.index;
+  for (auto codes = self->state.parts.codes(index.next()); !codes.empty();
+       codes = self->state.parts.codes(index.next()))
+    for (const auto code : codes)
+      index.add(code);
+  look(self);
+}
+
+/// Waits for new messages, though it reads their units alone.
+void watch(timer_pointer self) {
+  read(self, timer_topic, self->state.index->next(), 1, watch_suspend,
+       [=](const pulled_messages* found) {
+         auto& index = *self->state.index;
+         const auto before = index.next();
+         if (found != nullptr) {
+           index.skip_to(found->min);
+           add_new(self);
+         }
+         const bool has_news = index.next() > before;
+         self->delayed_send(self, has_news ? std::chrono::milliseconds{0} : rest_after_failure,
+                            watch_timers{});
+       });
+}
+
+void begin_at(timer_pointer self, const timer_mark& known) {
+  auto& state = self->state;
+  // The clock may have been set back since the former master has delivered its last ones.
+  state.index.emplace(known, std::max(state.parts.clock(), state.parts.newest_stored));
+  state.found = due_batches{state.parts.batch_bytes_max};
+  add_new(self);
+  watch(self);
+}
+
+/// The last mark says how far the former master was.
+void begin(timer_pointer self) {
+  const auto end = self->state.parts.newest_mark_end();
+  if (end.value == 0) return begin_at(self, {});
+  read(self, timer_marks_topic, end + -1, 1, {}, [=](const pulled_messages* found) {
+    std::optional<timer_mark> mark;
+    if (found != nullptr)
+      for_each_record(found->records.span(),
+                      [&](const record_view& record) { mark = read_timer_mark(record.body); });
+    if (mark) return begin_at(self, confined(*mark, self->state.parts.former_end));
+    // It may not be copied yet, as far as is known. A damaged one is as if there were none.
+    if (found != nullptr && !found->damaged.empty()) return begin_at(self, {});
+    self->state.has_begun = false;
+    self->delayed_send(self, rest_after_failure, level_used{timer_level});
+  });
+}
+
+// -- what is due ----------------------------------------------------------------------------------
+
+/// Some units do not say when their message is due.
+void read_unread(timer_pointer self, queue_offset offset) {
+  self->state.is_busy = true;
+  read(self, timer_topic, offset, 1, {}, [=](const pulled_messages* found) {
+    auto& state = self->state;
+    state.is_busy = false;
+    if (found == nullptr || found->status == pull_status::no_new_message)
+      return look_later(self, rest_after_failure);
+    std::int64_t code = 0;
+    std::string name;
+    for_each_record(found->records.span(), [&](const record_view& record) {
+      if (record.offset != offset) return; // it is damaged, and this is the next one
+      code = timer_code(record.properties);
+      name = recall_name(record.properties);
+    });
+    state.index->learn(code, name);
+    look(self);
+  });
+}
+
+/// At most one in a second, behind what it speaks of. Returns how long the next one has to wait.
+std::chrono::milliseconds write_mark(timer_pointer self) {
+  auto& state = self->state;
+  if (!state.wants_mark) return look_longest;
+  const auto rest = state.next_mark - self->clock().now();
+  if (rest.count() > 0) return std::chrono::ceil<std::chrono::milliseconds>(rest);
+  state.wants_mark = false;
+  state.next_mark = self->clock().now() + between_marks;
+  const auto text = to_text(state.index->mark());
+  due_batch mark{{{std::string{timer_marks_topic}}, {0}}, 1, {}, false};
+  draft d;
+  d.topic = timer_marks_topic;
+  d.born_timestamp = state.parts.clock();
+  d.body = text;
+  encode_draft(mark.drafts, d);
+  deliver(self, state.parts.broker, message_type::delay, {std::move(mark)}, [] {});
+  return look_longest;
+}
+
+void end_round(timer_pointer self) {
+  auto& state = self->state;
+  state.index->finish();
+  state.is_busy = false;
+  state.wants_mark = true;
+  look(self);
+}
+
+void read_due(timer_pointer self);
+
+void take_found(timer_pointer self, const pulled_messages& found, std::size_t end) {
+  auto& state = self->state;
+  const auto deletions = state.parts.deletions();
+  for_each_record(found.records.span(), [&](const record_view& record) {
+    // What the disk has damaged is left out.
+    while (state.at < end && state.due[state.at].offset < record.offset)
+      ++state.at;
+    if (state.at == end || state.due[state.at].offset != record.offset) return;
+    const auto& timer = state.due[state.at++];
+    auto message = bring_back(record);
+    if (!message || state.index->is_recalled(recall_name(record.properties))
+        || deletions.covers(message->own.topic.value, record.position))
+      return;
+    state.found.add(std::move(*message), timer.may_be_there);
+  });
+  while (state.at < end && state.due[state.at].offset < found.next)
+    ++state.at;
+}
+
+/// Neighbours are read together. What was found is delivered when it is enough, or all.
+void read_due(timer_pointer self) {
+  auto& state = self->state;
+  const bool is_enough = state.found.bytes() >= static_cast<std::size_t>(read_bytes_max);
+  if (is_enough || (state.at == state.due.size() && state.found.bytes() > 0))
+    return deliver(self, state.parts.broker, message_type::delay, state.found.take(),
+                   [=] { read_due(self); });
+  if (state.at == state.due.size()) return end_round(self);
+  auto end = state.at + 1;
+  while (end < state.due.size() && state.due[end].offset == state.due[end - 1].offset + 1)
+    ++end;
+  const auto from = state.due[state.at].offset;
+  read(self, timer_topic, from, static_cast<std::int32_t>(end - state.at), {},
+       [=](const pulled_messages* found) {
+         if (found == nullptr || found->next <= from)
+           return self->delayed_send(self, rest_after_failure, read_due_again{});
+         take_found(self, *found, end);
+         read_due(self);
+       });
+}
+
+void look(timer_pointer self) {
+  auto& state = self->state;
+  if (!state.index || state.is_busy) return;
+  if (const auto unread = state.index->unread()) return read_unread(self, *unread);
+  const auto now = state.parts.clock();
+  state.due = state.index->take_due(now, taken_max);
+  state.at = 0;
+  if (!state.due.empty()) {
+    state.is_busy = true;
+    return read_due(self);
+  }
+  const auto mark_wait = write_mark(self);
+  if (const auto next = state.index->next_due())
+    look_later(self, std::min(std::chrono::milliseconds{*next - now}, mark_wait));
+  else if (state.wants_mark)
+    look_later(self, mark_wait);
+}
+
+void use(timer_pointer self) {
+  if (!std::exchange(self->state.has_begun, true)) begin(self);
+}
+
+caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
+  make_safe(self);
+  self->state.parts = parts;
+  self->set_exit_handler([=](caf::exit_msg& message) {
+    self->state.parts = {};
+    self->quit(std::move(message.reason));
+  });
+  if (parts.end().value > 0) use(self);
+  return {
+    [=](look_at_timers reminder) {
+      if (self->state.woken != reminder.at) return;
+      self->state.woken.reset();
+      look(self);
+    },
+    [=](watch_timers) { watch(self); },
+    [=](read_due_again) { read_due(self); },
+    [=](const level_used& first) {
+      if (first.level == timer_level) use(self);
+    },
+    [=](get_delayed_count) {
+      const auto& state = self->state;
+      const auto end = state.parts.end().value;
+      return delayed_count{state.index ? state.index->size() + end - state.index->next().value
+                                       : end};
+    },
+    [=](const refused_delivery& one) { deliver_again(self, self->state.parts.broker, one); },
+  };
+}
+
+} // namespace
+
+} // namespace delaying
+
+caf::actor spawn_timer(caf::actor_system& system, timer_parts parts) {
+  return system.spawn(delaying::timer_actor, std::move(parts));
+}
+
+} // namespace cafmq

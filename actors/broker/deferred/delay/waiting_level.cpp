@@ -1,0 +1,72 @@
+#include "actors/broker/deferred/delay/waiting_level.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace cafmq {
+
+namespace {
+
+/// How many messages are looked at again by a broker that begins to lead. What was copied may lack
+/// deliveries that the copied progress counts.
+constexpr std::int64_t looked_back_at = 1'000;
+
+} // namespace
+
+waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now)
+    : delay_(delay), known_(next),
+      began_(now), next_{std::max<std::int64_t>(0, next.value - looked_back_at)}, taken_(next) {}
+
+void waiting_level::take(const pulled_messages& found) {
+  if (found.next < next_) known_ = taken_ = found.next; // the log has lost its end
+  next_ = found.next;
+  block_ = found.records;
+  rest_ = block_.span();
+  if (rest_.empty()) taken_ = std::max(taken_, next_); // these were damaged, or are gone
+}
+
+/// What was stored in the future, by a clock that was set back since, counts as stored when that
+/// is seen.
+wall_time_ms waiting_level::due_time(const record_view& record, wall_time_ms now) {
+  auto stored = record.store_timestamp;
+  if (stored > now) {
+    if (stored - ahead_ > now) ahead_ = stored - now;
+    stored -= ahead_;
+  }
+  return stored + delay_.count();
+}
+
+std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {
+  const auto first = check_record(rest_);
+  if (first.kind != record_kind::valid) return {};
+  return std::chrono::milliseconds{std::max<wall_time_ms>(0, due_time(first.record, now) - now)};
+}
+
+bool waiting_level::was_delivered(const record_view& record, wall_time_ms due) const {
+  return record.offset < known_ && due < began_ - looked_back_for;
+}
+
+std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t bytes_max,
+                                               const topic_deletions& deletions) {
+  due_batches batches{bytes_max};
+  while (!rest_.empty()) {
+    const auto first = check_record(rest_);
+    if (first.kind != record_kind::valid) { // a pull brings whole records only
+      rest_ = {};
+      break;
+    }
+    const auto& record = first.record;
+    const auto due = due_time(record, now);
+    if (due > now) return batches.take();
+    rest_ = rest_.subspan(static_cast<std::size_t>(first.size));
+    taken_ = std::max(taken_, record.offset + 1);
+    if (was_delivered(record, due)) continue;
+    auto message = bring_back(record);
+    if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
+    batches.add(std::move(*message), due <= began_ + looked_back_for);
+  }
+  taken_ = std::max(taken_, next_);
+  return batches.take();
+}
+
+} // namespace cafmq

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "actors/broker/deferred/due_batches.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "messages/consuming.hpp"
+
+namespace cafmq {
+
+/// The messages of one delay level in their order: a few that were read, the first of them is the
+/// next to be due. The others wait in the log.
+///
+/// A broker that begins to lead does not know for certain how far the former one got. So it looks
+/// back a little, and asks whether each message is there that may have been delivered by then.
+class waiting_level {
+public:
+  /// `next`: behind the last message that is known to be delivered.
+  waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now);
+
+  /// Nothing is here: pull from `next`.
+  bool is_empty() const { return rest_.empty(); }
+  queue_offset next() const { return next_; }
+  void take(const pulled_messages& found);
+
+  /// How long the first message has to wait; 0: it is due. Pre: not empty.
+  std::chrono::milliseconds wait(wall_time_ms now);
+  /// Takes out what is due, as batches of up to `bytes_max`. Messages whose topic was deleted since
+  /// are left out.
+  std::vector<due_batch> take_due(wall_time_ms now, std::size_t bytes_max,
+                                  const topic_deletions& deletions);
+  /// Behind the last message that was taken out.
+  queue_offset taken() const { return taken_; }
+
+private:
+  wall_time_ms due_time(const record_view& record, wall_time_ms now);
+  bool was_delivered(const record_view& record, wall_time_ms due) const;
+
+  std::chrono::milliseconds delay_;
+  queue_offset known_; ///< everything before was delivered, as far as is known
+  wall_time_ms began_;
+  queue_offset next_;
+  queue_offset taken_;
+  byte_block block_;
+  std::span<const std::uint8_t> rest_; ///< of `block_`
+  wall_time_ms ahead_ = 0; ///< how far store times are ahead of a clock that was set back
+};
+
+} // namespace cafmq

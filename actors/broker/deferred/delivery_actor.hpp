@@ -1,0 +1,33 @@
+#pragma once
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <functional>
+#include <vector>
+
+#include "actors/broker/deferred/due_batches.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class event_based_actor;
+}
+
+namespace cafmq::delivering {
+
+/// A reminder to itself: a batch was refused, and is tried again. Who delivers hands it to
+/// `deliver_again`.
+struct refused_delivery {
+  deliver_due due;
+  std::function<void()> then;
+};
+
+/// Brings batches to their queues, and calls `then` when all of them are stored. A broker that
+/// takes none now is asked again; what it would refuse for ever is told of in the log. `type` is
+/// what they count as.
+void deliver(caf::event_based_actor* self, const delay_host_handle& broker, message_type type,
+             std::vector<due_batch> batches, const std::function<void()>& then);
+void deliver_again(caf::event_based_actor* self, const delay_host_handle& broker,
+                   const refused_delivery& refused);
+
+} // namespace cafmq::delivering
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delivering::refused_delivery)

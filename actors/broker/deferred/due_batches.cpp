@@ -1,0 +1,27 @@
+#include "actors/broker/deferred/due_batches.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace cafmq {
+
+void due_batches::add(due_message message, bool may_be_there) {
+  bytes_ += message.draft.size();
+  const auto last = std::find_if(batches_.rbegin(), batches_.rend(),
+                                 [&](const due_batch& one) { return one.to == message.own; });
+  const bool fits = last != batches_.rend() && !may_be_there && !last->may_be_there
+                    && last->drafts.size() + message.draft.size() <= bytes_max_;
+  if (!fits) {
+    batches_.push_back({message.own, 1, std::move(message.draft), may_be_there});
+    return;
+  }
+  ++last->count;
+  last->drafts.insert(last->drafts.end(), message.draft.begin(), message.draft.end());
+}
+
+std::vector<due_batch> due_batches::take() {
+  bytes_ = 0;
+  return std::exchange(batches_, {});
+}
+
+} // namespace cafmq

@@ -1,0 +1,393 @@
+#include "actors/broker/deferred/transaction/transaction_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/broker/deferred/due_batches.hpp"
+#include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/errors.hpp"
+#include "messages/trace_context.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::transactions {
+
+namespace {
+
+constexpr std::int32_t read_bytes_max = 1024 * 1024;
+constexpr std::int64_t read_span_max = 1'024;
+constexpr std::chrono::milliseconds between_notes{20};
+
+delay_host_handle host(pointer self) {
+  return caf::actor_cast<delay_host_handle>(self->state.parts.broker);
+}
+
+/// What is under way to be read.
+struct reading : wanted_records {
+  std::size_t at = 0;
+
+  pull_messages next() const {
+    pull_messages pull;
+    pull.group.value = transaction_group;
+    pull.client.value = "transactions";
+    pull.topic.value = topic;
+    pull.from = offsets[at];
+    // Neighbours come together, with those between them that nobody wants.
+    const auto span = offsets.back() - pull.from + 1;
+    pull.count_max = static_cast<std::int32_t>(std::min(span, read_span_max));
+    pull.bytes_max = read_bytes_max;
+    return pull;
+  }
+
+  /// False: what is wanted next cannot be seen yet, since the slaves do not have it.
+  bool take(const pulled_messages& found) {
+    const auto before = at;
+    for_each_record(found.records.span(), [&](const record_view& record) {
+      while (at < offsets.size() && offsets[at] < record.offset)
+        ++at;
+      if (at < offsets.size() && offsets[at] == record.offset) {
+        ++at;
+        use(record);
+      }
+    });
+    while (at < offsets.size() && offsets[at] < found.next)
+      ++at;
+    if (at > before) return true;
+    ++at;
+    return found.status != pull_status::no_new_message;
+  }
+};
+
+void go_on(pointer self, const std::shared_ptr<reading>& wanted) {
+  while (wanted->at < wanted->offsets.size()) {
+    const auto pull = wanted->next();
+    if (const auto found = self->state.parts.read(pull)) {
+      if (!wanted->take(*found)) return wanted->then(false);
+      continue;
+    }
+    self->request(self->state.parts.cold_reader, caf::infinite, pull)
+      .then(
+        [=](const pulled_messages& found) {
+          if (!wanted->take(found)) return wanted->then(false);
+          go_on(self, wanted);
+        },
+        [=](const caf::error& why) {
+          log::debug("half-unread", "half messages cannot be read now: ", sentence(why));
+          wanted->then(false);
+        });
+    return;
+  }
+  wanted->then(true);
+}
+
+} // namespace
+
+void read(pointer self, wanted_records wanted) {
+  go_on(self, std::make_shared<reading>(reading{std::move(wanted)}));
+}
+
+void note_soon(pointer self) {
+  if (!std::exchange(self->state.is_noting, true))
+    self->delayed_send(self, between_notes, note_ends{});
+}
+
+namespace {
+
+/// When a crash comes before, the producers are asked once more, and nothing is delivered again.
+void write_note(pointer self) {
+  auto& state = self->state;
+  auto ended = state.table.take_ended();
+  if (ended.empty()) {
+    state.is_noting = false;
+    return;
+  }
+  due_batch note{{{std::string{half_ends_topic}}, {0}}, 1, {}, false};
+  encode_note(note.drafts, ended, state.table.settled(), state.parts.clock());
+  delivering::deliver(self, host(self), message_type::transaction, {std::move(note)},
+                      [self, ended = std::move(ended)] {
+                        auto& now = self->state;
+                        now.table.noted(now.parts.end(half_ends_topic) + -1, ended);
+                        self->delayed_send(self, between_notes, note_ends{});
+                      });
+}
+
+// -- decisions ------------------------------------------------------------------------------------
+
+/// The half message of a decision is read: does it fit?
+void judge(pointer self, decisions& all, const record_view& half) {
+  auto& state = self->state;
+  const auto found = all.open.extract(half.offset);
+  const auto index = found.mapped();
+  const auto& wanted = all.request.decisions[index];
+  const auto facts = facts_of(half);
+  if (facts.unique_key != wanted.unique_key || facts.group != all.request.producer_group.value) {
+    state.table.release(half.offset);
+    all.answer.ends[index] = transaction_end::gone;
+    return;
+  }
+  auto how = transaction_end::rolled_back;
+  if (wanted.state == transaction_state::commit) {
+    auto message = bring_back(half);
+    if (message && !state.parts.deletions().covers(message->own.topic.value, half.position)) {
+      how = transaction_end::committed;
+      all.committed.add(std::move(*message), facts.first < state.parts.former_end);
+    } else {
+      log::warn("transaction-without-topic",
+                log::one_message{wanted.unique_key, trace_id_in(half.properties)},
+                " is committed, but its topic was deleted; it is gone with it");
+    }
+  } else if (state.parts.count_rollback) {
+    const topic_name topic{own_topic_of(half.properties)};
+    if (!state.parts.deletions().covers(topic.value, half.position))
+      state.parts.count_rollback(topic);
+  }
+  all.endings.push_back({index, half.offset, facts.first, how});
+}
+
+void decide(pointer self, const std::shared_ptr<decisions>& all);
+
+void carry_out(pointer self, const std::shared_ptr<decisions>& all) {
+  for (const auto& [at, index] : std::exchange(all->open, {}))
+    self->state.table.release(at); // it cannot be read now: it stays open
+  delivering::deliver(self, host(self), message_type::transaction, all->committed.take(), [=] {
+    for (const auto& one : std::exchange(all->endings, {})) {
+      self->state.table.end(one.at, one.first, one.how);
+      all->answer.ends[one.index] = one.how;
+    }
+    note_soon(self);
+    decide(self, all);
+    decide_waiting(self);
+  });
+}
+
+void decide(pointer self, const std::shared_ptr<decisions>& all) {
+  auto& table = self->state.table;
+  std::erase_if(all->undecided, [&](std::size_t index) {
+    const auto& wanted = all->request.decisions[index];
+    const auto found = table.find(wanted.half);
+    all->answer.ends[index] = found.end;
+    if (found.end != transaction_end::open || wanted.state == transaction_state::unknown)
+      return true;
+    if (found.is_held) return false;
+    table.hold(found.at);
+    all->open.emplace(found.at, index);
+    return true;
+  });
+  if (all->open.empty()) {
+    if (all->undecided.empty())
+      all->promise.deliver(std::move(all->answer));
+    else
+      self->state.waiting.push_back(all);
+    return;
+  }
+  std::vector<queue_offset> places;
+  for (const auto& [at, index] : all->open)
+    places.push_back(at);
+  read(self,
+       {half_topic, std::move(places), [=](const record_view& half) { judge(self, *all, half); },
+        [=](bool) { carry_out(self, all); }});
+}
+
+caf::error too_early() {
+  return make_error(errc::system_busy,
+                    "the broker is still reading which transactions are open; ask again");
+}
+
+caf::result<transactions_ended> take(pointer self, end_transactions& request) {
+  auto& state = self->state;
+  if (!state.has_begun) return too_early();
+  state.table.grow(state.parts.end(half_topic));
+  look_later(self);
+  const auto all = std::make_shared<decisions>(state.parts.batch_bytes_max);
+  all->request = std::move(request);
+  all->answer.ends.resize(all->request.decisions.size());
+  for (std::size_t i = 0; i < all->request.decisions.size(); ++i)
+    all->undecided.push_back(i);
+  all->promise = self->make_response_promise<transactions_ended>();
+  auto promise = all->promise;
+  decide(self, all);
+  return promise;
+}
+
+} // namespace
+
+void decide_waiting(pointer self) {
+  for (const auto& all : std::exchange(self->state.waiting, {}))
+    decide(self, all);
+}
+
+namespace {
+
+// -- the beginning --------------------------------------------------------------------------------
+
+void begin_later(pointer self) {
+  self->state.has_failed = true;
+  look_later(self);
+}
+
+/// What is open is read as a whole, since of several copies only the last one counts.
+void read_open(pointer self) {
+  auto& state = self->state;
+  constexpr std::size_t at_once = 1'024;
+  auto wanted = state.table.unread(at_once);
+  std::erase_if(wanted, [&](queue_offset one) { return one >= state.parts.former_end; });
+  if (wanted.empty()) {
+    state.has_begun = true;
+    note_soon(self);
+    look_later(self);
+    return;
+  }
+  read(self, {half_topic, wanted, [=](const record_view& half) { self->state.table.learn(half); },
+              [=](bool all_tried) {
+                if (!all_tried) return begin_later(self);
+                self->state.table.pass(
+                  wanted, self->state.parts.clock()); // those that the disk has damaged
+                read_open(self);
+              }});
+}
+
+void read_notes(pointer self, queue_offset from) {
+  constexpr std::int64_t at_once = 4'096;
+  const auto end = std::min(self->state.parts.end(half_ends_topic), from + at_once);
+  if (from >= end) return read_open(self);
+  std::vector<queue_offset> wanted;
+  for (auto note = from; note < end; note = note + 1)
+    wanted.push_back(note);
+  read(self,
+       {half_ends_topic, std::move(wanted),
+        [=](const record_view& note) { self->state.table.learn(read_note(note), note.offset); },
+        [=](bool all_tried) {
+          if (!all_tried) return begin_later(self);
+          read_notes(self, end);
+        }});
+}
+
+void begin_at(pointer self, const settled_halves& known) {
+  auto& state = self->state;
+  state.table = transaction_table{state.config, known};
+  pull_messages oldest;
+  oldest.group.value = transaction_group;
+  oldest.topic.value = half_topic;
+  oldest.from = {-1}; // the answer to an offset that cannot be says where the queue begins
+  if (const auto found = state.parts.read(oldest)) state.table.expire(found->min);
+  state.table.grow(state.parts.end(half_topic));
+  read_notes(self, known.notes);
+}
+
+/// The store may be RocketMQ's, which keeps its progress like the offsets of a group.
+void begin_as_rocketmq(pointer self) {
+  self
+    ->request(self->state.parts.metadata_store, caf::infinite,
+              load_offsets{{std::string{transaction_group}}})
+    .then(
+      [=](const group_progress& progress) {
+        settled_halves known;
+        for (const auto& position : progress.offsets) {
+          if (position.queue.topic.value == half_topic) known.halves = position.offset;
+          if (position.queue.topic.value == half_ends_topic) known.notes = position.offset;
+        }
+        begin_at(self, known);
+      },
+      [=](const caf::error&) { begin_at(self, {}); });
+}
+
+/// A power cut may leave a note and take half messages before it. New ones get their places; those
+/// lie behind the note in the log, and it does not speak of them.
+void begin_before(pointer self, settled_halves known, log_position note) {
+  known.halves = std::min(known.halves, self->state.parts.end(half_topic));
+  if (known.halves.value == 0) return begin_at(self, known);
+  const auto last = known.halves + -1;
+  const auto is_newer = std::make_shared<bool>(false);
+  read(self, {half_topic,
+              {last},
+              [=](const record_view& half) { *is_newer = half.position > note; },
+              [=](bool all_tried) {
+                if (!all_tried) return begin_later(self);
+                if (!*is_newer) return begin_at(self, known);
+                begin_before(self, {last, known.notes}, note);
+              }});
+}
+
+/// The last note says how far the former master was. One that the disk has damaged is as if it were
+/// not there.
+void begin_behind(pointer self, queue_offset notes_end) {
+  if (notes_end.value == 0) return begin_as_rocketmq(self);
+  const auto last = std::make_shared<std::optional<half_note>>();
+  const auto position = std::make_shared<log_position>();
+  read(self, {half_ends_topic,
+              {notes_end + -1},
+              [=](const record_view& note) {
+                *last = read_note(note);
+                *position = note.position;
+              },
+              [=](bool all_tried) {
+                if (!all_tried) return begin_later(self);
+                if (!*last) return begin_behind(self, notes_end + -1);
+                if (!(*last)->settled) return begin_as_rocketmq(self);
+                begin_before(self, *(*last)->settled, *position);
+              }});
+}
+
+} // namespace
+
+void begin(pointer self) {
+  auto& state = self->state;
+  state.table = transaction_table{state.config};
+  if (state.parts.end(half_topic).value > 0)
+    return begin_behind(self, state.parts.end(half_ends_topic));
+  state.has_begun = true;
+}
+
+namespace {
+
+caf::behavior transaction_actor(pointer self, const broker_config& config,
+                                const transaction_parts& parts) {
+  make_safe(self);
+  self->state.config = config;
+  self->state.parts = parts;
+  self->set_exit_handler([=](caf::exit_msg& message) {
+    self->state.parts = {};
+    self->quit(std::move(message.reason));
+  });
+  begin(self);
+  return {
+    [=](end_transactions& request) { return take(self, request); },
+    [=](const list_transactions& request) -> caf::result<open_transactions> {
+      if (!self->state.has_begun) return too_early();
+      return list(self, request);
+    },
+    [=](const get_delayed_count&) {
+      auto& state = self->state;
+      if (state.has_begun) state.table.grow(state.parts.end(half_topic));
+      return delayed_count{state.table.open_count()};
+    },
+    [=](const level_used&) { look_later(self); },
+    [=](note_ends) { write_note(self); },
+    [=](const look_at_open& reminder) { look(self, reminder); },
+    [=](const delivering::refused_delivery& one) {
+      delivering::deliver_again(self, host(self), one);
+    },
+  };
+}
+
+} // namespace
+
+} // namespace cafmq::transactions
+
+namespace cafmq {
+
+transaction_desk_handle spawn_transactions(caf::actor_system& system, const broker_config& config,
+                                           transaction_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<transaction_desk_handle>(
+    spawn_in(home, system, transactions::transaction_actor, config, std::move(parts)));
+}
+
+} // namespace cafmq

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "actors/support/ports.hpp"
+#include "config/broker_config.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+class execution_unit;
+} // namespace caf
+
+namespace cafmq {
+
+struct transaction_parts {
+  transaction_host_handle broker;
+  metadata_store_handle metadata_store; ///< knows how far RocketMQ was
+  cold_reader_handle cold_reader;
+  wall_clock clock;
+  /// What a queue of the store has; nullopt: the disk would have to be asked.
+  std::function<std::optional<pulled_messages>(const pull_messages&)> read;
+  std::function<queue_offset(std::string_view topic)> end; ///< behind the last message in queue 0
+  std::function<topic_deletions()> deletions;
+  queue_offset former_end;             ///< where the half messages ended before this broker led
+  std::size_t batch_bytes_max = 0;     ///< what the log surely takes at once
+  caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
+  std::function<void(const topic_name&)> count_rollback{}; ///< null: nobody counts
+};
+
+/// Starts the actor that ends a broker's transactions as their producers say, and asks them when
+/// they do not. It lives while its broker is a master.
+transaction_desk_handle spawn_transactions(caf::actor_system& system, const broker_config& config,
+                                           transaction_parts parts);
+
+} // namespace cafmq

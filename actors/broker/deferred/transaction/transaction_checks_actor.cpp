@@ -1,0 +1,252 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/errors.hpp"
+#include "messages/trace_context.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::transactions {
+
+namespace {
+
+constexpr std::size_t looked_at_once = 256;
+/// More are due than are looked at once.
+constexpr std::chrono::milliseconds short_rest{10};
+/// One that nobody can be asked about is stored again after so many intervals, before its file of
+/// the log expires and before too many notes lie behind it.
+constexpr std::int64_t intervals_at_one_place = 10;
+
+// -- those that stay open -------------------------------------------------------------------------
+
+/// Reads open ones that are old enough, or all. Then calls `then`.
+void learn_open(pointer self, bool all, const std::function<void()>& then) {
+  auto& state = self->state;
+  state.table.grow(state.parts.end(half_topic));
+  auto wanted = state.table.unread(looked_at_once);
+  if (wanted.empty()) return then();
+  const auto is_young = std::make_shared<bool>(false);
+  const auto now = state.parts.clock();
+  const auto old_enough = now - state.config.transaction_timeout.count();
+  read(self, {half_topic, wanted,
+              [=](const record_view& half) {
+                const auto stored = half.store_timestamp; // later than now: the clock has gone back
+                *is_young |= !all && stored > old_enough && stored <= now;
+                if (!*is_young) self->state.table.learn(half);
+              },
+              [=](bool all_tried) {
+                if (*is_young || !all_tried) return then();
+                self->state.table.pass(
+                  wanted, self->state.parts.clock()); // those that the disk has damaged
+                learn_open(self, all, then);
+              }});
+}
+
+// -- questions ------------------------------------------------------------------------------------
+
+/// Open half messages of one producer group, held, with what is written and asked of them.
+struct questions {
+  group_name group;
+  bool is_asked = true;                            ///< false: they only get another place
+  std::map<queue_offset, open_transaction> halves; ///< by their places
+  std::vector<open_transaction> copied;            ///< those that found room
+  std::vector<std::uint8_t> copies;
+  check_transactions check;
+  std::vector<std::uint8_t> messages; ///< of `check`
+};
+using questions_ptr = std::shared_ptr<questions>;
+
+void put_off_all(pointer self, const questions& all) {
+  for (const auto& [at, half] : all.halves)
+    self->state.table.put_off(half, self->state.parts.clock());
+}
+
+void copy(pointer self, questions& all, const record_view& half) {
+  if (all.copies.size() + static_cast<std::size_t>(half.size) > self->state.parts.batch_bytes_max
+      && !all.copies.empty())
+    return; // the next time
+  const auto message = bring_back(half);
+  auto facts = all.halves.extract(half.offset).mapped();
+  if (!message) return self->state.table.end(half.offset, facts.half, transaction_end::rolled_back);
+  if (all.is_asked) ++facts.checks;
+  const auto again = half_again(half, facts.checks, facts.half);
+  all.copies.insert(all.copies.end(), again.begin(), again.end());
+  all.messages.insert(all.messages.end(), message->draft.begin(), message->draft.end());
+  all.check.halves.push_back(facts.half);
+  all.copied.push_back(std::move(facts));
+}
+
+void ask(pointer self, questions& all) {
+  all.check.group = all.group;
+  all.check.broker.value = self->state.config.broker_name;
+  all.check.records = byte_block{std::move(all.messages)};
+  self->request(self->state.parts.broker, caf::infinite, std::move(all.check))
+    .then([](const transactions_checked&) {}, [](const caf::error&) {}); // it is asked again
+}
+
+/// They are stored again before anybody is asked: so the number of questions survives a crash.
+void store_copies(pointer self, const questions_ptr& all) {
+  for (const auto& [at, half] : all->halves)
+    self->state.table.release(at); // no room, or it could not be read: they are still due
+  if (all->copied.empty()) return;
+  if (!all->halves.empty()) look_later(self, short_rest);
+  deliver_due due;
+  due.batch.topic.value = half_topic;
+  due.batch.count = static_cast<std::int32_t>(all->copied.size());
+  due.batch.drafts = byte_block{all->copies};
+  self->request(self->state.parts.broker, caf::infinite, std::move(due))
+    .then(
+      [=](const send_receipt& receipt) {
+        auto at = receipt.first_offset;
+        auto position = receipt.first_position;
+        std::span<const std::uint8_t> rest{all->copies};
+        for (const auto& half : all->copied) {
+          self->state.table.move(half, at, position, self->state.parts.clock());
+          const auto size = record_size(rest);
+          rest = rest.subspan(static_cast<std::size_t>(size));
+          position = position + size;
+          at = at + 1;
+        }
+        note_soon(self);
+        decide_waiting(self);
+        if (all->is_asked) ask(self, *all);
+      },
+      [=](const caf::error& why) {
+        log::debug("half-not-copied", "transactions are asked for later: ", sentence(why));
+        for (const auto& half : all->copied)
+          self->state.table.put_off(half, self->state.parts.clock());
+        decide_waiting(self);
+      });
+}
+
+void read_and_store(pointer self, const questions_ptr& all) {
+  std::vector<queue_offset> places;
+  for (const auto& [at, half] : all->halves)
+    places.push_back(at);
+  read(self,
+       {half_topic, std::move(places), [=](const record_view& half) { copy(self, *all, half); },
+        [=](bool) { store_copies(self, all); }});
+}
+
+/// Nobody is there who could answer. That counts as no question: the producers may be back later.
+void wait_for_producers(pointer self, const questions_ptr& all) {
+  auto& state = self->state;
+  const auto longest = state.config.transaction_check_interval.count() * intervals_at_one_place;
+  const auto now = state.parts.clock();
+  std::erase_if(all->halves, [&](const auto& one) {
+    if (now - state.table.moved_at(one.second) >= longest) return false;
+    state.table.put_off(one.second, now);
+    return true;
+  });
+  all->is_asked = false;
+  if (!all->halves.empty()) read_and_store(self, all);
+}
+
+void ask_group(pointer self, const questions_ptr& all) {
+  check_transactions is_there; // without a question
+  is_there.group = all->group;
+  self->request(self->state.parts.broker, caf::infinite, std::move(is_there))
+    .then(
+      [=](const transactions_checked& answer) {
+        if (answer.is_asked)
+          read_and_store(self, all);
+        else
+          wait_for_producers(self, all);
+      },
+      [=](const caf::error&) { put_off_all(self, *all); });
+}
+
+// -- those that nobody knows about ----------------------------------------------------------------
+
+void park(pointer self, const open_transaction& open) {
+  const auto at = self->state.table.find(open.half).at;
+  const auto parked = std::make_shared<bool>(false);
+  read(self, {half_topic,
+              {at},
+              [=](const record_view& half) {
+                *parked = true;
+                due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, false};
+                encode_copy(one.drafts, half, parked_topic, half.properties);
+                log::warn("transaction-parked", "nobody knows how the transaction of ",
+                          log::one_message{open.unique_key, trace_id_in(half.properties)},
+                          " for topic ", open.queue.topic, " of producer group ",
+                          open.producer_group, " has ended; decide with cafmq transaction resolve ",
+                          open.unique_key, " commit|rollback");
+                delivering::deliver(self,
+                                    caf::actor_cast<delay_host_handle>(self->state.parts.broker),
+                                    message_type::transaction, {std::move(one)}, [=] {
+                                      self->state.table.end(at, open.half, transaction_end::parked);
+                                      note_soon(self);
+                                    });
+              },
+              [=](bool) {
+                if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
+              }});
+}
+
+void ask_due(pointer self) {
+  decide_waiting(self);
+  auto& state = self->state;
+  const auto now = state.parts.clock();
+  const auto longest =
+    std::chrono::duration_cast<std::chrono::milliseconds>(state.config.store.file_reserved_time);
+  std::map<group_name, questions_ptr> groups;
+  const auto due = state.table.take_due(now, looked_at_once);
+  if (due.size() == looked_at_once) look_later(self, short_rest);
+  for (const auto& half : due) {
+    if (half.checks >= state.config.transaction_check_max || now - half.since >= longest.count()) {
+      park(self, half);
+      continue;
+    }
+    auto& all = groups[half.producer_group];
+    if (!all) {
+      all = std::make_shared<questions>();
+      all->group = half.producer_group;
+    }
+    all->halves.emplace(state.table.find(half.half).at, half);
+  }
+  for (const auto& [group, all] : groups)
+    ask_group(self, all);
+}
+
+} // namespace
+
+void look_later(pointer self, std::chrono::milliseconds after) {
+  auto& woken = self->state.woken;
+  const auto at = self->clock().now() + after;
+  if (woken && *woken <= at) return;
+  woken = at;
+  self->delayed_send(self, after, look_at_open{at});
+}
+
+void look(pointer self, const look_at_open& reminder) {
+  auto& state = self->state;
+  if (state.woken != reminder.at) return;
+  state.woken.reset();
+  if (std::exchange(state.has_failed, false)) return begin(self);
+  if (!state.has_begun) return; // it looks when it has
+  for (const auto lost : state.table.take_lost(state.parts.clock()))
+    log::error("transaction-lost", "the half message at offset ", lost,
+               " is damaged, and no slave has it; its transaction cannot end");
+  learn_open(self, false, [=] { ask_due(self); });
+  look_later(self); // nobody tells of the next one
+}
+
+caf::result<open_transactions> list(pointer self, const list_transactions& request) {
+  auto promise = self->make_response_promise<open_transactions>();
+  auto answered = promise;
+  learn_open(self, true, [=]() mutable {
+    const auto& table = self->state.table;
+    promise.deliver(open_transactions{
+      table.open_count(), table.known(static_cast<std::size_t>(std::max(request.count_max, 0)))});
+  });
+  return answered;
+}
+
+} // namespace cafmq::transactions

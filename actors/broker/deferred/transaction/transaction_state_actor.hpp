@@ -1,0 +1,91 @@
+#pragma once
+
+#include <caf/actor_clock.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "actors/broker/deferred/due_batches.hpp"
+#include "actors/broker/deferred/transaction/transaction_actor.hpp"
+#include "actors/broker/deferred/transaction/transaction_table.hpp"
+
+// The inside of the actor that ends transactions. It has two parts: transaction_actor.cpp carries
+// out decisions and writes notes, transaction_checks_actor.cpp asks for decisions.
+
+namespace cafmq::transactions {
+
+/// Reminders to itself: write down what has ended,
+struct note_ends {};
+/// and look for those that stay open.
+struct look_at_open {
+  caf::actor_clock::time_point at;
+};
+
+/// What a producer has decided, on its way.
+struct decisions {
+  end_transactions request;
+  caf::typed_response_promise<transactions_ended> promise;
+  transactions_ended answer;
+  std::vector<std::size_t> undecided;       ///< indices: nothing is done about these yet
+  std::map<queue_offset, std::size_t> open; ///< by their places; their half messages are read
+  struct ending {
+    std::size_t index = 0;
+    queue_offset at;
+    queue_offset first;
+    transaction_end how = transaction_end::committed;
+  };
+  std::vector<ending> endings;
+  due_batches committed;
+
+  explicit decisions(std::size_t bytes_max) : committed(bytes_max) {}
+};
+
+struct state {
+  static inline const char* name = "transactions";
+
+  broker_config config;
+  transaction_parts parts;
+  transaction_table table;
+  bool has_begun = false;  ///< it is known what the former master has settled
+  bool has_failed = false; ///< to find that out, and tries again
+  bool is_noting = false;  ///< a note is under way, or about to be
+  std::optional<caf::actor_clock::time_point> woken; ///< the next look is then
+  /// They came while their half messages were being stored again, or ended by others.
+  std::vector<std::shared_ptr<decisions>> waiting;
+};
+
+using pointer = caf::stateful_actor<state>*;
+
+/// Messages of one topic's queue 0, in the order of their offsets. `use` gets each that can be
+/// read, `then` follows when all were tried, or with false when reading has failed.
+struct wanted_records {
+  std::string_view topic;
+  std::vector<queue_offset> offsets;
+  std::function<void(const record_view&)> use;
+  std::function<void(bool all_tried)> then;
+};
+void read(pointer self, wanted_records wanted);
+
+/// Reads which transactions are open.
+void begin(pointer self);
+/// Decisions that waited go before the next questions: else the broker could ask, and miss the
+/// answer, again and again.
+void decide_waiting(pointer self);
+/// What has ended is written down soon, together with what ends meanwhile.
+void note_soon(pointer self);
+
+/// Asks producers about what stays open. Only the earliest reminder counts.
+void look_later(pointer self, std::chrono::milliseconds after = std::chrono::seconds{1});
+void look(pointer self, const look_at_open& reminder);
+caf::result<open_transactions> list(pointer self, const list_transactions& request);
+
+} // namespace cafmq::transactions
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::transactions::note_ends)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::transactions::look_at_open)

@@ -1,0 +1,197 @@
+#include "actors/broker/dispatch/broker_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/actor_system.hpp>
+
+#include "actors/broker/dispatch/broker_admin_actor.hpp"
+#include "actors/broker/dispatch/broker_delays_actor.hpp"
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_retries_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq {
+
+namespace {
+
+using namespace front_door;
+
+/// How often what is due is looked for, at most.
+constexpr std::chrono::milliseconds tick_interval_max{1'000};
+
+std::chrono::milliseconds tick_interval(const broker_config& config) {
+  return std::min(tick_interval_max, config.register_name_server_period);
+}
+
+void take_tick(pointer self) {
+  count_messages(self);
+  keep_registered(self);
+  save_topics_when_due(self);
+  tend_duty(self);
+  tend_delays(self);
+  tend_transactions(self);
+  self->delayed_send(self, tick_interval(self->state.config), tick{});
+}
+
+/// What the broker cannot do when this actor has ended; null: it can go on.
+const char* name_of_needed(const state& broker, const caf::actor_addr& who) {
+  if (who == broker.parts.commit_log.address()) return "writes its commit log";
+  if (who == broker.parts.metadata_store.address()) return "writes its metadata";
+  return is_keeper(broker, who) ? "decides whether it is the master" : nullptr;
+}
+
+void take_down(pointer self, const caf::down_msg& down) {
+  if (const auto* needed = name_of_needed(self->state, down.source)) {
+    log::error("broker-failed", "broker ", log::as{"broker", self->state.config.broker_name},
+               " ends, because the actor that ", needed, " died");
+    return stop(self, down.reason ? down.reason : caf::error{caf::exit_reason::unknown});
+  }
+  if (bury_name_server(self, down.source) || bury_queue(self, down.source)
+      || bury_delays(self, down.source) || bury_transactions(self, down.source))
+    return;
+  bury_group(self, down.source);
+}
+
+void begin(pointer self, broker_config& config, broker_parts& parts) {
+  auto& broker = self->state;
+  broker.started_at = parts.clock();
+  if (!parts.gauge)
+    parts.gauge = std::make_shared<byte_gauge>(config.store.send_bytes_in_flight_max);
+  if (!parts.counters) parts.counters = std::make_shared<broker_counters>();
+  auto on_disk = parts.topics_version;
+  topic_table topics{config, on_disk, std::move(parts.topics), parts.clock()};
+  auto is_saved = topics.version() == on_disk;
+  broker.topics = make_topic_desk({std::move(topics), is_saved});
+  broker.queues = make_queue_desk();
+  broker.groups = make_group_desk(std::move(parts.groups));
+  broker.routes = make_route_desk(config);
+  broker.duty = make_duty_desk();
+  broker.delays = make_delay_desk();
+  broker.transactions = make_transaction_desk();
+  broker.levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{});
+  broker.config = std::move(config);
+  broker.parts = std::move(parts);
+  self->monitor(broker.parts.commit_log);
+  self->monitor(broker.parts.metadata_store);
+  begin_duty(self);
+}
+
+/// A letter that only a broker with the duty for it takes; else it is answered with is_slave.
+template <class Reply, class Request>
+auto while_serving(pointer self, service wanted, caf::result<Reply> (*take)(pointer, Request&)) {
+  return [=](Request& request) -> caf::result<Reply> {
+    if (auto refused = check_duty(self->state, wanted)) return refused;
+    return take(self, request);
+  };
+}
+
+caf::result<group_list> take_list(pointer self, const list_groups& request) {
+  return list_all_groups(self, request.fresh);
+}
+
+caf::result<group_deleted> take_group_deletion(pointer self, const delete_group& request) {
+  return remove_group(self, request.group);
+}
+
+/// What other members of this name ask of the log.
+template <class Reply, class Request>
+caf::result<Reply> serve_copy(pointer self, const Request& request) {
+  const auto& source = self->state.parts.log_source;
+  if (!source)
+    return make_error(errc::not_supported,
+                      "broker " + self->state.config.broker_name + " lets nobody copy its log");
+  return self->delegate(source, request);
+}
+
+inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {
+  make_safe(self);
+  self->set_down_handler([=](caf::down_msg& down) { take_down(self, down); });
+  self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
+  begin(self, config, parts);
+  self->send(self, tick{});
+  return {
+    [=](send_batch& batch) { return take_send(self, batch); },
+    [=](send_oneway& oneway) { take_oneway(self, oneway); },
+    while_serving(self, service::reading, take_pull),
+    while_serving(self, service::writing, take_return),
+    while_serving(self, service::writing, take_reset),
+    while_serving(self, service::reading, ask_bounds),
+    while_serving(self, service::reading, ask_offset),
+    while_serving(self, service::groups, join_consumers),
+    while_serving(self, service::groups, leave_consumers),
+    [=](const release_queues& notice) { take_release(self, notice); },
+    while_serving(self, service::groups, take_commit),
+    while_serving(self, service::groups, ask_offsets),
+    while_serving(self, service::groups, take_lock),
+    while_serving(self, service::groups, take_pop),
+    while_serving(self, service::groups, take_settling),
+    [=](const unlock_queues& notice) { take_unlock(self, notice); },
+    while_serving(self, service::writing, join_producers),
+    while_serving(self, service::writing, leave_producers),
+    while_serving(self, service::writing, change_topic),
+    while_serving(self, service::writing, remove_topic),
+    [=](const get_topic_configs& query) { return list_configs(self, query); },
+    [=](const get_topic_stats& query) { return stats_of(self, query); },
+    while_serving(self, service::groups, take_list),
+    while_serving(self, service::groups, describe),
+    while_serving(self, service::writing, take_group_deletion),
+    [=](const view_message& query) { return view(self, query); },
+    [=](const query_messages& query) { return find_by_key(self, query); },
+    while_serving(self, service::writing, take_recall),
+    while_serving(self, service::writing, change_group),
+    while_serving(self, service::writing, take_endings),
+    while_serving(self, service::writing, list_open),
+    while_serving(self, service::writing, take_check),
+    [=](const get_broker_status& query) { return status(self, query); },
+    [=](const get_traffic&) { return self->state.parts.counters->topics.all(); },
+    [=](const get_settings&) { return self->state.parts.settings; },
+    [=](access_request& request) { return ask_for_access(self, request); },
+    [=](const follow_log& request) { return serve_copy<followed_log>(self, request); },
+    [=](const copy_log& request) { return serve_copy<log_piece>(self, request); },
+    [=](const get_records& request) { return serve_copy<log_piece>(self, request); },
+    [=](const copy_metadata& request) -> caf::result<metadata_copy> {
+      return self->delegate(self->state.parts.metadata_store, request);
+    },
+    [=](const end_acting& request) { return pass_to_keeper(self, request); },
+    [=](const return_groups& request) { return pass_to_keeper(self, request); },
+    [=](const change_duty& wanted) { return take_duty(self, wanted); },
+    [=](const take_metadata& request) { return take_copy(self, request); },
+    [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },
+    [=](const watch_topics& wanted) { take_watch(self, wanted); },
+    [=](const topic_route_changed& news) { take_route(self, news.route); },
+    while_serving(self, service::writing, take_due),
+    [=](tick) { take_tick(self); },
+  };
+}
+
+} // namespace
+
+void front_door::stop(pointer self, caf::error why) {
+  auto& broker = self->state;
+  unregister(self);
+  auto refusal =
+    make_error(errc::service_not_available, "broker " + broker.config.broker_name + " is stopping");
+  end_duty(self, refusal);
+  end_delays(self);
+  end_transaction_actor(self);
+  end_held_sends(self, refusal);
+  end_topic_changes(self, refusal);
+  end_groups(self, refusal);
+  end_all_queues(self);
+  broker.parts = {}; // its handles hold the actors that hold this one
+  self->quit(std::move(why));
+}
+
+broker_handle spawn_broker(caf::actor_system& system, broker_config config, broker_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<broker_handle>(
+    spawn_in(home, system, broker_actor, std::move(config), std::move(parts)));
+}
+
+} // namespace cafmq

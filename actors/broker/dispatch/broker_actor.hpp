@@ -1,0 +1,81 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <caf/expected.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "actors/broker/load.hpp"
+#include "actors/support/ports.hpp"
+#include "config/broker_config.hpp"
+#include "messages/client.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+}
+
+namespace cafmq {
+
+/// What a broker is built from. Its owner makes the parts, opens the store and reads config/*.json
+/// first.
+struct broker_parts {
+  commit_log_handle commit_log; ///< monitored: its death takes the broker down
+  metadata_store_handle metadata_store;
+  cold_reader_handle cold_reader;    ///< looks messages up for tools
+  log_source_handle log_source;      ///< lets slaves copy the log; null: none can
+  connector_handle connector;        ///< to reach name servers
+  std::shared_ptr<byte_gauge> gauge; ///< of sends under way; null: made from the configuration
+  std::shared_ptr<broker_counters> counters;
+  std::function<machine_status()> machine; ///< null: it has none
+  broker_settings settings;                ///< for tools
+  access_keeper_handle access;             ///< null: nobody is asked who he is
+  wall_clock clock;
+  std::string address;                 ///< host:port that clients are told
+  caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
+
+  /// Makes the keeper of the broker's duty, which says what the broker does from then on; it is the
+  /// broker's. Null: the broker is a master without slaves, from the start.
+  std::function<duty_keeper_handle(caf::actor_system&, const duty_host_handle&)> make_duty_keeper;
+
+  /// The queues that the store has, also of topics that are not known here (yet): a slave may have
+  /// a topic's messages before it hears of the topic. Null: none.
+  std::function<std::vector<local_queue>()> stored_queues;
+  /// When the last message of such a queue was stored; 0 when there is none. Set with the former.
+  std::function<wall_time_ms(const local_queue&)> last_stored;
+
+  // From config/*.json.
+  store_identity identity;
+  data_version topics_version;
+  std::map<topic_name, topic_config> topics;
+  std::map<group_name, group_settings> groups;
+
+  // Called when somebody first needs the queue or group, and again after its death. The broker owns
+  // what they return.
+  // `topic_created` says which life of the topic the queue belongs to; a topic that is made again
+  // gets other queues.
+  std::function<message_queue_handle(caf::actor_system&, const local_queue&,
+                                     wall_time_ms topic_created)>
+    make_queue;
+  std::function<consumer_group_handle(caf::actor_system&, group_progress stored,
+                                      group_host_handle host)>
+    make_consumer_group;
+  std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;
+  /// Called when the broker becomes a master: those that deliver delayed messages.
+  std::vector<std::function<caf::actor(caf::actor_system&, const delay_host_handle&)>> make_delays;
+  /// Likewise: who ends transactions. Null: nobody does.
+  std::function<transaction_desk_handle(caf::actor_system&, const transaction_host_handle&)>
+    make_transactions;
+};
+
+/// Starts the front door of a broker; publish it at the listen port. It takes sends at once,
+/// registers with all name servers, and ends its queues and groups when it ends. An exit message
+/// with reason user_shutdown is the clean stop: it unregisters from the name servers, and the owner
+/// then ends the metadata store and the commit log.
+broker_handle spawn_broker(caf::actor_system& system, broker_config config, broker_parts parts);
+
+} // namespace cafmq

@@ -1,0 +1,179 @@
+#include "actors/broker/dispatch/broker_admin_actor.hpp"
+
+#include <algorithm>
+#include <memory>
+
+#include "actors/broker/dispatch/broker_delays_actor.hpp"
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/broker/dispatch/request_checks.hpp"
+#include "config/version.hpp"
+
+namespace cafmq::front_door {
+
+namespace {
+
+/// Records that one key query may ask for at most.
+constexpr std::int32_t key_query_count_limit = 1'024;
+
+/// The index knows a key only together with its topic, so each topic needs a question.
+struct key_search {
+  query_messages query;
+  std::vector<topic_config> unasked;
+  caf::typed_response_promise<found_messages> promise;
+  std::size_t open = 0; ///< questions
+  std::int32_t count = 0;
+  byte_block::bytes records{};
+
+  void fail(caf::error why) {
+    if (promise.pending()) promise.deliver(std::move(why));
+  }
+  void add(const found_messages& found) {
+    count += found.count;
+    if (count > query.count_max)
+      return fail(
+        make_error(errc::invalid_parameter, "too many messages have this key; name a topic"));
+    const auto more = found.records.span();
+    records.insert(records.end(), more.begin(), more.end());
+  }
+};
+
+/// Asks for a few topics at a time, so that sends and pulls do not wait behind thousands.
+void search_on(pointer self, const std::shared_ptr<key_search>& search) {
+  constexpr std::size_t at_once = 128;
+  if (!search->promise.pending()) return;
+  if (search->unasked.empty()) {
+    search->promise.deliver(found_messages{search->count, byte_block{std::move(search->records)}});
+    return;
+  }
+  for (; search->open < at_once && !search->unasked.empty(); ++search->open) {
+    search->query.topic = std::move(search->unasked.back().topic);
+    search->unasked.pop_back();
+    self->request(self->state.parts.cold_reader, caf::infinite, search->query)
+      .then(
+        [=](const found_messages& found) {
+          search->add(found);
+          if (--search->open == 0) search_on(self, search);
+        },
+        [=](caf::error& why) { search->fail(std::move(why)); });
+  }
+}
+
+} // namespace
+
+caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& query) {
+  auto& broker = self->state;
+  if (query.topic.value.empty()) return topic_configs{topics_of(broker).all()};
+  const auto* topic = open_topic(broker, query.topic);
+  if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
+  return topic_configs{{*topic}};
+}
+
+caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
+  auto& broker = self->state;
+  const auto* topic = open_topic(broker, query.topic);
+  if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
+  const auto count = std::min(std::max({topic->read_queues, topic->write_queues, query.queues_min}),
+                              topic_queues_max);
+  if (count == 0) return topic_stats{};
+  auto gathered = std::make_shared<topic_stats>();
+  auto promise = self->make_response_promise<topic_stats>();
+  for (std::int32_t id = 0; id < count; ++id)
+    self->request(broker.parts.cold_reader, caf::infinite, get_queue_bounds{query.topic, {id}})
+      .then(
+        [=](const queue_bounds& bounds) mutable { // answers come in order
+          gathered->queues.push_back({{id}, bounds});
+          if (id + 1 == count) promise.deliver(std::move(*gathered));
+        },
+        [=](const caf::error& why) mutable {
+          if (promise.pending()) promise.deliver(why);
+        });
+  return promise;
+}
+
+caf::result<found_messages> view(pointer self, const view_message& query) {
+  return self->delegate(self->state.parts.cold_reader, query);
+}
+
+caf::result<found_messages> find_by_key(pointer self, const query_messages& query) {
+  auto& broker = self->state;
+  if (query.key.empty() || query.count_max < 1 || query.begin > query.end)
+    return make_error(errc::invalid_parameter,
+                      "a key query needs a key, a count and a time span that is not empty");
+  auto bounded = query;
+  bounded.count_max = std::min(query.count_max, key_query_count_limit);
+  if (query.topic.value.empty()) {
+    auto promise = self->make_response_promise<found_messages>();
+    search_on(self,
+              std::make_shared<key_search>(key_search{bounded, topics_of(broker).all(), promise}));
+    return promise;
+  }
+  const auto* topic = open_topic(broker, query.topic);
+  if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
+  return self->delegate(broker.parts.cold_reader, bounded);
+}
+
+caf::result<access_answer> ask_for_access(pointer self, access_request& request) {
+  const auto& keeper = self->state.parts.access;
+  if (!keeper)
+    return make_error(errc::no_permission,
+                      "this broker has no users; aclEnable=true asks for them");
+  return self->delegate(keeper, std::move(request));
+}
+
+void count_messages(pointer self) {
+  auto& broker = self->state;
+  const auto& counters = *broker.parts.counters;
+  broker.messages_in.count(counters.messages_in, self->clock().now());
+  broker.messages_out.count(counters.messages_out, self->clock().now());
+}
+
+caf::result<broker_status> status(pointer self, const get_broker_status& query) {
+  auto& broker = self->state;
+  broker_status result;
+  result.cluster = {broker.config.broker_cluster_name};
+  result.broker = {broker.config.broker_name};
+  result.broker_id = registered_id(broker);
+  result.version = version();
+  result.controllers = broker.config.controller_addr;
+  result.epoch = epoch_of(broker);
+  result.started_at = broker.started_at;
+  count_messages(self);
+  result.messages_in = broker.messages_in.counts(self->clock().now());
+  result.messages_out = broker.messages_out.counts(self->clock().now());
+  result.topics = static_cast<std::int32_t>(topics_of(broker).size());
+  result.queues = living_queues(broker);
+  result.groups = known_groups(broker);
+  result.work = broker.parts.counters->work();
+  if (broker.parts.machine) result.machine = broker.parts.machine();
+  auto promise = self->make_response_promise<broker_status>();
+  auto complete = [=](const store_status& store) mutable {
+    result.store = store;
+    if (auto refused = refused_because(self->state); !refused.empty()) {
+      result.store.accepts_messages = false;
+      result.store.refusal = std::move(refused);
+    }
+    ask_keeper(self, [=](replication_status replication) mutable {
+      result.replication = std::move(replication);
+      count_delayed(self, [=](std::int64_t messages) mutable {
+        result.delayed = messages;
+        count_transactions(self, [=](std::int64_t open) mutable {
+          result.transactions = open;
+          promise.deliver(std::move(result));
+        });
+      });
+    });
+  };
+  if (query.asks_log)
+    self->request(broker.parts.commit_log, caf::infinite, get_store_status{})
+      .then(complete, [=](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
+  else
+    complete(broker.parts.counters->log.last().store);
+  return promise;
+}
+
+} // namespace cafmq::front_door

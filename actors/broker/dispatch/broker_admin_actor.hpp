@@ -1,0 +1,16 @@
+#pragma once
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& query);
+caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query);
+caf::result<found_messages> view(pointer self, const view_message& query);
+caf::result<found_messages> find_by_key(pointer self, const query_messages& query);
+caf::result<broker_status> status(pointer self, const get_broker_status& query);
+caf::result<access_answer> ask_for_access(pointer self, access_request& request);
+/// Now and then, so that the status knows the rates.
+void count_messages(pointer self);
+
+} // namespace cafmq::front_door

@@ -1,0 +1,133 @@
+#include "actors/broker/dispatch/broker_delays_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/delay_rules.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/delayed_records.hpp"
+
+namespace cafmq::front_door {
+
+struct delay_desk {
+  std::vector<caf::actor> deliverers; ///< one for each of `make_delays`; null: it died
+  std::set<std::int32_t> told;        ///< levels that they know to be in use
+};
+
+std::shared_ptr<delay_desk> make_delay_desk() { return std::make_shared<delay_desk>(); }
+
+void tend_delays(pointer self) {
+  auto& broker = self->state;
+  auto& desk = *broker.delays;
+  if (duty_of(broker) != broker_duty::leading) return end_delays(self);
+  desk.deliverers.resize(broker.parts.make_delays.size());
+  for (std::size_t i = 0; i < desk.deliverers.size(); ++i) {
+    auto& one = desk.deliverers[i];
+    if (one) continue;
+    one = broker.parts.make_delays[i](self->system(), caf::actor_cast<delay_host_handle>(self));
+    self->monitor(one);
+  }
+}
+
+void end_delays(pointer self) {
+  auto& desk = *self->state.delays;
+  for (const auto& one : std::exchange(desk.deliverers, {})) {
+    if (!one) continue;
+    self->demonitor(one.address());
+    self->send_exit(one, caf::exit_reason::user_shutdown);
+  }
+  desk.told.clear();
+}
+
+bool bury_delays(pointer self, const caf::actor_addr& who) {
+  auto& desk = *self->state.delays;
+  for (auto& one : desk.deliverers) {
+    if (!one || one.address() != who) continue;
+    log::error("delay-actor-died",
+               "an actor that delivers delayed messages died; another one follows");
+    one = nullptr;
+    desk.told.clear();
+    return true;
+  }
+  return false;
+}
+
+void count_delayed(pointer self, std::function<void(std::int64_t)> then) {
+  struct sum {
+    std::int64_t messages = 0;
+    std::size_t open = 1; // this function's own share
+    std::function<void(std::int64_t)> then;
+    void add(std::int64_t more) {
+      messages += more;
+      if (--open == 0) then(messages);
+    }
+  };
+  auto all = std::make_shared<sum>();
+  all->then = std::move(then);
+  for (const auto& one : self->state.delays->deliverers) {
+    if (!one) continue;
+    ++all->open;
+    self->request(one, caf::infinite, get_delayed_count{})
+      .then([=](const delayed_count& count) { all->add(count.messages); },
+            [=](const caf::error&) { all->add(0); }); // it died
+  }
+  all->add(0);
+}
+
+void tell_used(pointer self, std::int32_t level) {
+  auto& desk = *self->state.delays;
+  if (desk.deliverers.empty() || !desk.told.insert(level).second) return;
+  for (const auto& one : desk.deliverers)
+    if (one) caf::anon_send(one, level_used{level});
+}
+
+caf::error take_if_delayed(pointer self, send_batch& batch) {
+  const auto& broker = self->state;
+  const auto level =
+    put_off_delayed(batch, broker.levels, broker.config.store, broker.parts.clock());
+  if (!level) return level.error();
+  if (*level) tell_used(self, **level);
+  return {};
+}
+
+/// The recall is a record behind the message, so it lasts as long.
+caf::result<message_recalled> take_recall(pointer self, const recall_message& wish) {
+  constexpr wall_time_ms too_late = 1'000;
+  constexpr std::int32_t found_max = 64;
+  auto promise = self->make_response_promise<message_recalled>();
+  const auto& broker = self->state;
+  auto recall = [=, key = wish.unique_key](const found_messages& found) mutable {
+    const auto now = self->state.parts.clock();
+    const auto waiting = find_waiting(found, key, now);
+    if (!waiting) {
+      promise.deliver(make_error(errc::message_not_found, "no message with the id " + key
+                                                            + " waits for its delivery time here"));
+      return;
+    }
+    const message_recalled answer{{own_topic_of(waiting->properties)},
+                                  timer_code(waiting->properties)};
+    if (answer.due - now < too_late) {
+      promise.deliver(make_error(errc::invalid_parameter,
+                                 "message " + key + " is due within a second: too late"));
+      return;
+    }
+    deliver_due due;
+    due.batch.topic.value = timer_topic;
+    due.batch.drafts = byte_block{recall_of(*waiting)};
+    self->request(caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
+      .then([=](const send_receipt&) mutable { promise.deliver(answer); },
+            [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  };
+  self
+    ->request(broker.parts.cold_reader, caf::infinite,
+              query_messages{{std::string{timer_topic}}, wish.unique_key, found_max})
+    .then(recall, [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <functional>
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+std::shared_ptr<delay_desk> make_delay_desk();
+
+/// Starts or ends the delivery of delayed messages, as the duty says now.
+void tend_delays(pointer self);
+void end_delays(pointer self);
+/// False when the dead actor was none of those that deliver them.
+bool bury_delays(pointer self, const caf::actor_addr& who);
+
+/// `then` gets how many messages wait for their time.
+void count_delayed(pointer self, std::function<void(std::int64_t)> then);
+
+/// Before a message is put there to wait: whoever delivers this level has to begin.
+void tell_used(pointer self, std::int32_t level);
+
+/// A delayed message goes to the topic where it waits: `batch` is for that topic then. Any other
+/// batch stays as it is. Error: message_illegal.
+caf::error take_if_delayed(pointer self, send_batch& batch);
+
+caf::result<message_recalled> take_recall(pointer self, const recall_message& wish);
+
+} // namespace cafmq::front_door

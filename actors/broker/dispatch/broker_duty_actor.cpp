@@ -1,0 +1,263 @@
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <deque>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "actors/broker/dispatch/broker_delays_actor.hpp"
+#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "actors/support/log.hpp"
+
+namespace cafmq::front_door {
+
+struct duty_desk {
+  struct change {
+    change_duty wanted;
+    caf::typed_response_promise<duty_changed> promise;
+  };
+  struct copy {
+    take_metadata request;
+    caf::typed_response_promise<metadata_taken> promise;
+  };
+
+  duty_keeper_handle keeper; ///< null: the duty never changes
+  change_duty now;           ///< as it was last changed
+  /// Consumer groups may live here. After a change they end in good order first.
+  bool leads_groups = false;
+  std::deque<change> changes; ///< the first is under way
+  std::vector<copy> copies;   ///< came while groups had their own progress here
+  std::optional<caf::actor_clock::time_point> groups_ended;
+};
+
+namespace {
+
+/// When groups have ended here, the keeper asks for what they did; until then no copy of the
+/// master's metadata may take its place.
+constexpr std::chrono::milliseconds progress_kept_for{100};
+
+bool is_for_groups(broker_duty duty) {
+  return duty == broker_duty::leading || duty == broker_duty::acting;
+}
+
+caf::error not_the_master(const state& broker) {
+  const auto& master = broker.duty->now.master;
+  return make_error(errc::is_slave, "broker " + broker.config.broker_name + " at "
+                                      + broker.parts.address + " is not the master now ("
+                                      + name_of(duty_of(broker)) + ")"
+                                      + (master.empty() ? "" : "; the master is at " + master));
+}
+
+/// Somebody may still want to know what groups have done here.
+bool keeps_progress(pointer self) {
+  const auto& desk = *self->state.duty;
+  return desk.leads_groups
+         || (desk.groups_ended && self->clock().now() - *desk.groups_ended < progress_kept_for);
+}
+
+void begin_change(pointer self);
+
+/// The broker does what it was told: everybody may know.
+void end_change(pointer self) {
+  auto& desk = *self->state.duty;
+  auto done = std::move(desk.changes.front());
+  desk.changes.pop_front();
+  const auto& duty = desk.now.duty;
+  if (duty == broker_duty::following || duty == broker_duty::joining) {
+    abandon_topic_changes(self, not_the_master(self->state));
+    end_all_queues(self); // waiting pulls go on where the master is
+  }
+  renew_registration(self);
+  tend_delays(self);
+  tend_transactions(self);
+  if (duty != broker_duty::pausing) release_sends(self);
+  done.promise.deliver(duty_changed{});
+  if (!desk.changes.empty()) begin_change(self);
+}
+
+void set_duty(pointer self, const change_duty& wanted) {
+  auto& desk = *self->state.duty;
+  if (desk.now.duty != wanted.duty || desk.now.reign != wanted.reign)
+    log::info("duty-changed", "broker ", log::as{"broker", self->state.config.broker_name}, " at ",
+              log::as{"address", self->state.parts.address}, " is now: ", name_of(wanted.duty),
+              wanted.reign == 0 ? "" : ", reign " + std::to_string(wanted.reign));
+  desk.now = wanted;
+}
+
+/// What came as a copy counts from now on. It is behind all that is on its way to the disk.
+void begin_groups(pointer self, const change_duty& wanted) {
+  auto begin = [=](const all_progress& known) {
+    self->state.duty->leads_groups = true;
+    set_duty(self, wanted);
+    for (const auto& one : known.groups)
+      if (settings_of(self->state, one.group) == nullptr && !is_tools_group(one.group))
+        remember_group(self, one.group);
+    make_stored_topics(self);
+    end_change(self);
+  };
+  self->request(self->state.parts.metadata_store, caf::infinite, get_all_progress{})
+    .then(begin, [=](const caf::error& why) {
+      log::error("offsets-unknown", "the metadata store did not answer: ", sentence(why));
+      begin({});
+    });
+}
+
+void begin_change(pointer self) {
+  auto& desk = *self->state.duty;
+  const auto wanted = desk.changes.front().wanted;
+  if (is_for_groups(wanted.duty) && !desk.leads_groups) return begin_groups(self, wanted);
+  set_duty(self, wanted);
+  if (is_for_groups(wanted.duty) || !desk.leads_groups) return end_change(self);
+  gather_commits(self, [=] {
+    self->state.duty->leads_groups = false;
+    close_groups(self, not_the_master(self->state), [=] {
+      self->state.duty->groups_ended = self->clock().now();
+      end_change(self);
+    });
+  });
+}
+
+void learn(pointer self, const metadata_copy& copy) {
+  if (!copy.topics.empty())
+    if (auto topics = read_topics_json(copy.topics)) learn_topics(self, std::move(*topics));
+  if (!copy.groups.empty())
+    if (auto groups = read_groups_json(copy.groups)) learn_groups(self, std::move(groups->groups));
+}
+
+void store_copy(pointer self, const take_metadata& request,
+                caf::typed_response_promise<metadata_taken> promise) {
+  self->request(self->state.parts.metadata_store, caf::infinite, request)
+    .then(
+      [=](const metadata_taken& taken) mutable {
+        if (!self->state.duty->leads_groups) learn(self, request.copy);
+        promise.deliver(taken);
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+}
+
+template <class Reply, class Request>
+caf::result<Reply> to_keeper(pointer self, const Request& request) {
+  const auto& keeper = self->state.duty->keeper;
+  if (!keeper)
+    return make_error(errc::not_supported,
+                      "broker " + self->state.config.broker_name + " has no other members");
+  return self->delegate(keeper, request);
+}
+
+} // namespace
+
+std::shared_ptr<duty_desk> make_duty_desk() { return std::make_shared<duty_desk>(); }
+
+void begin_duty(pointer self) {
+  auto& broker = self->state;
+  auto& desk = *broker.duty;
+  if (!broker.parts.make_duty_keeper) {
+    desk.now.duty = broker.config.broker_id == 0 ? broker_duty::leading : broker_duty::following;
+    desk.leads_groups = broker.config.broker_id == 0;
+    return;
+  }
+  desk.keeper =
+    broker.parts.make_duty_keeper(self->system(), caf::actor_cast<duty_host_handle>(self));
+  self->monitor(desk.keeper);
+}
+
+void end_duty(pointer self, const caf::error& why) {
+  auto& desk = *self->state.duty;
+  desk.now.duty = broker_duty::joining;
+  desk.leads_groups = false;
+  if (desk.keeper) {
+    self->demonitor(desk.keeper.address());
+    self->send_exit(desk.keeper, caf::exit_reason::user_shutdown);
+    desk.keeper = nullptr;
+  }
+  for (auto& one : std::exchange(desk.changes, {}))
+    one.promise.deliver(why);
+  for (auto& one : std::exchange(desk.copies, {}))
+    one.promise.deliver(why);
+}
+
+void tend_duty(pointer self) {
+  auto& desk = *self->state.duty;
+  expire_held_sends(self, not_the_master(self->state));
+  if (keeps_progress(self)) return;
+  for (auto& one : std::exchange(desk.copies, {}))
+    store_copy(self, one.request, one.promise);
+}
+
+broker_duty duty_of(const state& broker) { return broker.duty->now.duty; }
+
+std::int64_t reign_of(const state& broker) { return broker.duty->now.reign; }
+
+bool has_keeper(const state& broker) { return broker.duty->keeper != nullptr; }
+
+bool is_keeper(const state& broker, const caf::actor_addr& who) {
+  return has_keeper(broker) && broker.duty->keeper.address() == who;
+}
+
+caf::error check_duty(const state& broker, service wanted) {
+  const auto duty = duty_of(broker);
+  auto may = duty == broker_duty::leading;
+  if (wanted == service::groups) may = broker.duty->leads_groups;
+  if (wanted == service::reading)
+    may = may || duty == broker_duty::pausing || duty == broker_duty::acting
+          || (duty == broker_duty::following && broker.config.slave_read_enable);
+  return may ? caf::error{} : not_the_master(broker);
+}
+
+caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted) {
+  auto& changes = self->state.duty->changes;
+  auto promise = self->make_response_promise<duty_changed>();
+  changes.push_back({wanted, promise});
+  if (changes.size() == 1) begin_change(self);
+  return promise;
+}
+
+caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request) {
+  auto& desk = *self->state.duty;
+  auto promise = self->make_response_promise<metadata_taken>();
+  if (duty_of(self->state) == broker_duty::leading)
+    promise.deliver(make_error(errc::no_permission, "broker " + self->state.config.broker_name
+                                                      + " leads, and takes no metadata"));
+  else if (keeps_progress(self))
+    desk.copies.push_back({request, promise});
+  else
+    store_copy(self, request, promise);
+  return promise;
+}
+
+caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request) {
+  return to_keeper<acting_ended>(self, request);
+}
+
+caf::result<groups_returned> pass_to_keeper(pointer self, const return_groups& request) {
+  return to_keeper<groups_returned>(self, request);
+}
+
+void tell_keeper(pointer self, const std::string& master) {
+  if (const auto& keeper = self->state.duty->keeper) self->send(keeper, master_told{master});
+}
+
+void ask_keeper(pointer self, std::function<void(replication_status)> then) {
+  auto& broker = self->state;
+  replication_status plain;
+  plain.duty = duty_of(broker);
+  plain.member = broker.config.broker_id;
+  if (!has_keeper(broker)) return then(std::move(plain));
+  self->request(broker.duty->keeper, caf::infinite, get_replication_status{})
+    .then([=](const replication_status& status) { then(status); },
+          [=](const caf::error& why) {
+            auto without = plain;
+            without.problems.push_back("how the slaves stand is not known: " + sentence(why));
+            then(std::move(without));
+          });
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <functional>
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+/// What a broker does only while that is its duty.
+enum class service : std::uint8_t {
+  writing, ///< sends, and changes of topics and groups: the master
+  groups,  ///< consumer groups: the master, or who stands in for it
+  reading, ///< messages by offset: likewise, and slaves where `slaveReadEnable` is set
+};
+
+std::shared_ptr<duty_desk> make_duty_desk();
+/// Makes the duty keeper; without one the broker leads from the start.
+void begin_duty(pointer self);
+void end_duty(pointer self, const caf::error& why);
+/// What has waited long enough.
+void tend_duty(pointer self);
+
+broker_duty duty_of(const state& broker);
+/// Under which the broker is the master, or follows it; 0: nobody counts them.
+std::int64_t reign_of(const state& broker);
+/// Has it a keeper, and may become something else?
+bool has_keeper(const state& broker);
+/// Error: is_slave, where the broker does not do this now.
+caf::error check_duty(const state& broker, service wanted);
+
+caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted);
+caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request);
+
+// Between the members of a broker name and the keeper.
+
+caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request);
+caf::result<groups_returned> pass_to_keeper(pointer self, const return_groups& request);
+/// A name server says where the master of this name is; empty: nowhere.
+void tell_keeper(pointer self, const std::string& master);
+void ask_keeper(pointer self, std::function<void(replication_status)> then);
+/// Is this the keeper?
+bool is_keeper(const state& broker, const caf::actor_addr& who);
+
+} // namespace cafmq::front_door

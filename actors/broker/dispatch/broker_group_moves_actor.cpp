@@ -1,0 +1,123 @@
+#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
+
+#include <caf/typed_response_promise.hpp>
+#include <utility>
+
+#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/support/log.hpp"
+#include "messages/names.hpp"
+
+namespace cafmq::front_door {
+
+caf::result<group_updated> change_group(pointer self, const update_group& change) {
+  if (auto named = check_name(change.group); !named) return named.error();
+  const auto& broker = self->state;
+  const auto* known = settings_of(broker, change.group);
+  auto settings = known == nullptr ? group_settings{} : *known;
+  if (change.retry_times_max >= 0) settings.retry_times_max = change.retry_times_max;
+  if (change.consume_enable >= 0) settings.consume_enable = change.consume_enable > 0;
+  group_updated answer{settings, known == nullptr};
+  if (known != nullptr && *known == settings) return answer;
+  auto promise = self->make_response_promise<group_updated>();
+  self->request(broker.parts.metadata_store, caf::infinite, set_group{change.group, settings})
+    .then(
+      [=](const metadata_saved&) mutable {
+        self->state.groups->on_disk.insert_or_assign(change.group, answer.settings);
+        promise.deliver(answer);
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
+}
+
+void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
+  self->state.groups->on_disk = std::move(groups);
+}
+
+/// Also to the store: it has those groups that nobody needs here now.
+void merge_into_groups(pointer self, const merge_progress& theirs) {
+  auto& broker = self->state;
+  for (const auto& progress : theirs.groups) {
+    if (settings_of(broker, progress.group) == nullptr) remember_group(self, progress.group);
+    auto found = broker.groups->entries.find(progress.group);
+    if (found == broker.groups->entries.end()) continue;
+    merge_progress its{{progress}, theirs.is_newer};
+    // The topic may have been made again here, while the other member went on with the former one.
+    std::erase_if(its.groups.front().offsets, [&](const queue_position& position) {
+      return !is_in_open_topic(broker, position);
+    });
+    if (found->second.consumers)
+      self->send(found->second.consumers, std::move(its));
+    else if (found->second.is_loading)
+      found->second.waiting.push_back([=](const caf::expected<consumer_group_handle>& made) {
+        if (made) self->send(*made, its);
+      });
+  }
+  self->request(broker.parts.metadata_store, caf::infinite, theirs)
+    .then([](const metadata_saved&) {},
+          [](const caf::error& why) {
+            log::error("offsets-not-saved",
+                       "offsets that groups have reached at another member "
+                       "were not written: ",
+                       sentence(why));
+          });
+}
+
+namespace {
+
+/// A member that does not answer keeps nobody waiting for longer.
+constexpr std::chrono::milliseconds commit_patience{500};
+
+} // namespace
+
+void gather_commits(pointer self, std::function<void()> then) {
+  auto open = std::make_shared<std::size_t>(1);
+  auto close_one = [open, then = std::move(then)] {
+    if (--*open == 0) then();
+  };
+  for (const auto& [group, entry] : self->state.groups->entries) {
+    if (!entry.consumers) continue;
+    ++*open;
+    self->request(entry.consumers, commit_patience, get_group_summary{true})
+      .then([=](const group_summary&) { close_one(); }, [=](const caf::error&) { close_one(); });
+  }
+  close_one();
+}
+
+void close_groups(pointer self, const caf::error& why, std::function<void()> then) {
+  auto open = std::make_shared<std::size_t>(1);
+  auto close_one = [=, then = std::move(then)] {
+    if (--*open > 0) return;
+    end_groups(self, why); // producers
+    then();
+  };
+  for (auto& [group, entry] : self->state.groups->entries) {
+    if (!entry.consumers) continue;
+    ++*open;
+    entry.ended = [close_one, deletion = std::exchange(entry.ended, {})] {
+      if (deletion) deletion();
+      close_one();
+    };
+    self->send_exit(entry.consumers, caf::exit_reason::user_shutdown);
+  }
+  close_one();
+}
+
+void end_groups(pointer self, const caf::error& why) {
+  for (auto& [group, entry] : self->state.groups->entries) {
+    for (auto& go_on : std::exchange(entry.waiting, {}))
+      go_on(why);
+    if (entry.consumers) {
+      self->demonitor(entry.consumers.address());
+      self->send_exit(entry.consumers, caf::exit_reason::user_shutdown);
+    }
+    if (entry.producers) {
+      self->demonitor(entry.producers.address());
+      self->send_exit(entry.producers, caf::exit_reason::user_shutdown);
+    }
+  }
+  self->state.groups->entries.clear();
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,479 @@
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+
+#include <caf/typed_response_promise.hpp>
+#include <functional>
+#include <vector>
+
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "actors/support/log.hpp"
+#include "messages/message_type.hpp"
+
+namespace cafmq::front_door {
+
+namespace {
+
+/// Groups of one kind that a broker knows; each is an actor and a line on disk.
+constexpr std::size_t groups_max = 100'000;
+
+caf::error no_group(const state& broker, const group_name& group) {
+  return make_error(errc::group_not_exist,
+                    "group " + group.value + " is not on broker " + broker.config.broker_name);
+}
+
+caf::error too_many(const state& broker, const std::string& what) {
+  return make_error(errc::system_busy,
+                    "broker " + broker.config.broker_name + " has too many " + what);
+}
+
+caf::error being_deleted(const state& broker, const group_name& group) {
+  return make_error(errc::system_busy, "group " + group.value + " is being deleted from broker "
+                                         + broker.config.broker_name + "; try again in a moment");
+}
+
+/// The group's offsets were read, or cannot be read: those who waited go on.
+void loaded(pointer self, const group_name& group, const caf::expected<group_progress>& stored) {
+  auto& broker = self->state;
+  auto known = broker.groups->entries.find(group);
+  if (known == broker.groups->entries.end() || !known->second.is_loading) return; // all have ended
+  auto& entry = known->second;
+  entry.is_loading = false;
+  caf::expected<consumer_group_handle> made{caf::error{}};
+  if (auto refused = check_duty(broker, service::groups)) {
+    made = std::move(refused);
+  } else if (stored) {
+    entry.consumers = broker.parts.make_consumer_group(self->system(), *stored,
+                                                       caf::actor_cast<group_host_handle>(self));
+    self->monitor(entry.consumers);
+    admit_watcher(self, entry.consumers);
+    made = entry.consumers;
+  } else {
+    log::error("group-not-loaded", "group ", group,
+               " could not be saved or loaded: ", sentence(stored.error()));
+    made = stored.error();
+  }
+  auto waiting = std::exchange(entry.waiting, {});
+  for (auto& go_on : waiting)
+    go_on(made);
+}
+
+void load(pointer self, const group_name& group) {
+  auto& broker = self->state;
+  self->request(broker.parts.metadata_store, caf::infinite, load_offsets{group})
+    .then([=](const group_progress& stored) { loaded(self, group, stored); },
+          [=](caf::error& failure) { loaded(self, group, std::move(failure)); });
+}
+
+/// A new group is on disk before anything of it is answered.
+void save_and_load(pointer self, const group_name& group) {
+  auto& broker = self->state;
+  if (broker.groups->on_disk.contains(group)) return load(self, group);
+  self->request(broker.parts.metadata_store, caf::infinite, save_group{group})
+    .then(
+      [=](const metadata_saved&) {
+        self->state.groups->on_disk.try_emplace(group);
+        load(self, group);
+      },
+      [=](caf::error& failure) { loaded(self, group, std::move(failure)); });
+}
+
+/// Goes on with the group's actor, once it is made. Pre: there is none.
+void await_group(pointer self, const group_name& group,
+                 std::function<void(const caf::expected<consumer_group_handle>&)> go_on) {
+  auto& entry = self->state.groups->entries[group];
+  if (entry.is_closed) return go_on(being_deleted(self->state, group));
+  entry.waiting.push_back(std::move(go_on));
+  if (std::exchange(entry.is_loading, true)) return;
+  save_and_load(self, group);
+}
+
+/// Gives the request to the group's actor, which is made first where there is none.
+template <class Reply, class Request>
+caf::result<Reply> to_group(pointer self, const Request& request) {
+  auto& broker = self->state;
+  if (!broker.groups->entries.contains(request.group)
+      && broker.groups->entries.size() >= groups_max)
+    return too_many(broker, "groups");
+  auto& entry = broker.groups->entries[request.group];
+  if (entry.is_closed) return being_deleted(broker, request.group);
+  if (entry.consumers) return self->delegate(entry.consumers, request);
+  if (entry.waiting.size() >= static_cast<std::size_t>(broker.config.group_members_max))
+    return too_many(broker, "requests waiting for group " + request.group.value);
+  auto promise = self->make_response_promise<Reply>();
+  await_group(self, request.group,
+              [promise, request](const caf::expected<consumer_group_handle>& group) mutable {
+                if (group)
+                  promise.delegate(*group, std::move(request));
+                else
+                  promise.deliver(group.error());
+              });
+  return promise;
+}
+
+const consumer_group_handle* living(const state& broker, const group_name& group) {
+  auto found = broker.groups->entries.find(group);
+  return found == broker.groups->entries.end() || !found->second.consumers
+           ? nullptr
+           : &found->second.consumers;
+}
+
+} // namespace
+
+std::shared_ptr<group_desk> make_group_desk(std::map<group_name, group_settings> on_disk) {
+  auto desk = std::make_shared<group_desk>();
+  desk->on_disk = std::move(on_disk);
+  return desk;
+}
+
+std::int32_t known_groups(const state& broker) {
+  return static_cast<std::int32_t>(broker.groups->on_disk.size());
+}
+
+const group_settings* settings_of(const state& broker, const group_name& group) {
+  auto found = broker.groups->on_disk.find(group);
+  return found == broker.groups->on_disk.end() ? nullptr : &found->second;
+}
+
+caf::result<group_joined> join_consumers(pointer self, const join_consumer_group& request) {
+  auto& broker = self->state;
+  if (auto refused = check_join(broker.config, settings_of(broker, request.group), request))
+    return refused;
+  return to_group<group_joined>(self, request);
+}
+
+caf::result<group_left> leave_consumers(pointer self, const leave_consumer_group& request) {
+  if (const auto* group = living(self->state, request.group))
+    return self->delegate(*group, request);
+  return group_left{}; // without an actor it has no members
+}
+
+/// The queues are given back in any case. What was consumed in them counts even when the group's
+/// actor has just died.
+void take_release(pointer self, const release_queues& notice) {
+  const auto& broker = self->state;
+  auto kept = notice;
+  for (auto& position : kept.queues)
+    if (!is_in_open_topic(broker, position)) position.offset = no_offset;
+  if (const auto* group = living(broker, notice.group)) {
+    self->delegate(*group, std::move(kept));
+  } else if (settings_of(broker, notice.group) != nullptr) {
+    await_group(self, notice.group, [self, kept](const caf::expected<consumer_group_handle>& made) {
+      if (made) self->send(*made, kept);
+    });
+  }
+}
+
+void take_unlock(pointer self, const unlock_queues& notice) {
+  if (const auto* group = living(self->state, notice.group)) self->delegate(*group, notice);
+}
+
+/// A member may be at work in a topic that was deleted, and perhaps made again. Its offsets, if
+/// they were kept, would count in the new topic.
+caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request) {
+  const auto& broker = self->state;
+  if (settings_of(broker, request.group) == nullptr) return no_group(broker, request.group);
+  auto kept = request;
+  std::erase_if(kept.positions, [&](const queue_position& position) {
+    return !is_in_open_topic(broker, position);
+  });
+  if (kept.positions.empty() && !request.positions.empty())
+    return make_error(errc::topic_not_exist, "topic " + request.positions.front().queue.topic.value
+                                               + " was deleted from broker "
+                                               + broker.config.broker_name
+                                               + ", or is not there; no offset was committed");
+  return to_group<offsets_committed>(self, kept);
+}
+
+caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& request) {
+  const auto& broker = self->state;
+  if (auto named = check_name(request.group); !named) return named.error();
+  for (const auto& position : request.positions) {
+    const auto* topic = open_topic(broker, position.queue.topic);
+    if (auto missing = check_queue(broker.config, topic, position.queue.topic, position.queue.id))
+      return missing;
+  }
+  return to_group<offsets_committed>(self, request);
+}
+
+caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
+  const auto& broker = self->state;
+  const auto* settings = settings_of(broker, request.group);
+  pull_messages first; // the same rules hold for both
+  first.group = request.group;
+  first.topic = request.topic;
+  if (auto refused = check_pull_group(broker.config, settings, first)) return refused;
+  const auto* topic = open_topic(broker, request.topic);
+  if (auto refused = check_pull_topic(broker.config, topic, first)) return refused;
+  request.queues = topic->read_queues;
+  request.is_by_priority = type_of(*topic) == message_type::priority;
+  request.deliveries_max = (settings != nullptr ? *settings : group_settings{}).retry_times_max + 1;
+  return to_group<popped_messages>(self, request);
+}
+
+caf::result<popped_settled> take_settling(pointer self, const settle_popped& request) {
+  const auto& broker = self->state;
+  if (settings_of(broker, request.group) == nullptr) return no_group(broker, request.group);
+  for (const auto& receipt : request.receipts) {
+    const auto* topic = open_topic(broker, receipt.queue.topic);
+    if (auto missing = check_queue(broker.config, topic, receipt.queue.topic, receipt.queue.id))
+      return missing;
+  }
+  return to_group<popped_settled>(self, request);
+}
+
+caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& request) {
+  if (settings_of(self->state, request.group) != nullptr)
+    return to_group<committed_offsets>(self, request);
+  committed_offsets none;
+  for (const auto& queue : request.queues)
+    none.positions.push_back({queue, no_offset});
+  return none;
+}
+
+caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
+  if (settings_of(self->state, request.group) == nullptr)
+    return no_group(self->state, request.group);
+  return to_group<locked_queues>(self, request);
+}
+
+caf::result<group_joined> join_producers(pointer self, const join_producer_group& request) {
+  auto& broker = self->state;
+  if (auto named = check_name(request.group); !named) return named.error();
+  if (!broker.groups->entries.contains(request.group)
+      && broker.groups->entries.size() >= groups_max)
+    return too_many(broker, "groups");
+  auto& producers = broker.groups->entries[request.group].producers;
+  if (!producers) {
+    producers = broker.parts.make_producer_group(self->system(), request.group);
+    self->monitor(producers);
+  }
+  return self->delegate(producers, request);
+}
+
+caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request) {
+  auto found = self->state.groups->entries.find(request.group);
+  if (found == self->state.groups->entries.end() || !found->second.producers) return group_left{};
+  return self->delegate(found->second.producers, request);
+}
+
+caf::result<group_description> describe(pointer self, const describe_group& request) {
+  auto& broker = self->state;
+  if (settings_of(broker, request.group) != nullptr)
+    return to_group<group_description>(self, request);
+  auto found = broker.groups->entries.find(request.group);
+  if (found == broker.groups->entries.end() || !found->second.producers)
+    return no_group(broker, request.group);
+  auto promise = self->make_response_promise<group_description>();
+  self->request(found->second.producers, caf::infinite, get_group_summary{})
+    .then(
+      [promise](const group_summary& summary) mutable {
+        promise.deliver(group_description{summary, {}, {}});
+      },
+      [promise](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
+  return promise;
+}
+
+namespace {
+
+using deletion = caf::typed_response_promise<group_deleted>;
+
+/// The group's actor has ended, and with it everything that it had to say of offsets.
+void drop(pointer self, const group_name& group, deletion promise) {
+  self->request(self->state.parts.metadata_store, caf::infinite, drop_group{group})
+    .then(
+      [=](const metadata_saved&) mutable {
+        auto& groups = *self->state.groups;
+        groups.on_disk.erase(group);
+        if (groups.entries[group].producers)
+          groups.entries[group].is_closed = false;
+        else
+          groups.entries.erase(group);
+        self->state.parts.counters->topics.forget(group);
+        log::info("group-deleted", "consumer group ", group, " was deleted with its offsets");
+        promise.deliver(group_deleted{});
+      },
+      [=](caf::error& why) mutable {
+        self->state.groups->entries[group].is_closed = false;
+        promise.deliver(std::move(why));
+      });
+}
+
+/// Goes on without an error when the group has no members.
+void refuse_members(pointer self, const group_name& group, const consumer_group_handle& actor,
+                    std::function<void(const caf::error&)> go_on) {
+  self->request(actor, caf::infinite, get_group_summary{})
+    .then(
+      [=](const group_summary& summary) {
+        if (summary.members == 0) return go_on({});
+        go_on(make_error(errc::no_permission,
+                         "group " + group.value + " has " + std::to_string(summary.members)
+                           + " members, so it is not deleted; stop them first"));
+      },
+      [=](const caf::error& why) { go_on(why); });
+}
+
+/// Pre: nobody was in the group a moment ago. Who has joined since is counted by the second look,
+/// who comes later is refused.
+void close_and_drop(pointer self, const group_name& group, const consumer_group_handle& actor,
+                    deletion promise) {
+  auto& entry = self->state.groups->entries[group];
+  if (std::exchange(entry.is_closed, true)) {
+    promise.deliver(being_deleted(self->state, group));
+    return;
+  }
+  refuse_members(self, group, actor, [=](const caf::error& refusal) mutable {
+    auto& closed = self->state.groups->entries[group];
+    if (refusal) {
+      closed.is_closed = false;
+      promise.deliver(refusal);
+      return;
+    }
+    closed.ended = [=] { drop(self, group, promise); };
+    self->send_exit(actor, caf::exit_reason::user_shutdown);
+  });
+}
+
+/// Gives the group's actor to `go_on`; it is made first where there is none.
+void with_group(pointer self, const group_name& group,
+                std::function<void(const caf::expected<consumer_group_handle>&)> go_on) {
+  if (const auto* known = living(self->state, group)) return go_on(*known);
+  await_group(self, group, std::move(go_on));
+}
+
+} // namespace
+
+caf::result<group_deleted> remove_group(pointer self, const group_name& group) {
+  if (settings_of(self->state, group) == nullptr) return no_group(self->state, group);
+  deletion promise = self->make_response_promise<group_deleted>();
+  with_group(self, group, [=](const caf::expected<consumer_group_handle>& actor) mutable {
+    if (!actor) {
+      promise.deliver(actor.error());
+      return;
+    }
+    refuse_members(self, group, *actor, [=, actor = *actor](const caf::error& refusal) mutable {
+      if (refusal) {
+        promise.deliver(refusal);
+        return;
+      }
+      close_and_drop(self, group, actor, promise);
+    });
+  });
+  return promise;
+}
+
+namespace {
+
+/// A group that does not answer in time is listed without its members.
+constexpr std::chrono::seconds summary_limit{2};
+
+/// Collects what the groups say of themselves.
+struct group_census {
+  caf::typed_response_promise<group_list> promise;
+  std::map<std::pair<group_name, bool>, group_summary> found; ///< sorted
+  std::size_t open = 1;                                       ///< answers to come, and the asking
+
+  void add(const group_summary& summary) {
+    found.insert_or_assign({summary.group, summary.consumers}, summary);
+  }
+  void close_one() {
+    if (--open > 0) return;
+    group_list list;
+    for (auto& [key, summary] : found)
+      list.groups.push_back(std::move(summary));
+    promise.deliver(std::move(list));
+  }
+};
+
+} // namespace
+
+/// Also groups without members have a lag, which their actors know.
+caf::result<group_list> list_all_groups(pointer self, bool fresh) {
+  auto& broker = self->state;
+  auto all = std::make_shared<group_census>();
+  all->promise = self->make_response_promise<group_list>();
+  auto ask = [=](const auto& group) {
+    self->request(group, summary_limit, get_group_summary{fresh})
+      .then(
+        [all](const group_summary& summary) {
+          all->add(summary);
+          all->close_one();
+        },
+        [all](const caf::error&) { all->close_one(); });
+  };
+  for (const auto& [group, settings] : broker.groups->on_disk) {
+    group_summary unheard;
+    unheard.group = group;
+    all->add(unheard);
+    ++all->open;
+    with_group(self, group, [=](const caf::expected<consumer_group_handle>& actor) {
+      if (actor)
+        ask(*actor);
+      else
+        all->close_one();
+    });
+  }
+  for (const auto& [group, entry] : broker.groups->entries) {
+    if (!entry.producers) continue;
+    ++all->open;
+    ask(entry.producers);
+  }
+  auto promise = all->promise;
+  all->close_one();
+  return promise;
+}
+
+void remember_group(pointer self, const group_name& group) {
+  auto& broker = self->state;
+  if (broker.groups->on_disk.size() >= groups_max) return;
+  broker.groups->on_disk.try_emplace(group);
+  self->request(broker.parts.metadata_store, caf::infinite, save_group{group})
+    .then([](const metadata_saved&) {},
+          [=](const caf::error& failure) {
+            log::error("group-not-saved", "group ", group, " was not written: ", sentence(failure));
+            self->state.groups->on_disk.erase(group);
+          });
+}
+
+void forget_offsets_in(pointer self, const topic_name& topic) {
+  auto& broker = self->state;
+  self->send(broker.parts.metadata_store, forget_offsets{topic, {}});
+  for (auto& [group, entry] : broker.groups->entries) {
+    if (entry.consumers)
+      self->send(entry.consumers, forget_topic{topic});
+    else if (entry.is_loading) // behind the commits that wait already
+      entry.waiting.push_back([=](const caf::expected<consumer_group_handle>& made) {
+        if (made) self->send(*made, forget_topic{topic});
+      });
+  }
+}
+
+bool bury_group(pointer self, const caf::actor_addr& who) {
+  auto& broker = self->state;
+  for (auto& [group, entry] : broker.groups->entries) {
+    if (entry.consumers && entry.consumers.address() == who) {
+      if (auto deletion = std::exchange(entry.ended, {})) {
+        dismiss_watcher(self, who);
+        entry.consumers = nullptr;
+        deletion();
+        return true;
+      }
+      log::error("group-actor-died", "the actor of consumer group ", group,
+                 " died; it is made anew, with the stored offsets, when it is next needed");
+      dismiss_watcher(self, who);
+      entry.consumers = nullptr;
+      return true;
+    }
+    if (entry.producers && entry.producers.address() == who) {
+      log::error("group-actor-died", "the actor of producer group ", group, " died");
+      entry.producers = nullptr;
+      return true;
+    }
+  }
+  return false;
+}
+
+} // namespace cafmq::front_door

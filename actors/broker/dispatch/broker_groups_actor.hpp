@@ -1,0 +1,43 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <map>
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+/// `on_disk`: the groups that the broker knows from its last run.
+std::shared_ptr<group_desk> make_group_desk(std::map<group_name, group_settings> on_disk);
+
+caf::result<group_joined> join_consumers(pointer self, const join_consumer_group& request);
+caf::result<group_left> leave_consumers(pointer self, const leave_consumer_group& request);
+void take_release(pointer self, const release_queues& notice);
+void take_unlock(pointer self, const unlock_queues& notice);
+caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request);
+/// Also of a group that is not there yet: it begins where that says.
+caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& request);
+caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& request);
+caf::result<locked_queues> take_lock(pointer self, const lock_queues& request);
+caf::result<popped_messages> take_pop(pointer self, pop_messages& request);
+caf::result<popped_settled> take_settling(pointer self, const settle_popped& request);
+caf::result<group_joined> join_producers(pointer self, const join_producer_group& request);
+caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request);
+caf::result<group_description> describe(pointer self, const describe_group& request);
+/// Not while it has members. After an error the group is still there, maybe without its offsets,
+/// and can be deleted again.
+caf::result<group_deleted> remove_group(pointer self, const group_name& group);
+caf::result<group_list> list_all_groups(pointer self, bool fresh);
+
+/// Null for a group that is not on disk here.
+const group_settings* settings_of(const state& broker, const group_name& group);
+/// Consumer groups on disk.
+std::int32_t known_groups(const state& broker);
+/// An unknown group pulls and may: from now on it is known.
+void remember_group(pointer self, const group_name& group);
+/// A topic was deleted here: all groups forget their offsets in it.
+void forget_offsets_in(pointer self, const topic_name& topic);
+/// False when the dead actor was not a group.
+bool bury_group(pointer self, const caf::actor_addr& who);
+
+} // namespace cafmq::front_door

@@ -1,0 +1,333 @@
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+
+#include <algorithm>
+#include <caf/typed_response_promise.hpp>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+#include "actors/broker/dispatch/broker_delays_actor.hpp"
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_replies_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "actors/support/log.hpp"
+#include "messages/message_type.hpp"
+
+namespace cafmq::front_door {
+
+struct queue_desk {
+  /// By topic and queue id; null where nobody needed the queue yet, or it died.
+  std::unordered_map<topic_name, std::vector<message_queue_handle>> actors;
+  std::int32_t living = 0;
+
+  struct held_send {
+    send_batch batch; ///< its charge limits how many there are
+    std::optional<caf::typed_response_promise<send_receipt>> promise; ///< none: one-way
+    caf::actor_clock::time_point since;
+  };
+  std::vector<held_send> held;
+};
+
+namespace {
+
+/// With the tick of the broker this ends before a client gives up a send (3 s).
+constexpr std::chrono::milliseconds held_send_limit{2'000};
+
+/// Error: system_busy.
+caf::error take_room(const state& broker, send_batch& batch) {
+  const auto& gauge = broker.parts.gauge;
+  batch.charge = gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
+  if (batch.charge) return {};
+  return make_error(errc::system_busy,
+                    "broker " + broker.config.broker_name + " has " + std::to_string(gauge->used())
+                      + " bytes of unanswered sends and takes no more now; nothing was stored");
+}
+
+/// What needs no topic to be refused.
+caf::error check_door(const state& broker, const send_batch& batch) {
+  if (auto refused = check_duty(broker, service::writing)) return refused;
+  auto refusal = refused_because(broker);
+  if (refusal.empty()) return check_send(broker.config, batch);
+  return make_error(errc::service_not_available,
+                    "broker " + broker.config.broker_name
+                      + " takes no messages, because no name server accepts it: " + refusal);
+}
+
+/// The actor of a queue whose topic and id were checked. Error: system_busy.
+caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,
+                                                queue_id id) {
+  auto& broker = self->state;
+  auto& desk = *broker.queues;
+  auto& of_topic = desk.actors[topic.topic];
+  auto index = static_cast<std::size_t>(id.value);
+  if (index >= of_topic.size()) of_topic.resize(index + 1);
+  auto& handle = of_topic[index];
+  if (handle) return handle;
+  if (desk.living >= broker.config.queue_actors_max)
+    return make_error(errc::system_busy, "broker " + broker.config.broker_name + " serves "
+                                           + std::to_string(desk.living)
+                                           + " queues and no more (queueActorsMax)");
+  handle = broker.parts.make_queue(self->system(), {topic.topic, id}, topic.created);
+  ++desk.living;
+  self->monitor(handle);
+  return handle;
+}
+
+/// Takes room for the batch and finds its queue; the topic is known.
+caf::expected<message_queue_handle> admit(pointer self, const topic_config& topic,
+                                          send_batch& batch) {
+  auto& broker = self->state;
+  if (auto refused = check_send_topic(broker.config, topic, batch)) return refused;
+  if (auto refused = check_type(topic, batch)) return refused;
+  if (type_of(topic) == message_type::priority) batch.queue = queue_by_priority(topic, batch);
+  if (!batch.charge)
+    if (auto refused = take_room(broker, batch)) return refused;
+  batch.type = type_of(batch);
+  if (is_reply_topic(topic.topic, broker.config)) pass_replies(self, batch);
+  if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
+    return refused;
+  const bool is_put_off = batch.topic != topic.topic;
+  return queue_actor(self, is_put_off ? *topics_of(broker).find(batch.topic) : topic, batch.queue);
+}
+
+/// The first send to a topic makes it, where that is allowed, and waits until that is on disk.
+/// `go_on` gets the batch and its queue then, or the reason why not.
+template <class GoOn>
+caf::error create_and_send(pointer self, send_batch& batch, GoOn go_on) {
+  if (auto refused = take_room(self->state, batch)) return refused;
+  return create_by_sending(self, batch.topic,
+                           [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
+                             if (topic)
+                               go_on(batch, admit(self, *topic, batch));
+                             else
+                               go_on(batch, caf::expected<message_queue_handle>{topic.error()});
+                           });
+}
+
+using send_promise = caf::typed_response_promise<send_receipt>;
+
+/// The sender hears which queue the priority of its message has led to.
+void store_by_priority(pointer self, const message_queue_handle& queue, send_batch& batch,
+                       send_promise promise) {
+  const auto place = batch.queue;
+  self->request(queue, caf::infinite, std::move(batch))
+    .then(
+      [=](send_receipt receipt) mutable {
+        receipt.queue = place;
+        promise.deliver(receipt);
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+}
+
+bool is_by_priority(const state& broker, const topic_name& topic) {
+  const auto* known = open_topic(broker, topic);
+  return known != nullptr && type_of(*known) == message_type::priority;
+}
+
+/// The batch goes to its queue, with the promise to answer it, or is refused.
+auto answer_with(pointer self, send_promise promise) {
+  return [self, promise](send_batch& waited, caf::expected<message_queue_handle> queue) mutable {
+    if (!queue)
+      promise.deliver(queue.error());
+    else if (is_by_priority(self->state, waited.topic))
+      store_by_priority(self, *queue, waited, promise);
+    else
+      promise.delegate(*queue, std::move(waited));
+  };
+}
+
+bool is_holding(const state& broker) { return duty_of(broker) == broker_duty::pausing; }
+
+/// Error: system_busy.
+caf::error hold(pointer self, send_batch& batch, std::optional<send_promise> promise) {
+  auto& broker = self->state;
+  if (auto refused = take_room(broker, batch)) return refused;
+  broker.queues->held.push_back({std::move(batch), std::move(promise), self->clock().now()});
+  return {};
+}
+
+void take_held(pointer self, send_batch& batch, send_promise promise) {
+  auto& broker = self->state;
+  auto go_on = answer_with(self, promise);
+  auto refused = check_door(broker, batch);
+  const auto* topic = refused ? nullptr : open_topic(broker, batch.topic);
+  if (topic != nullptr) return go_on(batch, admit(self, *topic, batch));
+  if (!refused) refused = create_and_send(self, batch, go_on);
+  if (refused) promise.deliver(refused);
+}
+
+template <class Reply, class Query>
+caf::result<Reply> ask_queue(pointer self, const Query& query) {
+  auto& broker = self->state;
+  const auto* topic = open_topic(broker, query.topic);
+  if (auto refused = check_queue(broker.config, topic, query.topic, query.queue)) return refused;
+  auto queue = queue_actor(self, *topic, query.queue);
+  if (!queue) return queue.error();
+  return self->delegate(*queue, query);
+}
+
+} // namespace
+
+std::shared_ptr<queue_desk> make_queue_desk() { return std::make_shared<queue_desk>(); }
+
+caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
+  auto& broker = self->state;
+  batch.charge.reset();
+  batch.taken = self->clock().now();
+  if (is_holding(broker)) {
+    auto waiting = self->make_response_promise<send_receipt>();
+    if (auto refused = hold(self, batch, waiting)) waiting.deliver(refused);
+    return waiting;
+  }
+  if (auto refused = check_door(broker, batch)) return refused;
+  if (const auto* topic = open_topic(broker, batch.topic)) {
+    auto queue = admit(self, *topic, batch);
+    if (!queue) return queue.error();
+    if (type_of(*topic) != message_type::priority) return self->delegate(*queue, std::move(batch));
+    auto placed = self->make_response_promise<send_receipt>();
+    store_by_priority(self, *queue, batch, placed);
+    return placed;
+  }
+  auto promise = self->make_response_promise<send_receipt>();
+  if (auto refused = create_and_send(self, batch, answer_with(self, promise)))
+    promise.deliver(refused);
+  return promise;
+}
+
+void take_oneway(pointer self, send_oneway& oneway) {
+  auto& broker = self->state;
+  auto& batch = oneway.batch;
+  batch.charge.reset();
+  const auto is_held = is_holding(broker);
+  auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(broker, batch);
+  if (!refused && !is_held) {
+    if (const auto* topic = open_topic(broker, batch.topic)) {
+      auto queue = admit(self, *topic, batch);
+      if (queue)
+        self->send(*queue, std::move(oneway));
+      else
+        refused = queue.error();
+    } else {
+      refused = create_and_send(
+        self, batch, [self](send_batch& waited, caf::expected<message_queue_handle> queue) {
+          if (queue) self->send(*queue, send_oneway{std::move(waited)});
+        });
+    }
+  }
+  if (refused) log::debug("oneway-dropped", "a one-way send was dropped: ", sentence(refused));
+}
+
+caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
+  auto& broker = self->state;
+  auto& batch = due.batch;
+  const auto* topic = open_topic(broker, batch.topic);
+  if (topic == nullptr) {
+    // The log knows of each deletion, so this one was made too late to be copied.
+    if (topics_of(broker).find(batch.topic) == nullptr)
+      make_found_topic(self, batch.topic, batch.queue.value + 1);
+    return make_error(errc::topic_not_exist,
+                      "topic " + batch.topic.value + " is just being made or deleted");
+  }
+  batch.queue.value %= std::max({1, topic->read_queues, topic->write_queues});
+  batch.taken = self->clock().now();
+  if (auto refused = take_room(broker, batch)) return refused;
+  auto queue = queue_actor(self, *topic, batch.queue);
+  if (!queue) return queue.error();
+  return self->delegate(*queue, std::move(batch));
+}
+
+caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
+  auto& broker = self->state;
+  const auto* settings = settings_of(broker, pull.group);
+  if (auto refused = check_pull_group(broker.config, settings, pull)) return refused;
+  const auto* topic = open_topic(broker, pull.topic);
+  if (auto refused = check_pull_topic(broker.config, topic, pull)) return refused;
+  if (settings == nullptr && !is_tools_group(pull.group) && !check_duty(broker, service::groups))
+    remember_group(self, pull.group);
+  // What a pull brings is in memory as a whole, here and at the client.
+  pull.count_max = std::min(pull.count_max, pull_count_limit);
+  pull.bytes_max = std::min(pull.bytes_max, pull_bytes_limit);
+  auto suspend_max = broker.config.long_polling_enable ? broker.config.long_polling_max
+                                                       : std::chrono::milliseconds{0};
+  pull.suspend = std::clamp(pull.suspend, std::chrono::milliseconds{0}, suspend_max);
+  auto queue = queue_actor(self, *topic, pull.queue);
+  if (!queue) return queue.error();
+  return self->delegate(*queue, std::move(pull));
+}
+
+caf::result<queue_bounds> ask_bounds(pointer self, const get_queue_bounds& query) {
+  return ask_queue<queue_bounds>(self, query);
+}
+
+caf::result<found_offset> ask_offset(pointer self, const search_offset& query) {
+  return ask_queue<found_offset>(self, query);
+}
+
+void release_sends(pointer self) {
+  for (auto& [batch, promise, since] : std::exchange(self->state.queues->held, {})) {
+    batch.charge.reset();
+    if (promise) {
+      take_held(self, batch, *promise);
+    } else {
+      send_oneway oneway{std::move(batch)};
+      take_oneway(self, oneway);
+    }
+  }
+}
+
+void expire_held_sends(pointer self, const caf::error& why) {
+  const auto now = self->clock().now();
+  std::erase_if(self->state.queues->held, [&](auto& one) {
+    if (now - one.since < held_send_limit) return false;
+    if (one.promise) one.promise->deliver(why);
+    return true;
+  });
+}
+
+void end_held_sends(pointer self, const caf::error& why) {
+  for (auto& one : std::exchange(self->state.queues->held, {}))
+    if (one.promise) one.promise->deliver(why);
+}
+
+std::int32_t living_queues(const state& broker) { return broker.queues->living; }
+
+void end_queues(pointer self, const topic_name& topic) {
+  auto& desk = *self->state.queues;
+  auto found = desk.actors.find(topic);
+  if (found == desk.actors.end()) return;
+  for (auto& handle : found->second) {
+    if (!handle) continue;
+    self->demonitor(handle.address());
+    self->send_exit(handle, caf::exit_reason::user_shutdown);
+    --desk.living;
+  }
+  desk.actors.erase(found);
+}
+
+void end_all_queues(pointer self) {
+  auto& actors = self->state.queues->actors;
+  while (!actors.empty())
+    end_queues(self, topic_name{actors.begin()->first});
+}
+
+bool bury_queue(pointer self, const caf::actor_addr& who) {
+  auto& desk = *self->state.queues;
+  for (auto& [topic, handles] : desk.actors) {
+    for (std::size_t id = 0; id < handles.size(); ++id) {
+      if (!handles[id] || handles[id].address() != who) continue;
+      log::error("queue-actor-died", "the actor of queue ", id, " of topic ", topic,
+                 " died; it is made anew when it is next needed");
+      handles[id] = nullptr;
+      --desk.living;
+      return true;
+    }
+  }
+  return false;
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+std::shared_ptr<queue_desk> make_queue_desk();
+
+caf::result<send_receipt> take_send(pointer self, send_batch& batch);
+void take_oneway(pointer self, send_oneway& oneway);
+/// A delayed message goes to its own queue. If that is gone, another queue of its topic gets it.
+caf::result<send_receipt> take_due(pointer self, deliver_due& due);
+caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull);
+caf::result<queue_bounds> ask_bounds(pointer self, const get_queue_bounds& query);
+caf::result<found_offset> ask_offset(pointer self, const search_offset& query);
+
+// While the broker hands over, sends wait for what it will be.
+
+/// They are taken, or refused, as the duty says now.
+void release_sends(pointer self);
+/// Refuses those that have waited for too long.
+void expire_held_sends(pointer self, const caf::error& why);
+void end_held_sends(pointer self, const caf::error& why);
+
+/// Queues with an actor.
+std::int32_t living_queues(const state& broker);
+void end_queues(pointer self, const topic_name& topic);
+void end_all_queues(pointer self);
+/// False when the dead actor was not a queue.
+bool bury_queue(pointer self, const caf::actor_addr& who);
+
+} // namespace cafmq::front_door

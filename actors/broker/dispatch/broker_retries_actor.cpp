@@ -1,0 +1,84 @@
+#include "actors/broker/dispatch/broker_retries_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "actors/broker/dispatch/broker_delays_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/retry_rules.hpp"
+
+namespace cafmq::front_door {
+
+namespace {
+
+using receipt_promise = caf::typed_response_promise<send_receipt>;
+
+/// Answers when all are stored, or when one is refused.
+void store_all(pointer self, std::vector<send_batch> batches, const receipt_promise& promise) {
+  struct progress {
+    receipt_promise promise;
+    std::size_t open = 0;
+    std::optional<send_receipt> first;
+  };
+  auto all = std::make_shared<progress>();
+  all->promise = promise;
+  all->open = batches.size();
+  for (auto& batch : batches)
+    self
+      ->request(caf::actor_cast<delay_host_handle>(self), caf::infinite,
+                deliver_due{std::move(batch)})
+      .then(
+        [all](const send_receipt& receipt) {
+          if (!all->first) all->first = receipt;
+          if (--all->open == 0 && all->promise.pending()) all->promise.deliver(*all->first);
+        },
+        [all](caf::error& why) {
+          --all->open;
+          if (all->promise.pending()) all->promise.deliver(std::move(why));
+        });
+}
+
+} // namespace
+
+caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
+  const auto& broker = self->state;
+  const auto* settings = settings_of(broker, returned.group);
+  if (settings == nullptr)
+    return make_error(errc::group_not_exist, "group " + returned.group.value + " is not on broker "
+                                               + broker.config.broker_name);
+  const auto plan = plan_retry(returned, *settings);
+  if (plan.queues == 0) return send_receipt{}; // the operator wants it so (retryQueueNums)
+  constexpr std::int64_t batch_bytes = 256 * 1024;
+  const auto bytes_max = std::min(batch_bytes, broker.config.store.mapped_file_size_commit_log / 4);
+  auto batches = retry_batches(returned, plan, broker.levels, static_cast<std::size_t>(bytes_max));
+  if (!batches) return std::move(batches.error());
+  if (plan.delay_level > 0) tell_used(self, broker.levels.capped(plan.delay_level) - 1);
+  const bool is_there = open_topic(broker, plan.topic) != nullptr;
+  if (is_there && batches->size() == 1) {
+    deliver_due due{std::move(batches->front())};
+    return take_due(self, due);
+  }
+  receipt_promise promise = self->make_response_promise<send_receipt>();
+  if (is_there) {
+    store_all(self, std::move(*batches), promise);
+    return promise;
+  }
+  auto store = [=, batches = std::move(*batches)](const caf::expected<topic_config>& made) mutable {
+    if (made)
+      store_all(self, std::move(batches), promise);
+    else
+      promise.deliver(made.error());
+  };
+  if (auto refused = make_topic_of_group(self, plan.topic, plan.queues, std::move(store)))
+    promise.deliver(std::move(refused));
+  return promise;
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,348 @@
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/registration_table.hpp"
+#include "actors/broker/dispatch/topic_watch_table.hpp"
+#include "actors/support/log.hpp"
+
+namespace cafmq::front_door {
+
+struct route_desk {
+  /// A link to a name server. The generation tells answers over this link from late ones of the one
+  /// before, since CAF's handles look the same after a reconnect.
+  struct link {
+    name_server_handle handle;
+    std::uint64_t generation = 0;
+  };
+
+  registration_table registrations;
+  std::map<std::string, link> name_servers; ///< linked ones, by address
+  std::uint64_t next_generation = 1;
+
+  topic_watch_table watches;
+  std::map<topic_watch_table::watcher, consumer_group_handle> watchers;
+  std::map<caf::actor_addr, topic_watch_table::watcher> tickets; ///< of `watchers`
+  topic_watch_table::watcher next_ticket = 1;
+  /// When a name server first knew this broker.
+  std::optional<caf::actor_clock::time_point> registered_at;
+  std::string source; ///< the name server whose routes are used; empty: none
+  caf::actor_clock::time_point next_poll{};
+  std::int64_t registered_as = 0;             ///< the broker id of the last registration
+  std::int64_t refused_as = 0;                ///< and of the last one that was refused
+  std::map<std::string, std::string> masters; ///< of this name, as each linked name server says
+};
+
+namespace {
+
+void carry_out(pointer self, const registration_table::effects& effects);
+
+void tell(pointer self, const std::vector<topic_watch_table::news>& news) {
+  const auto& watchers = self->state.routes->watchers;
+  for (const auto& one : news) {
+    auto watcher = watchers.find(one.to);
+    if (watcher != watchers.end()) self->send(watcher->second, one.what);
+  }
+}
+
+/// Is this still the link that `generation` was given to?
+bool is_current(const route_desk& desk, const std::string& address, std::uint64_t generation) {
+  auto found = desk.name_servers.find(address);
+  return found != desk.name_servers.end() && found->second.generation == generation;
+}
+
+void forget_link(pointer self, const std::string& address) {
+  auto& desk = *self->state.routes;
+  auto found = desk.name_servers.find(address);
+  if (found == desk.name_servers.end()) return;
+  self->demonitor(found->second.handle.address());
+  desk.name_servers.erase(found);
+  desk.masters.erase(address);
+  if (desk.source == address) desk.source.clear();
+}
+
+bool is_joining(const state& broker) { return duty_of(broker) == broker_duty::joining; }
+
+bool is_master(const state& broker) {
+  return duty_of(broker) == broker_duty::leading || duty_of(broker) == broker_duty::pausing;
+}
+
+/// The newest news counts, but the master is away only when no name server knows it.
+void hear_of_master(pointer self, const std::string& name_server, const std::string& master) {
+  auto& masters = self->state.routes->masters;
+  masters[name_server] = master;
+  const auto is_known = std::any_of(masters.begin(), masters.end(),
+                                    [](const auto& one) { return !one.second.empty(); });
+  if (!master.empty() || !is_known) tell_keeper(self, master);
+}
+
+/// Each broker has a topic of its own name: its route tells a slave at once where the master is.
+std::vector<topic_name> topics_to_follow(const state& broker) {
+  auto topics = broker.routes->watches.topics();
+  if (has_keeper(broker) && !is_master(broker)) topics.push_back({broker.config.broker_name});
+  return topics;
+}
+
+void ask_route(pointer self, const topic_name& topic) {
+  auto& desk = *self->state.routes;
+  auto source = desk.name_servers.find(desk.source);
+  if (source == desk.name_servers.end()) return;
+  self->request(source->second.handle, caf::infinite, get_topic_route{topic})
+    .then([=](const topic_route& route) { take_route(self, route); },
+          [=](const caf::error& failure) {
+            if (code_of(failure) == errc::topic_not_exist) take_route(self, {topic, {}, {}});
+          });
+}
+
+void subscribe(pointer self) {
+  auto& desk = *self->state.routes;
+  auto source = desk.name_servers.find(desk.source);
+  if (source == desk.name_servers.end()) return;
+  self->send(source->second.handle, subscribe_routes{topics_to_follow(self->state)});
+}
+
+/// Routes come from the first linked name server that knows this broker; all of them are asked for
+/// when that becomes another one, and every period.
+void follow_routes(pointer self, const std::string& address) {
+  auto& desk = *self->state.routes;
+  auto now = self->clock().now();
+  if (desk.source.empty()) {
+    desk.source = address;
+    desk.next_poll = now;
+  }
+  if (desk.source != address || now < desk.next_poll) return;
+  desk.next_poll = now + self->state.config.register_name_server_period;
+  const auto topics = topics_to_follow(self->state);
+  if (topics.empty()) return;
+  subscribe(self);
+  for (const auto& topic : topics)
+    ask_route(self, topic);
+}
+
+void lose(pointer self, const std::string& address, const std::string& why) {
+  log::warn("name-server-lost", "name server ", log::as{"address", address}, " is lost: ", why,
+            "; connecting again");
+  forget_link(self, address);
+  auto& desk = *self->state.routes;
+  desk.registrations.lost(address, self->clock().now());
+  auto links = desk.registrations.links();
+  if (desk.source.empty() && !links.empty()) follow_routes(self, links.front());
+}
+
+void be_refused(pointer self, const std::string& address, const std::string& why) {
+  log::error("registration-refused", "name server ", log::as{"address", address},
+             " refuses this broker: ", why);
+  carry_out(self, self->state.routes->registrations.refused(address, why, self->clock().now()));
+}
+
+void do_one(pointer self, const dial_name_server& what) {
+  auto address = what.address;
+  self->request(self->state.parts.connector, caf::infinite, connect_name_server{address})
+    .then(
+      [=](const name_server_link& link) {
+        if (is_joining(self->state)) return; // it will ask again
+        auto& desk = *self->state.routes;
+        log::info("name-server-linked", "connected to name server ", log::as{"address", address});
+        desk.name_servers[address] = {link.handle, desk.next_generation++};
+        self->monitor(link.handle);
+        carry_out(self, desk.registrations.linked(address, self->clock().now()));
+      },
+      [=](const caf::error& failure) {
+        log::debug("name-server-unreachable", "name server ", log::as{"address", address},
+                   " cannot be reached: ", sentence(failure));
+        self->state.routes->registrations.lost(address, self->clock().now());
+      });
+}
+
+register_broker registration(const state& broker) {
+  const auto& topics = topics_of(broker);
+  return {{broker.config.broker_cluster_name},
+          {broker.config.broker_name},
+          registered_id(broker),
+          broker.parts.address,
+          topics.version(),
+          topics.all(),
+          broker.parts.identity.id,
+          epoch_of(broker),
+          is_master(broker) && topics.adopts_topics(),
+          duty_of(broker) == broker_duty::acting};
+}
+
+/// A name server that has just started knows the other brokers within a period, so a new one asks
+/// for the topics of its cluster until that is over.
+void take_cluster_topics(pointer self, const std::vector<topic_config>& topics) {
+  auto& desk = *self->state.routes;
+  const auto now = self->clock().now();
+  if (!desk.registered_at) desk.registered_at = now;
+  adopt_topics(self, topics,
+               now - *desk.registered_at >= self->state.config.register_name_server_period);
+}
+
+void do_one(pointer self, const announce_broker& what) {
+  auto& desk = *self->state.routes;
+  auto link = desk.name_servers.find(what.address);
+  if (link == desk.name_servers.end()) return;
+  auto address = what.address;
+  auto generation = link->second.generation;
+  desk.registered_as = registered_id(self->state);
+  self->request(link->second.handle, caf::infinite, registration(self->state))
+    .then(
+      [=](const broker_registered& answer) {
+        if (!is_current(*self->state.routes, address, generation)) return;
+        take_cluster_topics(self, answer.cluster_topics);
+        hear_of_master(self, address, answer.master_address);
+        carry_out(self, self->state.routes->registrations.answered(address, self->clock().now()));
+        follow_routes(self, address);
+      },
+      [=, id = desk.registered_as](const caf::error& failure) {
+        if (!is_current(*self->state.routes, address, generation)) return;
+        self->state.routes->refused_as = id;
+        if (code_of(failure) == errc::broker_name_taken)
+          be_refused(self, address, sentence(failure));
+        else
+          lose(self, address, sentence(failure));
+      });
+}
+
+/// Where controllers decide who is the master, another one has the name by right, and this broker
+/// will be its slave, or is it already.
+void do_one(pointer self, const give_up_name& what) {
+  const auto& state = self->state;
+  if (state.routes->refused_as == 0 && !state.config.controller_addr.empty()) return;
+  log::error("broker-name-taken", what.why, "; this broker ends");
+  stop(self, make_error(errc::broker_name_taken, what.why));
+}
+
+void do_one(pointer self, const drop_name_server& what) {
+  log::warn("name-server-silent", "name server ", log::as{"address", what.address},
+            " does not answer; connecting again");
+  forget_link(self, what.address);
+}
+
+std::int32_t own_queues(const state& broker, const topic_name& topic) {
+  const auto* config = topics_of(broker).find(topic);
+  if (config == nullptr || !config->readable()
+      || (broker.config.broker_permission & permission::read) == 0)
+    return 0;
+  return config->read_queues;
+}
+
+void carry_out(pointer self, const registration_table::effects& effects) {
+  for (const auto& effect : effects)
+    std::visit([&](const auto& one) { do_one(self, one); }, effect);
+}
+
+} // namespace
+
+std::shared_ptr<route_desk> make_route_desk(const broker_config& config) {
+  auto desk = std::make_shared<route_desk>();
+  desk->registrations = {config.namesrv_addr, config.register_name_server_period};
+  desk->watches = topic_watch_table{{config.broker_name}};
+  return desk;
+}
+
+std::int64_t registered_id(const state& broker) {
+  return is_master(broker) ? 0 : broker.config.broker_id;
+}
+
+std::int64_t epoch_of(const state& broker) {
+  const auto reign = reign_of(broker);
+  return reign == 0 && is_master(broker) ? broker.parts.identity.epoch : reign;
+}
+
+void renew_registration(pointer self) {
+  const auto& config = self->state.config;
+  auto& desk = *self->state.routes;
+  if (is_joining(self->state)) {
+    unregister(self);
+    desk.registrations = {config.namesrv_addr, config.register_name_server_period};
+    return;
+  }
+  desk.next_poll = {};
+  announce_topics(self);
+  keep_registered(self);
+}
+
+void keep_registered(pointer self) {
+  if (is_joining(self->state)) return;
+  carry_out(self, self->state.routes->registrations.tick(self->clock().now()));
+}
+
+void announce_topics(pointer self) {
+  carry_out(self, self->state.routes->registrations.topics_changed(self->clock().now()));
+}
+
+std::string refused_because(const state& broker) { return broker.routes->registrations.refusal(); }
+
+void admit_watcher(pointer self, const consumer_group_handle& group) {
+  auto& desk = *self->state.routes;
+  desk.tickets[group.address()] = desk.next_ticket;
+  desk.watchers[desk.next_ticket++] = group;
+}
+
+void dismiss_watcher(pointer self, const caf::actor_addr& group) {
+  auto& desk = *self->state.routes;
+  auto ticket = desk.tickets.extract(group);
+  if (ticket.empty()) return;
+  desk.watches.remove(ticket.mapped());
+  desk.watchers.erase(ticket.mapped());
+}
+
+void take_watch(pointer self, const watch_topics& wanted) {
+  auto& desk = *self->state.routes;
+  auto watcher = desk.tickets.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  if (watcher == desk.tickets.end()) return; // not a group of this broker
+  auto watched = desk.watches.watch(watcher->second, wanted.topics, [&](const topic_name& topic) {
+    return own_queues(self->state, topic);
+  });
+  tell(self, watched.now);
+  if (watched.first_wanted.empty()) return;
+  subscribe(self);
+  for (const auto& topic : watched.first_wanted)
+    ask_route(self, topic);
+}
+
+void take_route(pointer self, const topic_route& route) {
+  const auto& broker = self->state;
+  if (route.topic.value == broker.config.broker_name && !broker.routes->source.empty())
+    for (const auto& one : route.brokers)
+      if (one.broker.value == broker.config.broker_name) {
+        const auto master = one.addresses.find(0);
+        hear_of_master(self, broker.routes->source,
+                       master == one.addresses.end() ? std::string{} : master->second);
+      }
+  tell(self, self->state.routes->watches.route_learned(route));
+}
+
+void topic_became(pointer self, const topic_name& topic) {
+  tell(self, self->state.routes->watches.own_changed(topic, own_queues(self->state, topic)));
+}
+
+bool bury_name_server(pointer self, const caf::actor_addr& who) {
+  std::vector<std::string> dead;
+  for (const auto& [address, link] : self->state.routes->name_servers)
+    if (link.handle.address() == who) dead.push_back(address);
+  for (const auto& address : dead)
+    lose(self, address, "its process ended");
+  return !dead.empty();
+}
+
+void unregister(pointer self) {
+  const auto& broker = self->state;
+  broker.routes->source.clear();
+  broker.routes->masters.clear();
+  for (const auto& [address, link] : std::exchange(broker.routes->name_servers, {})) {
+    self->demonitor(link.handle.address());
+    self->send(link.handle, unregister_broker{{broker.config.broker_cluster_name},
+                                              {broker.config.broker_name},
+                                              broker.routes->registered_as,
+                                              broker.parts.address});
+  }
+}
+
+} // namespace cafmq::front_door

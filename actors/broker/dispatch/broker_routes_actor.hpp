@@ -1,0 +1,41 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <string>
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+std::shared_ptr<route_desk> make_route_desk(const broker_config& config);
+
+// Registration with name servers.
+
+/// Dials, announces and gives up what is due.
+void keep_registered(pointer self);
+/// The table of topics has changed: name servers are told.
+void announce_topics(pointer self);
+/// The duty has changed: the broker registers as what it is now. While it finds that out, it is not
+/// registered.
+void renew_registration(pointer self);
+/// As which member: 0, the master, or the broker's own id.
+std::int64_t registered_id(const state& broker);
+/// Of the master that this broker is, or follows; 0: unknown.
+std::int64_t epoch_of(const state& broker);
+/// Why the broker must not take messages now, because another one has its name; empty: it may.
+std::string refused_because(const state& broker);
+void unregister(pointer self);
+/// False when the dead actor was not a name server.
+bool bury_name_server(pointer self, const caf::actor_addr& who);
+
+// The queues of a topic in the whole cluster, for consumer groups.
+
+/// From now on this group can watch topics.
+void admit_watcher(pointer self, const consumer_group_handle& group);
+void dismiss_watcher(pointer self, const caf::actor_addr& group);
+void take_watch(pointer self, const watch_topics& wanted);
+void take_route(pointer self, const topic_route& route);
+/// A topic was made, changed or dropped here.
+void topic_became(pointer self, const topic_name& topic);
+
+} // namespace cafmq::front_door

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <memory>
+
+#include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/support/rate_meter.hpp"
+#include "messages/type_ids.hpp"
+
+// The inside of the broker actor. It holds several conversations, each with a desk of its own:
+//
+//   broker_queues   sends, pulls and questions, on their way to the queues
+//   broker_topics   which topics there are, and their changes
+//   broker_groups   consumer and producer groups
+//   broker_routes   name servers: registration, and the routes that groups follow
+//   broker_admin    questions of tools, which asks the others
+//   broker_duty     master or slave, and what follows from it for the others
+//   broker_delays   delayed messages, on their way to where they wait, and back
+//   broker_retries  messages that a group could not do
+//   broker_transactions  half messages, and how they end
+//   broker_replies  answers to requests
+//
+// A desk's header says what the front door and the other desks may ask of it. Its state is defined
+// in its .cpp, where nobody else can touch it. broker_actor.cpp puts them together.
+
+namespace cafmq::front_door {
+
+/// A reminder to itself: do what is due.
+struct tick {};
+
+using inbox =
+  extended_handle<broker_handle, duty_changed(change_duty), metadata_taken(take_metadata),
+                  void(merge_progress), void(watch_topics), void(topic_route_changed),
+                  send_receipt(deliver_due), transactions_checked(check_transactions), void(tick)>;
+
+struct topic_desk;
+struct queue_desk;
+struct group_desk;
+struct route_desk;
+struct duty_desk;
+struct delay_desk;
+struct transaction_desk;
+
+struct state {
+  static inline const char* name = "broker";
+
+  // What all desks work with.
+  broker_config config;
+  broker_parts parts;
+  delay_levels levels;
+  wall_time_ms started_at = 0;
+
+  rate_meter messages_in, messages_out;
+  std::shared_ptr<topic_desk> topics;
+  std::shared_ptr<queue_desk> queues;
+  std::shared_ptr<group_desk> groups;
+  std::shared_ptr<route_desk> routes;
+  std::shared_ptr<duty_desk> duty;
+  std::shared_ptr<delay_desk> delays;
+  std::shared_ptr<transaction_desk> transactions;
+};
+
+using pointer = inbox::stateful_pointer<state>;
+
+/// Ends all that the broker owns, and itself.
+void stop(pointer self, caf::error why);
+
+} // namespace cafmq::front_door
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::front_door::tick)

@@ -1,0 +1,277 @@
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/support/log.hpp"
+
+namespace cafmq::front_door {
+
+struct topic_desk {
+  topic_journal journal;
+  /// What happens once a change is on disk or refused.
+  std::map<topic_journal::ticket, std::function<void(const topic_journal::outcome&)>> changes;
+  /// Topics whose deletion is under way: still in the table, and closed to all.
+  std::set<topic_name> deleting;
+};
+
+namespace {
+
+/// Topic changes that may wait for the disk (RocketMQ: adminBrokerThreadPoolQueueCapacity).
+constexpr std::size_t waiting_changes_max = 10'000;
+
+caf::error busy_with_changes(const state& broker) {
+  return make_error(errc::system_busy, "too many topic changes wait for the disk of broker "
+                                         + broker.config.broker_name + "; try again later");
+}
+
+void settle(pointer self, const std::vector<topic_journal::outcome>& outcomes) {
+  auto& changes = self->state.topics->changes;
+  for (const auto& outcome : outcomes) {
+    auto waiting = changes.extract(outcome.id);
+    if (!waiting.empty()) waiting.mapped()(outcome);
+  }
+}
+
+void end_save(pointer self, const data_version& before, const caf::error& failure) {
+  auto& journal = self->state.topics->journal;
+  if (failure)
+    log::error("topics-not-saved", "config/topics.json was not written: ", sentence(failure));
+  auto outcomes = journal.end_save(failure);
+  if (journal.table().version() != before) {
+    for (const auto& outcome : outcomes)
+      if (outcome.topic) topic_became(self, outcome.topic->topic);
+    announce_topics(self);
+  }
+  settle(self, outcomes);
+  if (!failure) save_topics_when_due(self); // a failed one is tried again with the next tick
+}
+
+/// Calls `done` once the change is on disk or refused. False when too many changes wait.
+bool submit_change(pointer self, topic_change change,
+                   std::function<void(const topic_journal::outcome&)> done) {
+  auto& desk = *self->state.topics;
+  if (desk.changes.size() >= waiting_changes_max) return false;
+  auto ticket = desk.journal.submit(std::move(change));
+  desk.changes.emplace(ticket, std::move(done));
+  save_topics_when_due(self);
+  return true;
+}
+
+caf::error being_deleted(const state& broker, const topic_name& topic) {
+  return make_error(errc::topic_not_exist, "topic " + topic.value + " is being deleted from broker "
+                                             + broker.config.broker_name);
+}
+
+/// The master died before its slave, which takes over, heard that the topic has more queues.
+void widen_topic(pointer self, topic_config topic, std::int32_t queues) {
+  log::warn("topic-queues-recovered", "the log has messages in queue ", queues - 1, " of topic ",
+            topic.topic, ", and the table knows fewer queues; it has ", queues, " now");
+  topic.read_queues = topic.write_queues = queues;
+  submit_change(self, set_topic{std::move(topic)}, [](const auto&) {});
+}
+
+} // namespace
+
+std::shared_ptr<topic_desk> make_topic_desk(topic_journal topics) {
+  auto desk = std::make_shared<topic_desk>();
+  desk->journal = std::move(topics);
+  return desk;
+}
+
+void save_topics_when_due(pointer self) {
+  auto& broker = self->state;
+  auto& journal = broker.topics->journal;
+  // Else the topics are a copy, and the master changes them.
+  if (!journal.is_due() || check_duty(broker, service::groups)) return;
+  auto save = journal.begin_save(broker.parts.clock());
+  settle(self, save.outcomes);
+  if (!save.table) return;
+  auto before = journal.table().version();
+  self
+    ->request(broker.parts.metadata_store, caf::infinite,
+              save_topics{save.table->version(), save.table->all()})
+    .then(
+      [=, desk = broker.topics](const metadata_saved&) {
+        if (self->state.topics == desk) end_save(self, before, {});
+      },
+      [=, desk = broker.topics](const caf::error& failure) {
+        if (self->state.topics == desk) end_save(self, before, failure);
+      });
+}
+
+caf::result<topic_changed> change_topic(pointer self, const update_topic& request) {
+  auto promise = self->make_response_promise<topic_changed>();
+  auto done = [promise](const topic_journal::outcome& outcome) mutable {
+    if (outcome.topic)
+      promise.deliver(topic_changed{*outcome.topic});
+    else
+      promise.deliver(outcome.topic.error());
+  };
+  if (!submit_change(self, set_topic{request.config, request.must_be_new}, done))
+    promise.deliver(busy_with_changes(self->state));
+  return promise;
+}
+
+const topic_config* open_topic(const state& broker, const topic_name& topic) {
+  const auto& desk = *broker.topics;
+  return desk.deleting.contains(topic) ? nullptr : desk.journal.table().find(topic);
+}
+
+bool is_in_open_topic(const state& broker, const queue_position& position) {
+  const auto* topic = open_topic(broker, position.queue.topic);
+  const auto created = position.history.topic_created; // 0: the client does not know
+  return topic != nullptr && (created == 0 || created == topic->created);
+}
+
+const topic_table& topics_of(const state& broker) { return broker.topics->journal.table(); }
+
+caf::error create_by_sending(pointer self, const topic_name& topic,
+                             std::function<void(const caf::expected<topic_config>&)> done) {
+  auto& broker = self->state;
+  if (broker.topics->deleting.contains(topic)) return being_deleted(broker, topic);
+  if (!topics_of(broker).may_auto_create(topic))
+    return make_error(errc::topic_not_exist,
+                      "topic " + topic.value + " is not on broker " + broker.config.broker_name
+                        + ", which does not create topics by sending; create it first");
+  auto finish = [done = std::move(done)](const topic_journal::outcome& outcome) {
+    done(outcome.topic);
+  };
+  if (!submit_change(self, auto_create_topic{topic}, std::move(finish)))
+    return busy_with_changes(broker);
+  return {};
+}
+
+caf::error make_topic_of_group(pointer self, const topic_name& topic, std::int32_t queues,
+                               std::function<void(const caf::expected<topic_config>&)> done) {
+  if (self->state.topics->deleting.contains(topic)) return being_deleted(self->state, topic);
+  topic_config config;
+  config.topic = topic;
+  config.read_queues = config.write_queues = queues;
+  auto finish = [done = std::move(done)](const topic_journal::outcome& outcome) {
+    done(outcome.topic);
+  };
+  if (!submit_change(self, set_topic{std::move(config)}, std::move(finish)))
+    return busy_with_changes(self->state);
+  return {};
+}
+
+void adopt_topics(pointer self, const std::vector<topic_config>& topics, bool is_last) {
+  const auto& known = topics_of(self->state);
+  if (!known.adopts_topics() || check_duty(self->state, service::writing)) return;
+  auto report = [](const topic_journal::outcome& outcome) {
+    if (outcome.topic)
+      log::info("topic-adopted", "topic ", outcome.topic->topic,
+                " was created, because all brokers of the cluster have it");
+  };
+  bool lacks_none = true;
+  for (const auto& topic : topics) {
+    if (known.find(topic.topic) != nullptr) continue;
+    lacks_none = false;
+    submit_change(self, adopt_topic{topic}, report);
+  }
+  if (lacks_none && is_last) submit_change(self, end_adoption{}, [](const auto&) {});
+}
+
+/// What is under way has no meaning any more, so the whole desk is new.
+void abandon_topic_changes(pointer self, const caf::error& why) {
+  end_topic_changes(self, why);
+  auto table = topics_of(self->state);
+  self->state.topics = make_topic_desk({std::move(table), false});
+}
+
+void learn_topics(pointer self, topics_document topics) {
+  auto& broker = self->state;
+  const auto before = topics_of(broker).all();
+  const auto version = topics.version;
+  topic_table table{broker.config, version, std::move(topics.topics), broker.parts.clock()};
+  const auto is_saved = table.version() == version;
+  end_topic_changes(self, check_duty(broker, service::writing));
+  broker.topics = make_topic_desk({std::move(table), is_saved});
+  for (const auto& topic : before) {
+    const auto* now = topics_of(broker).find(topic.topic);
+    if (now == nullptr || now->created != topic.created) end_queues(self, topic.topic);
+    if (now == nullptr) topic_became(self, topic.topic);
+  }
+  for (const auto& topic : topics_of(broker).all())
+    topic_became(self, topic.topic);
+  announce_topics(self);
+}
+
+void make_stored_topics(pointer self) {
+  auto& broker = self->state;
+  if (!broker.parts.stored_queues) return;
+  const auto& table = topics_of(broker);
+  // Messages in a queue that was taken away are older than the table.
+  auto is_newer_than_table = [&](const local_queue& queue) {
+    return broker.parts.last_stored(queue) >= table.version().timestamp;
+  };
+  std::map<topic_name, std::int32_t> lacking;
+  for (const auto& queue : broker.parts.stored_queues()) {
+    const auto* known = table.find(queue.topic);
+    if (known == nullptr
+        || (queue.id.value >= std::max(known->read_queues, known->write_queues)
+            && is_newer_than_table(queue)))
+      lacking[queue.topic] = std::max(lacking[queue.topic], queue.id.value + 1);
+  }
+  for (const auto& [topic, queues] : lacking)
+    if (const auto* known = table.find(topic))
+      widen_topic(self, *known, queues);
+    else
+      make_found_topic(self, topic, queues);
+}
+
+void make_found_topic(pointer self, const topic_name& topic, std::int32_t queues) {
+  topic_config config;
+  config.topic = topic;
+  config.read_queues = config.write_queues = queues;
+  log::warn("topic-recovered", "the log has messages of topic ", topic,
+            ", which is not in the table; it is made with ", queues, " queues");
+  submit_change(self, set_topic{std::move(config)}, [](const auto&) {});
+}
+
+void end_topic_changes(pointer self, const caf::error& why) {
+  for (auto& [id, go_on] : std::exchange(self->state.topics->changes, {}))
+    go_on({id, {}, caf::expected<topic_config>{why}});
+}
+
+/// The table comes last: a deletion that the disk refuses, or that a crash cuts short, leaves a
+/// topic that can be deleted again. It counts as made again then, so that nobody goes on at an old
+/// offset.
+caf::result<topic_deleted> remove_topic(pointer self, const delete_topic& request) {
+  auto& broker = self->state;
+  const auto& topic = request.topic;
+  if (auto refused = topics_of(broker).check_drop(topic)) return refused;
+  if (!broker.topics->deleting.insert(topic).second) return being_deleted(broker, topic);
+  auto promise = self->make_response_promise<topic_deleted>();
+  auto fail = [self, promise, topic](const caf::error& why) mutable {
+    self->state.topics->deleting.erase(topic);
+    promise.deliver(why);
+  };
+  auto dropped = [self, promise, topic, fail](const topic_journal::outcome& outcome) mutable {
+    if (!outcome.topic) return fail(outcome.topic.error());
+    self->state.topics->deleting.erase(topic);
+    promise.deliver(topic_deleted{});
+  };
+  auto remove = [=](const topic_journal::outcome& renewed) mutable {
+    if (!renewed.topic) return fail(renewed.topic.error());
+    end_queues(self, topic);
+    self->request(self->state.parts.commit_log, caf::infinite, remove_queues{topic})
+      .then(
+        [=](const queues_removed&) mutable {
+          forget_offsets_in(self, topic);
+          if (!submit_change(self, drop_topic{topic}, dropped))
+            fail(busy_with_changes(self->state));
+        },
+        fail);
+  };
+  if (!submit_change(self, renew_topic{topic}, remove)) fail(busy_with_changes(broker));
+  return promise;
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,111 @@
+#include "actors/broker/dispatch/broker_transactions_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <utility>
+
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/delayed_records.hpp"
+
+namespace cafmq::front_door {
+
+struct transaction_desk {
+  transaction_desk_handle ends; ///< null: the broker is no master
+  bool has_told = false;        ///< that there are transactions
+};
+
+std::shared_ptr<transaction_desk> make_transaction_desk() {
+  return std::make_shared<transaction_desk>();
+}
+
+void tend_transactions(pointer self) {
+  auto& broker = self->state;
+  auto& desk = *broker.transactions;
+  if (duty_of(broker) != broker_duty::leading) return end_transaction_actor(self);
+  if (desk.ends || !broker.parts.make_transactions) return;
+  desk.ends =
+    broker.parts.make_transactions(self->system(), caf::actor_cast<transaction_host_handle>(self));
+  self->monitor(desk.ends);
+}
+
+void end_transaction_actor(pointer self) {
+  auto& desk = *self->state.transactions;
+  if (!desk.ends) return;
+  self->demonitor(desk.ends.address());
+  self->send_exit(desk.ends, caf::exit_reason::user_shutdown);
+  desk = {};
+}
+
+bool bury_transactions(pointer self, const caf::actor_addr& who) {
+  auto& desk = *self->state.transactions;
+  if (!desk.ends || desk.ends.address() != who) return false;
+  log::error("transaction-actor-died",
+             "the actor that ends transactions died; another one follows");
+  desk = {};
+  return true;
+}
+
+void count_transactions(pointer self, std::function<void(std::int64_t)> then) {
+  const auto& ends = self->state.transactions->ends;
+  if (!ends) return then(0);
+  self->request(ends, caf::infinite, get_delayed_count{})
+    .then([=](const delayed_count& count) { then(count.messages); },
+          [=](const caf::error&) { then(0); }); // it died
+}
+
+caf::error take_halves(pointer self, send_batch& batch) {
+  auto& broker = self->state;
+  if (broker.config.reject_transaction_message)
+    return make_error(errc::no_permission, "broker " + broker.config.broker_name
+                                             + " takes no transactions (rejectTransactionMessage)");
+  std::vector<std::uint8_t> halves;
+  halves.reserve(batch.drafts.size() + static_cast<std::size_t>(batch.count) * 128);
+  for (auto rest = batch.drafts.span(); !rest.empty();) {
+    const auto checked = check_record(rest);
+    if (checked.kind != record_kind::valid || checked.record.topic != batch.topic.value)
+      return make_error(errc::message_illegal, "a batch for topic " + batch.topic.value
+                                                 + " holds what is no message for it");
+    const auto half = half_of(checked.record, batch.queue, batch.producer_group.value);
+    if (!half) return half.error();
+    halves.insert(halves.end(), half->begin(), half->end());
+    rest = rest.subspan(static_cast<std::size_t>(checked.size));
+  }
+  batch.topic.value = half_topic;
+  batch.queue = {};
+  batch.drafts = byte_block{std::move(halves)};
+  auto& desk = *broker.transactions;
+  if (desk.ends && !std::exchange(desk.has_told, true)) caf::anon_send(desk.ends, level_used{});
+  return {};
+}
+
+namespace {
+
+caf::error no_transactions(const state& broker) {
+  return make_error(errc::service_not_available, "broker " + broker.config.broker_name
+                                                   + " does not end transactions now; ask again");
+}
+
+} // namespace
+
+caf::result<transactions_ended> take_endings(pointer self, end_transactions& request) {
+  const auto& ends = self->state.transactions->ends;
+  if (!ends) return no_transactions(self->state);
+  return self->delegate(ends, std::move(request));
+}
+
+caf::result<open_transactions> list_open(pointer self, const list_transactions& request) {
+  const auto& ends = self->state.transactions->ends;
+  if (!ends) return no_transactions(self->state);
+  return self->delegate(ends, request);
+}
+
+caf::result<transactions_checked> take_check(pointer self, const check_transactions& request) {
+  const auto& groups = self->state.groups->entries;
+  const auto group = groups.find(request.group);
+  if (group == groups.end() || !group->second.producers) return transactions_checked{};
+  return self->delegate(group->second.producers, request);
+}
+
+} // namespace cafmq::front_door

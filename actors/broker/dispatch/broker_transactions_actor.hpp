@@ -1,0 +1,30 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <functional>
+
+#include "actors/broker/dispatch/broker_state_actor.hpp"
+
+namespace cafmq::front_door {
+
+std::shared_ptr<transaction_desk> make_transaction_desk();
+
+/// Starts or ends the actor that ends transactions, as the duty says now.
+void tend_transactions(pointer self);
+void end_transaction_actor(pointer self);
+/// False when the dead actor was another one.
+bool bury_transactions(pointer self, const caf::actor_addr& who);
+
+/// `then` gets how many half messages wait for a decision.
+void count_transactions(pointer self, std::function<void(std::int64_t)> then);
+
+/// Half messages go to the topic where they wait: `batch` is for that topic then. Errors:
+/// message_illegal, no_permission.
+caf::error take_halves(pointer self, send_batch& batch);
+
+caf::result<transactions_ended> take_endings(pointer self, end_transactions& request);
+caf::result<open_transactions> list_open(pointer self, const list_transactions& request);
+/// To a living producer of the group.
+caf::result<transactions_checked> take_check(pointer self, const check_transactions& request);
+
+} // namespace cafmq::front_door

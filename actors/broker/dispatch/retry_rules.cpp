@@ -1,0 +1,113 @@
+#include "actors/broker/dispatch/retry_rules.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
+#include "messages/message.hpp"
+#include "messages/names.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// The first failure is waited out on level 3, each other one on the next.
+constexpr std::int32_t levels_before_first = 2;
+
+} // namespace
+
+retry_plan plan_retry(const return_messages& returned, const group_settings& settings) {
+  const auto retries_max =
+    returned.retries_max >= 0 ? returned.retries_max : settings.retry_times_max;
+  if (returned.delay_level < 0 || returned.failures > retries_max)
+    return {dead_letter_topic_of(returned.group), 1, 0};
+  return {retry_topic_of(returned.group), std::max(settings.retry_queues, 0),
+          returned.delay_level > 0 ? returned.delay_level
+                                   : levels_before_first + std::max(returned.failures, 1)};
+}
+
+namespace {
+
+/// The properties of the message, with where it came from.
+std::string properties_of(const record_view& message, std::int32_t delay_level) {
+  bool has_topic = false, has_id = false;
+  auto block = properties_without(message.properties, [&](std::string_view name) {
+    has_topic |= name == property::retry_topic;
+    has_id |= name == property::origin_id;
+    return name == property::delay;
+  });
+  if (!has_topic) append_property(block, property::retry_topic, message.topic);
+  if (!has_id)
+    append_property(block, property::origin_id,
+                    offset_message_id(message.store_host, message.position));
+  if (delay_level > 0) append_property(block, property::delay, std::to_string(delay_level));
+  return block;
+}
+
+caf::expected<std::vector<std::uint8_t>> draft_of(record_view message, std::int32_t failures,
+                                                  const retry_plan& plan) {
+  const auto properties = properties_of(message, plan.delay_level);
+  message.reconsume_times = failures;
+  message.sys_flag &= ~sys_flag::transaction_mask; // what was committed is a message like others
+  message.prepared_transaction_offset = 0;
+  if (plan.delay_level > 0) {
+    const queue_id queue{
+      static_cast<std::int32_t>(message.offset.value % std::max(plan.queues, 1))}; // spreads them
+    message.topic = plan.topic.value;
+    message.properties = properties;
+    return put_off(message, queue);
+  }
+  if (properties.size() > properties_bytes_max)
+    return make_error(errc::message_illegal, "a dead letter has "
+                                               + std::to_string(properties.size())
+                                               + " bytes of properties; the limit is "
+                                               + std::to_string(properties_bytes_max));
+  std::vector<std::uint8_t> draft;
+  encode_copy(draft, message, plan.topic.value, properties);
+  return draft;
+}
+
+} // namespace
+
+caf::expected<std::vector<send_batch>> retry_batches(const return_messages& returned,
+                                                     const retry_plan& plan,
+                                                     const delay_levels& levels,
+                                                     std::size_t bytes_max) {
+  std::vector<send_batch> batches;
+  std::vector<std::uint8_t> drafts;
+  std::int32_t count = 0;
+  const auto close = [&] {
+    send_batch batch;
+    batch.producer_group = returned.group;
+    batch.topic = plan.delay_level > 0 ? topic_name{std::string{schedule_topic}} : plan.topic;
+    batch.queue.value = plan.delay_level > 0 ? levels.capped(plan.delay_level) - 1 : 0;
+    batch.count = std::exchange(count, 0);
+    batch.drafts = byte_block{std::exchange(drafts, {})};
+    batches.push_back(std::move(batch));
+  };
+  for (auto rest = returned.records.span(); !rest.empty();) {
+    const auto checked = check_record(rest);
+    if (checked.kind != record_kind::valid)
+      return make_error(errc::message_illegal,
+                        "group " + returned.group.value + " gives back what is no message");
+    auto draft = draft_of(checked.record, returned.failures, plan);
+    if (!draft) return std::move(draft.error());
+    if (count > 0 && drafts.size() + draft->size() > bytes_max) close();
+    drafts.insert(drafts.end(), draft->begin(), draft->end());
+    ++count;
+    rest = rest.subspan(static_cast<std::size_t>(checked.size));
+  }
+  if (count == 0)
+    return make_error(errc::message_illegal,
+                      "group " + returned.group.value + " gives back nothing");
+  close();
+  return batches;
+}
+
+} // namespace cafmq

@@ -1,0 +1,99 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+
+#include "actors/broker/traffic_table.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "messages/admin.hpp"
+#include "messages/consuming.hpp"
+
+namespace cafmq {
+
+/// How the log is. It reports regularly, so that metrics and probes need not ask it.
+struct log_report {
+  store_status store;
+  wall_time_ms oldest_stored = 0; ///< 0: the log is empty
+  /// A log that has not reported again by then is held up.
+  std::chrono::steady_clock::time_point next_due = std::chrono::steady_clock::time_point::max();
+};
+
+/// Keeps the last report. Any thread may use it.
+class report_board {
+public:
+  void post(log_report report) {
+    std::lock_guard lock{mutex_};
+    last_ = std::move(report);
+  }
+  log_report last() const {
+    std::lock_guard lock{mutex_};
+    return last_;
+  }
+
+private:
+  mutable std::mutex mutex_;
+  log_report last_;
+};
+
+/// What the actors of one broker count together, from their different threads.
+struct broker_counters {
+  std::atomic<std::int64_t> messages_in{0};  ///< stored since the start; the commit log counts
+  std::atomic<std::int64_t> messages_out{0}; ///< pulled since the start; who reads them counts
+  std::atomic<std::int64_t> bytes_in{0};
+  std::atomic<std::int64_t> bytes_out{0};
+  traffic_table topics;
+  duration_meter sends; ///< from taking a batch until it was acknowledged
+  report_board log;
+
+  broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }
+
+  /// `topic`: where the messages are from; null: it was deleted. Tools only look, and count for
+  /// nothing.
+  void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic) {
+    if ((found.count == 0 && found.next == pull.from) || is_tools_group(pull.group)) return;
+    const auto bytes = static_cast<std::int64_t>(found.records.size());
+    messages_out += found.count;
+    bytes_out += bytes;
+    if (topic != nullptr && !pull.group.value.empty())
+      topic->count_out(pull.group, pull.queue, found.next, found.count, bytes);
+  }
+};
+
+/// Room for something that comes from outside and waits in mailboxes, which have no limit of their
+/// own. A charge takes room and gives it back when its last copy goes, wherever that is: handled,
+/// refused, or lost with the actor that had it in its mailbox.
+class byte_gauge : public std::enable_shared_from_this<byte_gauge> {
+public:
+  using charge = std::shared_ptr<void>;
+
+  explicit byte_gauge(std::int64_t bytes_max) : bytes_max_(bytes_max) {}
+
+  /// Takes room for `bytes`; null when there is not enough left. Something larger than all the room
+  /// gets in when it is alone.
+  charge take(std::int64_t bytes) {
+    if (used_.fetch_add(bytes) + bytes > bytes_max_ && used_ != bytes) {
+      used_ -= bytes;
+      return nullptr;
+    }
+    return std::make_shared<taken>(shared_from_this(), bytes);
+  }
+  std::int64_t used() const { return used_; }
+
+private:
+  struct taken {
+    taken(std::shared_ptr<byte_gauge> from, std::int64_t room)
+        : gauge(std::move(from)), bytes(room) {}
+    taken(const taken&) = delete;
+    ~taken() { gauge->used_ -= bytes; }
+    std::shared_ptr<byte_gauge> gauge;
+    std::int64_t bytes;
+  };
+
+  const std::int64_t bytes_max_;
+  std::atomic<std::int64_t> used_{0};
+};
+
+} // namespace cafmq

@@ -1,0 +1,262 @@
+#include "actors/broker/metadata_store/metadata_copying_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/support/log.hpp"
+
+namespace cafmq::metadata_store {
+
+namespace {
+
+/// Changes gather for so long between two answers to a member, and longer where the files are
+/// large: these go as a whole.
+constexpr std::chrono::milliseconds rest_min{20};
+constexpr std::size_t file_bytes_per_ms = 10'000;
+
+/// How long a change of topics waits for slaves.
+constexpr std::chrono::milliseconds slave_patience{500};
+
+caf::error stopping() { return make_error(errc::service_not_available, "the broker is stopping"); }
+
+/// Tells those who copy: when the rest since the last answer is over, or at once while somebody
+/// waits for their copies.
+void schedule_news(pointer self) {
+  auto& copies = self->state.copies;
+  if (copies.waiting.empty()) return;
+  const auto rest = copies.next_news - self->clock().now();
+  const auto is_urgent = !copies.awaited.empty() || !copies.topic_changes.empty();
+  if (rest.count() <= 0 || is_urgent)
+    self->send(self, tell_news{});
+  else if (!std::exchange(copies.is_news_due, true))
+    self->delayed_send(self, rest, tell_news{});
+}
+
+metadata_copy news_for(pointer self, std::int64_t member) {
+  auto& copies = self->state.copies;
+  const auto& tables = self->state.parts.tables;
+  const auto news = copies.revisions.news_for(member);
+  metadata_copy copy{news.revision, {}, {}, {}};
+  if (news.topics) copy.topics = tables.topics_text();
+  if (news.groups) copy.groups = tables.groups_text();
+  for (const auto& group : news.progress)
+    copy.changed.push_back(tables.progress_of(group));
+  if (news.is_partial) return copy;
+  const std::chrono::milliseconds for_files{(copy.topics.size() + copy.groups.size())
+                                            / file_bytes_per_ms};
+  copies.next_news = self->clock().now() + std::max(rest_min, for_files);
+  return copy;
+}
+
+/// Somebody has copied more: who waited for that is answered.
+void settle(pointer self, std::int64_t member) {
+  auto& copies = self->state.copies;
+  if (copies.revisions.has_all(member)) {
+    const auto [first, last] = copies.awaited.equal_range(member);
+    for (auto waiter = first; waiter != last; ++waiter)
+      waiter->second.deliver(copy_complete{});
+    copies.awaited.erase(first, last);
+  }
+  std::erase_if(copies.topic_changes, [&](auto& change) {
+    if (!copies.revisions.are_topics_everywhere(change.revision)) return false;
+    change.promise.deliver(metadata_saved{});
+    return true;
+  });
+}
+
+caf::expected<void> take_topics(pointer self, const std::string& text) {
+  auto& state = self->state;
+  if (text == state.parts.tables.topics_text()) return caf::unit;
+  auto read = read_topics_json(text);
+  if (!read) return read.error();
+  if (auto written = state.parts.files.replace(topics_file, text); !written) return written;
+  state.offsets_changed |= state.parts.tables.take_topics(std::move(*read));
+  topics_changed(self);
+  return caf::unit;
+}
+
+caf::expected<void> take_groups(pointer self, const std::string& text) {
+  auto& state = self->state;
+  if (text == state.parts.tables.groups_text()) return caf::unit;
+  auto read = read_groups_json(text);
+  if (!read) return read.error();
+  if (auto written = state.parts.files.replace(groups_file, text); !written) return written;
+  state.parts.tables.take_groups(std::move(*read));
+  state.offsets_changed = true;
+  groups_changed(self);
+  return caf::unit;
+}
+
+} // namespace
+
+void begin_copies(pointer self) {
+  const auto& parts = self->state.parts;
+  const auto life =
+    std::hash<std::string>{}(parts.identity.id) ^ static_cast<std::uint64_t>(parts.clock());
+  self->state.copies.revisions = metadata_revisions{life, parts.tables.known_groups()};
+}
+
+void end_copies(pointer self) {
+  auto& copies = self->state.copies;
+  for (auto& [member, one] : std::exchange(copies.waiting, {}))
+    one.promise.deliver(stopping());
+  for (auto& [member, promise] : std::exchange(copies.awaited, {}))
+    promise.deliver(stopping());
+  for (auto& change : std::exchange(copies.topic_changes, {}))
+    change.promise.deliver(metadata_saved{});
+}
+
+void topics_changed(pointer self) {
+  self->state.copies.revisions.topics_changed();
+  schedule_news(self);
+}
+
+void groups_changed(pointer self) {
+  self->state.copies.revisions.groups_changed();
+  schedule_news(self);
+}
+
+void progress_changed(pointer self, const group_name& group) {
+  self->state.copies.revisions.progress_changed(group);
+  schedule_news(self);
+}
+
+/// Else a slave that takes over could lack a topic whose messages it has.
+caf::result<metadata_saved> await_topics(pointer self) {
+  auto& copies = self->state.copies;
+  const auto revision = copies.revisions.newest();
+  if (self->state.ending || copies.revisions.are_topics_everywhere(revision))
+    return metadata_saved{};
+  auto promise = self->make_response_promise<metadata_saved>();
+  copies.topic_changes.push_back({revision, promise});
+  schedule_news(self);
+  self->delayed_send(self, slave_patience, end_topic_wait{revision});
+  return promise;
+}
+
+void keep_epoch(pointer self) {
+  auto& state = self->state;
+  auto& tables = state.parts.tables;
+  if (state.parts.past.epoch() == tables.log_epoch()) return;
+  if (tables.settle(state.parts.past) == 0) return;
+  state.offsets_changed = true;
+  for (const auto& group : tables.known_groups())
+    progress_changed(self, group);
+}
+
+caf::result<metadata_copy> copy(pointer self, const copy_metadata& request) {
+  auto& copies = self->state.copies;
+  if (self->state.ending) return stopping();
+  if (!copies.waiting.contains(request.member)
+      && copies.waiting.size() >= metadata_revisions::members_max)
+    return make_error(errc::system_busy, "too many members copy the metadata");
+  copies.revisions.copied(request.member, request.revision);
+  settle(self, request.member);
+  auto promise = self->make_response_promise<metadata_copy>();
+  auto& waiting = copies.waiting[request.member];
+  if (waiting.ticket != 0) // it asks again, so it does not wait for the earlier answer any more
+    waiting.promise.deliver(metadata_copy{request.revision, {}, {}, {}});
+  waiting = {promise, copies.next_ticket++};
+  if (copies.revisions.has_all(request.member))
+    self->delayed_send(self, request.suspend, end_waiting{request.member, waiting.ticket});
+  else
+    schedule_news(self);
+  return promise;
+}
+
+caf::result<copy_complete> await_member(pointer self, const await_copy& request) {
+  auto& copies = self->state.copies;
+  if (self->state.ending) return stopping();
+  if (!copies.revisions.knows(request.member))
+    return make_error(errc::broker_not_exist,
+                      "member " + std::to_string(request.member) + " does not copy the metadata");
+  if (copies.revisions.has_all(request.member)) return copy_complete{};
+  auto promise = self->make_response_promise<copy_complete>();
+  copies.awaited.emplace(request.member, promise);
+  schedule_news(self);
+  return promise;
+}
+
+void tell_waiting(pointer self) {
+  auto& copies = self->state.copies;
+  copies.is_news_due = false;
+  for (auto one = copies.waiting.begin(); one != copies.waiting.end();) {
+    if (copies.revisions.has_all(one->first)) {
+      ++one;
+      continue;
+    }
+    one->second.promise.deliver(news_for(self, one->first));
+    one = copies.waiting.erase(one);
+  }
+}
+
+void end_wait(pointer self, const end_waiting& reminder) {
+  auto& copies = self->state.copies;
+  auto found = copies.waiting.find(reminder.member);
+  if (found == copies.waiting.end() || found->second.ticket != reminder.ticket) return;
+  found->second.promise.deliver(news_for(self, reminder.member));
+  copies.waiting.erase(found);
+}
+
+void give_up_slaves(pointer self, const end_topic_wait& reminder) {
+  auto& copies = self->state.copies;
+  if (copies.revisions.are_topics_everywhere(reminder.revision)) return;
+  log::warn("topic-change-not-copied", "a slave did not take the change of a topic within ",
+            slave_patience.count(), " ms, and is not waited for until it asks again");
+  copies.revisions.give_up(reminder.revision);
+  settle(self, 0);
+}
+
+caf::result<metadata_taken> take(pointer self, const metadata_copy& copy) {
+  auto& state = self->state;
+  if (!copy.topics.empty())
+    if (auto taken = take_topics(self, copy.topics); !taken) return taken.error();
+  if (!copy.groups.empty())
+    if (auto taken = take_groups(self, copy.groups); !taken) return taken.error();
+  for (const auto& progress : copy.changed) {
+    if (!state.parts.tables.take_progress(progress)) continue;
+    state.offsets_changed = true;
+    progress_changed(self, progress.group);
+  }
+  return metadata_taken{};
+}
+
+caf::result<all_progress> list_progress(pointer self) {
+  keep_epoch(self);
+  const auto& tables = self->state.parts.tables;
+  all_progress result;
+  for (const auto& group : tables.known_groups())
+    result.groups.push_back(tables.progress_of(group));
+  return result;
+}
+
+caf::result<metadata_saved> merge(pointer self, const merge_progress& theirs) {
+  auto& state = self->state;
+  keep_epoch(self);
+  const auto changed = state.parts.tables.merge(theirs, state.parts.past);
+  if (changed.empty()) return metadata_saved{};
+  state.offsets_changed = true;
+  for (const auto& group : changed)
+    progress_changed(self, group);
+  return flush_all(self);
+}
+
+caf::result<metadata_saved> keep_members(pointer self, const save_members& request) {
+  auto& parts = self->state.parts;
+  auto changed = parts.identity;
+  for (const auto& [member, address] : request.members)
+    changed.members.insert_or_assign(member, address);
+  if (changed.members == parts.identity.members) return metadata_saved{};
+  if (auto written = parts.files.replace(identity_file, write_identity_json(changed)); !written)
+    return written.error();
+  parts.identity = std::move(changed);
+  return metadata_saved{};
+}
+
+void complete_log(pointer self) {
+  auto& parts = self->state.parts;
+  if (std::exchange(parts.identity.lacks_messages, false))
+    write_identity(parts.files, parts.identity);
+}
+
+} // namespace cafmq::metadata_store

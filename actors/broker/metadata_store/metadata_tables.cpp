@@ -1,0 +1,285 @@
+#include "actors/broker/metadata_store/metadata_tables.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "messages/delay.hpp"
+
+namespace cafmq {
+
+namespace {
+
+std::map<topic_name, topic_config> by_name(const save_topics& all) {
+  std::map<topic_name, topic_config> result;
+  for (const auto& topic : all.topics)
+    result.emplace(topic.topic, topic);
+  return result;
+}
+
+/// Of the log that all offsets of a group belong to; 0: unknown.
+std::int64_t epoch_of(const group_progress& progress) {
+  return progress.offsets.empty() ? 0 : progress.offsets.front().history.log_epoch;
+}
+
+/// Whether two topics of one name are not the same; where one time is unknown, they may be.
+bool is_other_topic(wall_time_ms created, wall_time_ms other) {
+  return created != 0 && other != 0 && created != other;
+}
+
+} // namespace
+
+metadata_tables::metadata_tables(topics_document topics, offsets_document offsets,
+                                 groups_document groups)
+    : topics_(std::move(topics)), groups_(std::move(groups)), offsets_version_(offsets.version),
+      offsets_others_(std::move(offsets.others)), log_epoch_(offsets.log_epoch),
+      popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)) {
+  for (auto& [owner, queues] : offsets.offsets)
+    offsets_[owner.group][owner.topic] = std::move(queues);
+}
+
+wall_time_ms metadata_tables::created_at(const topic_name& topic) const {
+  auto known = topics_.topics.find(topic);
+  return known == topics_.topics.end() ? 0 : known->second.created;
+}
+
+std::size_t metadata_tables::settle(const log_past& past) {
+  std::size_t changed = 0;
+  const auto then = std::exchange(log_epoch_, past.epoch());
+  const auto created = std::exchange(offsets_created_, {});
+  // Without any topic, not even the broker's own, topics.json was lost, and says nothing.
+  const auto knows_topics = !topics_.topics.empty();
+  auto has_gone = [&](const auto& entry) {
+    auto then_created = created.find(entry.first);
+    return !topics_.topics.contains(entry.first)
+           || (then_created != created.end()
+               && is_other_topic(then_created->second, created_at(entry.first)));
+  };
+  std::map<local_queue, queue_offset> limits; // a question to the log for each queue, not group
+  auto settled = [&](const local_queue& queue, queue_offset offset) {
+    auto [limit, is_new] = limits.try_emplace(queue);
+    if (is_new) limit->second = past.settle(queue, {INT64_MAX}, then);
+    return std::min(offset, limit->second);
+  };
+  for (auto& [group, topics] : offsets_) {
+    if (knows_topics) changed += std::erase_if(topics, has_gone);
+    for (auto& [topic, queues] : topics)
+      for (auto& [id, offset] : queues) {
+        const auto before = std::exchange(offset, settled({topic, id}, offset));
+        if (offset != before) ++changed;
+      }
+  }
+  for (auto& [group, queues] : popped_) {
+    std::erase_if(queues, [&topics = offsets_[group]](const pop_progress& one) {
+      const auto known = topics.find(one.queue.topic);
+      return known == topics.end() || !known->second.contains(one.queue.id);
+    });
+    for (auto& one : queues)
+      one.cut(settled(one.queue, {INT64_MAX}));
+  }
+  std::erase_if(popped_, [](const auto& one) { return one.second.empty(); });
+  return changed;
+}
+
+std::string metadata_tables::topics_text(const save_topics& all) const {
+  return write_topics_json({all.version, by_name(all), topics_.others});
+}
+
+bool metadata_tables::set_topics(const save_topics& all) {
+  return take_topics({all.version, by_name(all), std::move(topics_.others)});
+}
+
+bool metadata_tables::take_topics(topics_document topics) {
+  const auto before = std::exchange(topics_, std::move(topics)).topics;
+  auto has_gone = [&](const auto& entry) {
+    auto known = before.find(entry.first);
+    return known != before.end()
+           && (!topics_.topics.contains(entry.first)
+               || is_other_topic(known->second.created, created_at(entry.first)));
+  };
+  std::size_t dropped = 0;
+  for (auto& [group, its_topics] : offsets_)
+    dropped += std::erase_if(its_topics, has_gone);
+  return dropped > 0;
+}
+
+bool metadata_tables::set_offsets(const save_offsets& changed) {
+  auto is_changed = false;
+  for (const auto& [queue, offset, history] : changed.positions) {
+    if (offset.value < 0) continue;
+    if (is_other_topic(history.topic_created, created_at(queue.topic))) continue;
+    auto [known, is_new] = offsets_[changed.group][queue.topic].try_emplace(queue.id, offset);
+    is_changed |= is_new || known->second != offset;
+    known->second = offset;
+  }
+  return is_changed;
+}
+
+bool metadata_tables::set_owners(const save_owners& changed) {
+  auto& known = owners_[changed.group];
+  const auto is_changed = known != changed.owners;
+  known = changed.owners;
+  if (known.empty()) owners_.erase(changed.group);
+  return is_changed;
+}
+
+bool metadata_tables::set_popped(const save_popped& changed) {
+  auto& known = popped_[changed.group];
+  const auto is_changed = known != changed.popped;
+  known = changed.popped;
+  if (known.empty()) popped_.erase(changed.group);
+  return is_changed;
+}
+
+bool metadata_tables::forget(const forget_offsets& what) {
+  if (!what.group.value.empty()) {
+    auto found = offsets_.find(what.group);
+    return found != offsets_.end() && found->second.erase(what.topic) > 0;
+  }
+  std::size_t dropped = 0;
+  for (auto& [group, topics] : offsets_)
+    dropped += topics.erase(what.topic);
+  return dropped > 0;
+}
+
+bool metadata_tables::add_group(const group_name& group, wall_time_ms now) {
+  if (!groups_.groups.try_emplace(group).second) return false;
+  ++groups_.version.counter;
+  groups_.version.timestamp = now;
+  return true;
+}
+
+std::optional<group_settings> metadata_tables::set_group(const group_name& group,
+                                                         const group_settings& settings,
+                                                         wall_time_ms now) {
+  const auto known = groups_.groups.find(group);
+  const auto former = known == groups_.groups.end() ? std::nullopt : std::optional{known->second};
+  groups_.groups.insert_or_assign(group, settings);
+  ++groups_.version.counter;
+  groups_.version.timestamp = now;
+  return former;
+}
+
+std::optional<group_settings> metadata_tables::remove_group(const group_name& group,
+                                                            wall_time_ms now) {
+  auto known = groups_.groups.extract(group);
+  if (known.empty()) return std::nullopt;
+  ++groups_.version.counter;
+  groups_.version.timestamp = now;
+  return known.mapped();
+}
+
+std::vector<queue_position> metadata_tables::offsets_of(const group_name& group) const {
+  std::vector<queue_position> result;
+  auto found = offsets_.find(group);
+  if (found == offsets_.end()) return result;
+  for (const auto& [topic, queues] : found->second)
+    for (const auto& [id, offset] : queues)
+      result.push_back({{topic, id}, offset, {created_at(topic), log_epoch_}});
+  return result;
+}
+
+group_progress metadata_tables::progress_of(const group_name& group) const {
+  group_progress result{group, offsets_of(group)};
+  if (auto found = owners_.find(group); found != owners_.end()) result.owners = found->second;
+  if (auto found = popped_.find(group); found != popped_.end()) result.popped = found->second;
+  return result;
+}
+
+std::vector<group_name> metadata_tables::known_groups() const {
+  std::set<group_name> found;
+  for (const auto& [group, settings] : groups_.groups)
+    found.insert(group);
+  for (const auto& [group, topics] : offsets_)
+    found.insert(group);
+  for (const auto& [group, owners] : owners_)
+    found.insert(group);
+  return {found.begin(), found.end()};
+}
+
+void metadata_tables::take_groups(groups_document groups) {
+  const auto before = std::exchange(groups_, std::move(groups)).groups;
+  for (const auto& [group, settings] : before)
+    if (!groups_.groups.contains(group)) forget_group(group);
+}
+
+/// The offsets are of the log that the master writes, so they belong to its epoch.
+bool metadata_tables::take_progress(const group_progress& progress) {
+  group_offsets now;
+  for (const auto& [queue, offset, history] : progress.offsets) {
+    now[queue.topic][queue.id] = offset;
+    log_epoch_ = history.log_epoch;
+  }
+  auto is_changed = set_owners({progress.group, progress.owners});
+  is_changed |= set_popped({progress.group, progress.popped});
+  auto& known = offsets_[progress.group];
+  is_changed |= known != now;
+  known = std::move(now);
+  if (known.empty()) offsets_.erase(progress.group);
+  return is_changed;
+}
+
+std::vector<group_name> metadata_tables::merge(const merge_progress& theirs, const log_past& past) {
+  std::vector<group_name> changed;
+  for (const auto& group : theirs.groups)
+    if (merge_one(group, theirs.is_newer, past)) changed.push_back(group.group);
+  return changed;
+}
+
+bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, const log_past& past) {
+  save_offsets better{theirs.group, {}};
+  const auto known = offsets_.find(theirs.group);
+  auto here = [&](const local_queue& queue) {
+    if (known == offsets_.end()) return no_offset;
+    const auto topic = known->second.find(queue.topic);
+    if (topic == known->second.end()) return no_offset;
+    const auto offset = topic->second.find(queue.id);
+    return offset == topic->second.end() ? no_offset : offset->second;
+  };
+  for (auto position : theirs.offsets) {
+    position.offset = past.settle(position.queue, position.offset, position.history.log_epoch);
+    if (is_newer || position.offset > here(position.queue)) better.positions.push_back(position);
+  }
+  const auto knows_owners = owners_.contains(theirs.group);
+  const auto owners_changed =
+    (is_newer || !knows_owners) && set_owners({theirs.group, theirs.owners});
+  if (is_newer || !popped_.contains(theirs.group)) { // else single messages come again
+    auto popped = theirs.popped;
+    for (auto& one : popped)
+      one.cut(past.settle(one.queue, {INT64_MAX}, epoch_of(theirs)));
+    set_popped({theirs.group, std::move(popped)});
+  }
+  return set_offsets(better) || owners_changed;
+}
+
+void metadata_tables::take_delays(const delays_document& known) {
+  if (known.offsets.empty()) return;
+  auto& queues = offsets_[{std::string{schedule_group}}][{std::string{schedule_topic}}];
+  for (const auto& [level, offset] : known.offsets) {
+    auto& here = queues[{level - 1}];
+    here = std::max(here, offset);
+  }
+}
+
+std::string metadata_tables::delays_text() const {
+  delays_document document{offsets_version_, {}};
+  for (const auto& position : offsets_of({std::string{schedule_group}}))
+    document.offsets.emplace(position.queue.id.value + 1, position.offset);
+  return document.offsets.empty() ? std::string{} : write_delays_json(document);
+}
+
+std::string metadata_tables::offsets_text(wall_time_ms now) {
+  ++offsets_version_.counter;
+  offsets_version_.timestamp = now;
+  offsets_document document{offsets_version_, {}, offsets_others_, log_epoch_, {}, popped_};
+  for (const auto& [group, topics] : offsets_)
+    for (const auto& [topic, queues] : topics) {
+      document.offsets.emplace(group_topic{topic, group}, queues);
+      if (const auto created = created_at(topic); created != 0)
+        document.topics_created.emplace(topic, created);
+    }
+  return write_offsets_json(document);
+}
+
+} // namespace cafmq

@@ -1,0 +1,157 @@
+#include "actors/broker/producer_group/producer_group_actor.hpp"
+
+#include <caf/actor_addr.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/actor_system.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <map>
+
+#include "actors/broker/producer_group/producer_table.hpp"
+#include "actors/rules/heartbeat.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::producer_group {
+
+/// A reminder to itself.
+struct expire_silent {};
+
+} // namespace cafmq::producer_group
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::producer_group::expire_silent)
+
+namespace cafmq {
+
+namespace {
+
+using producer_group::expire_silent;
+using inbox = extended_handle<producer_group_handle, void(expire_silent)>;
+
+struct producer_group_state {
+  static inline const char* name = "producer_group";
+
+  producer_table members;
+  std::map<caf::actor_addr, producer_table::process> tickets; ///< monitored
+  std::map<producer_table::process, producer_member_handle> processes;
+  producer_table::process next_ticket = 1;
+};
+
+using pointer = inbox::stateful_pointer<producer_group_state>;
+
+/// The ticket of who sends; 0: nobody known.
+producer_table::process sender_of(pointer self) {
+  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  auto known = self->state.tickets.find(address);
+  return known == self->state.tickets.end() ? 0 : known->second;
+}
+
+/// Ends the monitoring of processes that are no members any more.
+void release_strangers(pointer self) {
+  auto& state = self->state;
+  for (auto one = state.tickets.begin(); one != state.tickets.end();) {
+    if (state.members.knows(one->second)) {
+      ++one;
+      continue;
+    }
+    self->demonitor(one->first);
+    state.processes.erase(one->second);
+    one = state.tickets.erase(one);
+  }
+}
+
+caf::result<group_joined> join(pointer self, const join_producer_group& request,
+                               const broker_config& config) {
+  auto& state = self->state;
+  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  if (!address) return make_error(errc::invalid_parameter, "a join request needs a sender");
+  auto known = sender_of(self);
+  auto sender = known == 0 ? state.next_ticket : known;
+  auto joined = state.members.join(request, sender, self->clock().now());
+  if (!joined) return joined.error();
+  if (known == 0) {
+    ++state.next_ticket;
+    state.tickets[address] = sender;
+    state.processes[sender] = caf::actor_cast<producer_member_handle>(self->current_sender());
+    self->monitor(address);
+  }
+  if (joined->replaced) {
+    log::warn("member-replaced", request.client, " has joined producer group ", request.group,
+              " again from another process, which takes the place of the first");
+    self->send(state.processes.at(*joined->replaced),
+               member_replaced{request.group, {config.broker_name}});
+  }
+  return group_joined{0, heartbeat_of(config)};
+}
+
+void bury(pointer self, const caf::actor_addr& who) {
+  auto& state = self->state;
+  auto known = state.tickets.find(who);
+  if (known == state.tickets.end()) return;
+  state.members.end(known->second);
+  state.processes.erase(known->second);
+  state.tickets.erase(known);
+}
+
+void expire(pointer self, const group_name& group) {
+  auto silent = self->state.members.expire(self->clock().now());
+  for (const auto& client : silent)
+    log::info("producer-expired", "producer ", client, " of group ", group,
+              " was silent for too long");
+  if (!silent.empty()) release_strangers(self);
+}
+
+inbox::behavior_type producer_group_actor(pointer self, const broker_config& config,
+                                          const group_name& group) {
+  make_safe(self);
+  self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
+  self->state.members = producer_table{config};
+  auto scan = config.scan_not_active_channel_interval;
+  self->delayed_send(self, scan, expire_silent{});
+  return {
+    [=](const join_producer_group& request) { return join(self, request, config); },
+    [=](const leave_producer_group& request) -> caf::result<group_left> {
+      auto& members = self->state.members;
+      auto sender = sender_of(self);
+      members.leave(request.client, sender);
+      if (sender != 0 && !members.knows(sender)) {
+        auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+        self->demonitor(address);
+        bury(self, address);
+      }
+      return group_left{};
+    },
+    [=](const check_transactions& request) {
+      auto& members = self->state.members;
+      if (request.halves.empty()) return transactions_checked{members.has_answers()};
+      const auto asked = members.next_with_answers();
+      if (asked) self->send(self->state.processes.at(*asked), request);
+      return transactions_checked{asked.has_value()};
+    },
+    [=](const take_reply& answer) {
+      if (const auto asked = self->state.members.process_of(answer.client))
+        self->send(self->state.processes.at(*asked), answer);
+    },
+    [=](const get_group_summary&) -> caf::result<group_summary> {
+      group_summary summary;
+      summary.group = group;
+      summary.consumers = false;
+      summary.members = static_cast<std::int32_t>(self->state.members.size());
+      summary.clients = self->state.members.clients();
+      return summary;
+    },
+    [=](expire_silent) {
+      expire(self, group);
+      self->delayed_send(self, scan, expire_silent{});
+    },
+  };
+}
+
+} // namespace
+
+producer_group_handle spawn_producer_group(caf::actor_system& system, const broker_config& config,
+                                           const group_name& group) {
+  return caf::actor_cast<producer_group_handle>(system.spawn(producer_group_actor, config, group));
+}
+
+} // namespace cafmq

@@ -1,0 +1,90 @@
+#include "actors/broker/producer_group/producer_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "messages/errors.hpp"
+
+namespace cafmq {
+
+caf::expected<producer_table::joined> producer_table::join(const join_producer_group& request,
+                                                           process sender, time_point now) {
+  joined result;
+  const auto& client = request.client;
+  auto known = members_.find(client);
+  if (known == members_.end()) {
+    if (members_.size() >= members_max_)
+      return make_error(errc::system_busy, "producer group " + request.group.value
+                                             + " is full with " + std::to_string(members_.size())
+                                             + " members");
+    known = members_.try_emplace(client).first;
+  } else if (known->second.sender != sender) {
+    auto former = clients_.find(sender);
+    if (former != clients_.end() && former->second.contains(client))
+      return make_error(errc::already_member,
+                        "another producer has joined group " + request.group.value + " as "
+                          + client.value
+                          + " and taken its place; give each producer its own instance name");
+    result.replaced = known->second.sender;
+  }
+  known->second = {sender, now, request.has_answers};
+  clients_[sender].insert(client);
+  return result;
+}
+
+void producer_table::leave(const client_id& client, process sender) {
+  auto mine = clients_.find(sender);
+  if (mine == clients_.end() || mine->second.erase(client) == 0) return;
+  if (mine->second.empty()) clients_.erase(mine);
+  auto known = members_.find(client);
+  if (known != members_.end() && known->second.sender == sender) members_.erase(known);
+}
+
+void producer_table::end(process sender) {
+  auto mine = clients_.find(sender);
+  if (mine == clients_.end()) return;
+  for (const auto& client : std::set<client_id>{mine->second})
+    leave(client, sender);
+}
+
+std::vector<client_id> producer_table::clients() const {
+  std::vector<client_id> result;
+  for (const auto& [client, _] : members_)
+    result.push_back(client);
+  return result;
+}
+
+bool producer_table::has_answers() const {
+  return std::ranges::any_of(members_, [](const auto& one) { return one.second.has_answers; });
+}
+
+std::optional<producer_table::process> producer_table::next_with_answers() {
+  auto next = members_.upper_bound(asked_last_);
+  for (std::size_t looked_at = 0; looked_at < members_.size(); ++looked_at, ++next) {
+    if (next == members_.end()) next = members_.begin();
+    if (!next->second.has_answers) continue;
+    asked_last_ = next->first;
+    return next->second.sender;
+  }
+  return std::nullopt;
+}
+
+std::optional<producer_table::process> producer_table::process_of(const client_id& client) const {
+  const auto known = members_.find(client);
+  if (known == members_.end()) return std::nullopt;
+  return known->second.sender;
+}
+
+std::vector<client_id> producer_table::expire(time_point now) {
+  std::vector<std::pair<client_id, process>> silent;
+  for (const auto& [client, one] : members_)
+    if (now - one.heard > timeout_) silent.emplace_back(client, one.sender);
+  std::vector<client_id> result;
+  for (const auto& [client, sender] : silent) {
+    leave(client, sender);
+    result.push_back(client);
+  }
+  return result;
+}
+
+} // namespace cafmq

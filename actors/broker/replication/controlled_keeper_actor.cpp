@@ -1,0 +1,381 @@
+#include "actors/broker/replication/controlled_keeper_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/sec.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <utility>
+
+#include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+#include "actors/broker/replication/log_follower_actor.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq {
+
+namespace controlled_keeper {
+
+namespace {
+
+/// How long a successor may take to show that it copies. Sends go on meanwhile.
+constexpr std::chrono::milliseconds rehearsal_limit{2'000};
+/// How long sends wait then for it to copy the last messages.
+constexpr std::chrono::milliseconds pause_limit{500};
+constexpr std::chrono::milliseconds hand_over_limit{2'000};
+/// How often it reports at most.
+constexpr std::chrono::milliseconds report_interval_min{10};
+
+/// `then` when the broker does it, unless there is another reign by then.
+void change_to(
+  pointer self, broker_duty duty, const std::function<void()>& then = [] {}) {
+  auto& state = self->state;
+  const auto epoch = state.now.epoch;
+  state.duty = duty;
+  const auto master = duty == broker_duty::following ? state.now.address : std::string{};
+  self->request(state.parts.host, caf::infinite, change_duty{duty, epoch, master})
+    .then(
+      [=](const duty_changed&) {
+        if (self->state.now.epoch == epoch && self->state.duty == duty) then();
+      },
+      [=](const caf::error& why) {
+        log::error("duty-change-failed", "the broker cannot become ", name_of(duty), ": ",
+                   sentence(why));
+      });
+}
+
+// -- leading --------------------------------------------------------------------------------------
+
+void require_members(pointer self) {
+  const auto& state = self->state;
+  self->send(state.parts.source, require_copies{state.now.epoch, rule_of(state.config),
+                                                state.members.waited_for(), true});
+}
+
+/// A newcomer is waited for before anybody counts on it: the source has heard so when it answers.
+void settle_members(pointer self) {
+  auto& state = self->state;
+  if (state.duty != broker_duty::leading) return;
+  const auto wish = state.members.next_change(self->clock().now());
+  if (!wish) return;
+  require_members(self);
+  auto settle = [=] {
+    if (self->state.now.epoch == wish->epoch) self->state.members.settle();
+  };
+  self->request(state.parts.source, caf::infinite, get_copies{})
+    .then(
+      [=](const copies_status&) {
+        ask_controller(self, *wish, [=](const caf::expected<reign>& agreed) {
+          settle();
+          if (agreed) take_reign(self, *agreed);
+        });
+      },
+      [=](const caf::error&) { settle(); });
+}
+
+void lead_log_now(pointer self) {
+  const auto& state = self->state;
+  self
+    ->request(state.parts.commit_log, caf::infinite,
+              lead_log{state.now.epoch, rule_of(state.config)})
+    .then(
+      [=, epoch = state.now.epoch](const log_extent&) {
+        if (self->state.now.epoch != epoch) return;
+        require_members(self);
+        change_to(self, broker_duty::leading, [=] { settle_members(self); });
+      },
+      [=](const caf::error& why) {
+        // It reports no more, so that another member gets the office.
+        self->state.problem = "this broker cannot lead: " + sentence(why);
+        log::error("cannot-lead", self->state.problem);
+      });
+}
+
+/// Other members may have what is damaged at the end of this log.
+void lead(pointer self) {
+  auto& state = self->state;
+  state.members.begin(state.now, state.parts.identity.copy_id(), self->clock().now() + state.lease);
+  state.duty = broker_duty::joining;
+  self->send(state.follower, stop_following{});
+  auto go_on = [=, epoch = state.now.epoch] {
+    if (self->state.now.epoch == epoch) lead_log_now(self);
+  };
+  self
+    ->request(caf::actor_cast<caf::actor>(state.parts.cold_reader), caf::infinite,
+              restore_log_end{})
+    .then([=](damage_restored) { go_on(); }, [=](const caf::error&) { go_on(); });
+}
+
+/// When this member leads after its next start, the master of today may have what is damaged here.
+void remember_master(pointer self) {
+  const auto& state = self->state;
+  self
+    ->request(state.parts.metadata_store, caf::infinite,
+              save_members{{{state.now.master, state.now.address}}})
+    .then([](const metadata_saved&) {},
+          [](const caf::error& why) {
+            log::warn("master-not-saved",
+                      "the address of the master could not be saved: ", sentence(why));
+          });
+}
+
+void follow(pointer self) {
+  auto& state = self->state;
+  remember_master(self);
+  stop_acknowledging(state);
+  self->send(state.parts.source, require_copies{state.now.epoch, copy_rule::none, {}, false});
+  change_to(self, broker_duty::following, [=] {
+    const auto& now = self->state.now;
+    self->send(self->state.follower, follow_member{now.address, now.epoch, follow_mode::follow});
+  });
+}
+
+} // namespace
+
+void take_reign(pointer self, const reign& told) {
+  auto& state = self->state;
+  if (told.broker.value != state.config.broker_name || told.epoch < state.now.epoch) return;
+  if (told.epoch == state.now.epoch) {
+    if (!is_master(state) || !state.members.learn(told)) return;
+    state.now = told;
+    if (state.duty != broker_duty::joining) require_members(self);
+    settle_members(self);
+    return;
+  }
+  stop_acknowledging(state);
+  state.former = std::exchange(state.now, told);
+  state.now_since = self->clock().now();
+  state.successor = 0;
+  state.has_resigned = false;
+  log::info("new-master", "member ", told.master, " is the master of ", told.broker, " in reign ",
+            told.epoch);
+  if (is_master(state))
+    lead(self);
+  else
+    follow(self);
+}
+
+void miss_members(pointer self, const reign& told, const std::vector<std::int64_t>& gone) {
+  auto& state = self->state;
+  if (told.epoch != state.now.epoch || !is_master(state)) return;
+  state.members.miss(gone);
+  settle_members(self);
+}
+
+namespace {
+
+// -- handing over ---------------------------------------------------------------------------------
+
+void resume(pointer self, const std::string& why) {
+  auto& state = self->state;
+  log::warn("hand-over-failed", "member ", state.successor, " of ",
+            log::as{"broker", state.config.broker_name}, " does not become the master: ", why);
+  state.successor = 0;
+  if (state.duty == broker_duty::pausing)
+    change_to(self, broker_duty::leading, [=] { settle_members(self); });
+}
+
+/// Until there is an answer: the wish may have got lost, or the one who would have told. When the
+/// successor takes too long, this broker follows itself, in a new reign.
+void resign_now(pointer self) {
+  auto& state = self->state;
+  stop_acknowledging(state);
+  state.has_resigned = true;
+  const bool is_late = self->clock().now() >= state.hand_over_end;
+  ask_controller(
+    self,
+    resign{state.now.broker, state.now.epoch, is_late ? state.config.broker_id : state.successor},
+    [=](const caf::expected<reign>& agreed) {
+      if (agreed) take_reign(self, *agreed);
+    });
+}
+
+/// `then` when the successor has copied what `whom` keeps, unless the hand-over is over by then.
+template <class Whom>
+void await_successor(pointer self, const Whom& whom, std::chrono::milliseconds limit,
+                     bool is_rehearsal, const std::function<void()>& then) {
+  auto still_wanted = [=, epoch = self->state.now.epoch, successor = self->state.successor] {
+    return self->state.now.epoch == epoch && self->state.successor == successor;
+  };
+  self->request(whom, limit, await_copy{self->state.successor, is_rehearsal})
+    .then(
+      [=](const copy_complete&) {
+        if (still_wanted()) then();
+      },
+      [=](const caf::error& why) {
+        if (!still_wanted()) return;
+        const bool is_late = why == caf::sec::request_timeout;
+        resume(self, is_late ? "it has not copied everything within "
+                                 + std::to_string(limit.count()) + " ms"
+                             : sentence(why));
+      });
+}
+
+/// A successor that cannot copy now would keep all sends waiting. So it shows first that it can.
+void begin_hand_over(pointer self, const hand_over& order) {
+  auto& state = self->state;
+  const bool is_possible = state.duty == broker_duty::leading && state.successor == 0
+                           && order.epoch == state.now.epoch
+                           && std::ranges::binary_search(state.now.in_sync, order.successor)
+                           && order.successor != state.config.broker_id;
+  if (!is_possible) return;
+  state.successor = order.successor;
+  auto resign_when_copied = [=] {
+    await_successor(self, self->state.parts.metadata_store, pause_limit, false, [=] {
+      self->state.hand_over_end = self->clock().now() + hand_over_limit;
+      resign_now(self);
+    });
+  };
+  await_successor(self, state.parts.source, rehearsal_limit, true, [=] {
+    change_to(self, broker_duty::pausing, [=] {
+      await_successor(self, self->state.parts.source, pause_limit, false, resign_when_copied);
+    });
+  });
+}
+
+// -- status ---------------------------------------------------------------------------------------
+
+std::vector<std::string> problems(pointer self) {
+  const auto& state = self->state;
+  std::vector<std::string> result;
+  if (!state.problem.empty()) result.push_back(state.problem);
+  if (!state.answered || self->clock().now() - *state.answered > state.lease) {
+    std::string addresses;
+    for (const auto& one : state.controllers)
+      addresses += (addresses.empty() ? "" : ", ") + one.address;
+    result.push_back("no leading controller answers (" + addresses + "); "
+                     + (is_master(state) ? "this master takes no messages until one does"
+                                         : "no other master can be named until one does"));
+  }
+  if (state.duty == broker_duty::leading && state.now.in_sync.size() < 2)
+    result.push_back("no slave is in sync: when this broker ends, " + state.config.broker_name
+                     + " has no master until it is back");
+  if (state.duty == broker_duty::following && !state.followed.problem.empty())
+    result.push_back(state.followed.problem);
+  return result;
+}
+
+/// Name servers forget the former master when this one takes its place there.
+void add_former_master(pointer self, std::vector<copy_status>& to) {
+  const auto& state = self->state;
+  const auto& former = state.former;
+  const bool is_missed = former.epoch > 0 && former.master != state.config.broker_id
+                         && state.now.in_sync.size() < 2
+                         && std::ranges::find(to, former.master, &copy_status::member) == to.end();
+  if (!is_missed) return;
+  const auto silent =
+    std::chrono::duration_cast<std::chrono::milliseconds>(self->clock().now() - state.now_since);
+  to.push_back({former.master, former.address, -1, silent.count(), false});
+}
+
+caf::result<replication_status> describe(pointer self) {
+  const auto& state = self->state;
+  replication_status result{state.duty, state.config.broker_id, {}, -1, {}, problems(self)};
+  auto promise = self->make_response_promise<replication_status>();
+  auto fail = [=](caf::error& why) mutable { promise.deliver(std::move(why)); };
+  if (state.duty == broker_duty::following) {
+    result.master = state.now.address;
+    self->request(state.follower, caf::infinite, get_follow_state{})
+      .then(
+        [=](const follow_news& news) mutable {
+          result.behind_bytes = news.behind_bytes;
+          promise.deliver(std::move(result));
+        },
+        fail);
+    return promise;
+  }
+  self->request(state.parts.source, caf::infinite, get_copies{})
+    .then(
+      [=](const copies_status& copies) mutable {
+        result.copies = copies.copies;
+        if (self->state.duty == broker_duty::leading) add_former_master(self, result.copies);
+        promise.deliver(std::move(result));
+      },
+      fail);
+  return promise;
+}
+
+// -------------------------------------------------------------------------------------------------
+
+void start(pointer self, const broker_config& config, duty_keeper_parts parts) {
+  auto& state = self->state;
+  state.config = config;
+  state.parts = std::move(parts);
+  for (const auto& address : config.controller_addr)
+    state.controllers.push_back({address});
+  state.life = std::to_string(self->clock().now().time_since_epoch().count()) + "-"
+               + std::to_string(self->id());
+  stop_acknowledging(state);
+  state.follower = spawn_log_follower(
+    self->system(), config,
+    {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
+     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home});
+  self->send(self, keep_duty{});
+}
+
+void stop(pointer self) {
+  auto& state = self->state;
+  stop_acknowledging(state);
+  self->send_exit(state.follower, caf::exit_reason::user_shutdown);
+  state.follower = nullptr;
+  state.controllers.clear();
+  state.parts = {};
+}
+
+inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& config,
+                                             duty_keeper_parts parts) {
+  make_safe(self);
+  start(self, config, std::move(parts));
+  self->set_down_handler([=](caf::down_msg& down) {
+    for (auto& one : self->state.controllers)
+      if (one.handle && one.handle.address() == down.source) one.handle = nullptr;
+  });
+  self->set_exit_handler([=](caf::exit_msg& message) {
+    stop(self);
+    self->quit(std::move(message.reason));
+  });
+  return {
+    [](const end_acting&) { return acting_ended{}; }, // nobody stands in where controllers decide
+    [](const return_groups&) { return groups_returned{}; },
+    [](const master_told&) {},
+    [=](const follow_news& news) {
+      self->state.followed = news;
+      if (news.state == follow_state::following)
+        self->send(self->state.parts.metadata_store, log_completed{});
+      if (news.state == follow_state::refused)
+        log::warn("slave-cannot-follow", "this slave does not copy the master at ",
+                  log::as{"address", news.address}, ": ", news.problem);
+    },
+    [=](const copies_changed& news) {
+      self->state.members.see(news);
+      settle_members(self);
+    },
+    [=](const reign_changed& news) {
+      take_reign(self, news.reign);
+      miss_members(self, news.reign, news.gone);
+      report(self); // a new master has no lease yet
+    },
+    [=](const hand_over& order) { begin_hand_over(self, order); },
+    [=](const get_replication_status&) { return describe(self); },
+    [=](const keep_duty& reminder) {
+      report(self);
+      if (self->state.has_resigned) resign_now(self); // until there is another reign
+      settle_members(self);
+      self->delayed_send(self, std::max(self->state.lease / 4, report_interval_min), reminder);
+    },
+  };
+}
+
+} // namespace
+
+} // namespace controlled_keeper
+
+duty_keeper_handle spawn_controlled_keeper(caf::actor_system& system, const broker_config& config,
+                                           duty_keeper_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<duty_keeper_handle>(
+    spawn_in(home, system, controlled_keeper::controlled_keeper_actor, config, std::move(parts)));
+}
+
+} // namespace cafmq

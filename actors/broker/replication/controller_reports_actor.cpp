@@ -1,0 +1,95 @@
+#include <utility>
+
+#include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+
+namespace cafmq::controlled_keeper {
+
+namespace {
+
+report_member make_report(const controlled_keeper_state& state, std::size_t to) {
+  const auto& config = state.config;
+  report_member report;
+  report.cluster = {config.broker_cluster_name};
+  report.broker = {config.broker_name};
+  report.member = config.broker_id;
+  report.address = state.parts.address;
+  report.copy_id = state.parts.identity.copy_id();
+  report.epoch = state.now.epoch;
+  report.log_end = state.log->end + -state.log->doubtful_bytes;
+  // A start can begin an epoch that nothing was written in.
+  for (const auto& epoch : state.log->epochs)
+    if (epoch.start < state.log->end) report.last_epoch = epoch;
+  report.waits_for_copies = rule_of(config) == copy_rule::all_copies;
+  report.life = state.life;
+  report.log_seen = state.controllers[to].log_seen;
+  return report;
+}
+
+void take_answer(pointer self, std::size_t from, const member_told& told,
+                 caf::actor_clock::time_point sent) {
+  auto& state = self->state;
+  state.leading = from;
+  state.controllers[from].moment = told.moment;
+  state.answered = self->clock().now();
+  if (told.lease.count() > 0) state.lease = told.lease;
+  take_reign(self, told.reign);
+  miss_members(self, told.reign, told.gone);
+  // The lease counts from the question: the controllers have waited for at least as long when they
+  // name another master.
+  const bool is_granted = told.reign.epoch == state.now.epoch && told.lease.count() > 0;
+  if (is_granted && is_master(state) && !state.has_resigned)
+    state.parts.lease->hold_until(sent + told.lease);
+}
+
+void report_to(pointer self, std::size_t to) {
+  const auto& state = self->state;
+  if (!state.controllers[to].handle || !state.log || !state.problem.empty()) return;
+  self->request(state.controllers[to].handle, state.lease, make_report(state, to))
+    .then([=, sent = self->clock().now()](
+            const member_told& told) { take_answer(self, to, told, sent); },
+          [](const caf::error&) {}); // it does not lead
+}
+
+void link(pointer self, std::size_t to) {
+  auto& one = self->state.controllers[to];
+  if (one.handle || std::exchange(one.is_dialed, true)) return;
+  self->request(self->state.parts.connector, caf::infinite, connect_controller{one.address})
+    .then(
+      [=](const controller_link& found) {
+        self->state.controllers[to] = {self->state.controllers[to].address, found.handle};
+        self->monitor(found.handle);
+        report_to(self, to);
+      },
+      [=](const caf::error&) { self->state.controllers[to].is_dialed = false; });
+}
+
+} // namespace
+
+/// A broker whose disk hangs reports no more: another member can do better.
+void report(pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  const bool hangs = state.log_asked && now - *state.log_asked > 2 * state.lease;
+  for (std::size_t to = 0; to < state.controllers.size(); ++to) {
+    link(self, to);
+    if (!hangs) report_to(self, to);
+  }
+  if (state.log_asked) return;
+  state.log_asked = now;
+  std::vector<std::int64_t> moments;
+  for (const auto& one : state.controllers)
+    moments.push_back(one.moment);
+  self->request(state.parts.commit_log, caf::infinite, get_log_extent{})
+    .then(
+      [=](const log_extent& log) {
+        self->state.log_asked.reset();
+        for (std::size_t to = 0; to < moments.size(); ++to)
+          self->state.controllers[to].log_seen = moments[to];
+        const bool is_first = !std::exchange(self->state.log, log);
+        for (std::size_t to = 0; is_first && to < self->state.controllers.size(); ++to)
+          report_to(self, to);
+      },
+      [=](const caf::error&) { self->state.log_asked.reset(); });
+}
+
+} // namespace cafmq::controlled_keeper

@@ -1,0 +1,129 @@
+#include "actors/broker/replication/copy_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace cafmq {
+
+void copy_table::require(copy_rule rule, const std::vector<std::int64_t>& members) {
+  rule_ = rule;
+  required_ = {members.begin(), members.end()};
+}
+
+void copy_table::follow(std::int64_t member, std::string address, std::string copy_id,
+                        time_point now) {
+  copy fresh;
+  fresh.address = std::move(address);
+  fresh.copy_id = std::move(copy_id);
+  fresh.heard = now;
+  copies_.insert_or_assign(member, std::move(fresh));
+}
+
+/// It had caught up when it has now what the log had when it asked last: under load no slave ever
+/// has the very last record.
+bool copy_table::hear(std::int64_t member, log_position position, log_position log_end,
+                      time_point now) {
+  const auto found = copies_.find(member);
+  if (found == copies_.end()) return false;
+  auto& one = found->second;
+  if (position >= log_end) {
+    one.caught_up = now;
+    if (!std::exchange(one.has_caught_up, true)) newcomers_.push_back(member);
+  } else if (one.has_caught_up && position >= one.end_then) {
+    one.caught_up = one.heard;
+  }
+  one.has_begun = true;
+  one.served.reset();
+  one.hangs = false;
+  one.position = position;
+  one.heard = now;
+  one.end_then = log_end;
+  if (one.needed && position >= *one.needed) one.is_in_sync = true;
+  return true;
+}
+
+void copy_table::serve(std::int64_t member, time_point now) {
+  if (const auto found = copies_.find(member); found != copies_.end()) found->second.served = now;
+}
+
+void copy_table::lose(std::int64_t member) { copies_.erase(member); }
+
+void copy_table::drop_slow(time_point now) {
+  // After a halt of this process the questions may be here, but not read yet.
+  const bool was_halted = now - std::exchange(last_look_, now) >= limits_.answer / 2;
+  for (auto& [member, one] : copies_) {
+    if (one.served && was_halted) one.served = now;
+    one.hangs = one.served && now - *one.served > limits_.answer;
+    if (!one.hangs && now - one.caught_up <= limits_.catch_up) continue;
+    one.has_caught_up = false;
+    one.needed.reset();
+    one.is_in_sync = false;
+  }
+}
+
+std::vector<std::int64_t> copy_table::expire(time_point now) {
+  std::vector<std::int64_t> lost;
+  for (const auto& [member, one] : copies_)
+    if (now - one.heard > limits_.silence) lost.push_back(member);
+  for (const auto member : lost)
+    copies_.erase(member);
+  return lost;
+}
+
+copies_advanced copy_table::progress(log_position log_end) const {
+  if (rule_ == copy_rule::one_copy) {
+    copies_advanced best;
+    for (const auto& [member, one] : copies_) {
+      if (!one.has_begun) continue;
+      best.copied = std::max(best.copied, one.position);
+      best.has_copies |= !one.hangs && log_end - one.position < limits_.behind_bytes_max;
+    }
+    return best;
+  }
+  auto waited_for = required_;
+  for (const auto& [member, one] : copies_)
+    if (one.has_caught_up) waited_for.insert(member);
+  copies_advanced least{{INT64_MAX}, false};
+  if (rule_ == copy_rule::none) return least;
+  for (const auto member : waited_for) {
+    const auto found = copies_.find(member);
+    least.copied =
+      std::min(least.copied, found == copies_.end() ? log_position{} : found->second.position);
+    least.has_copies = true;
+  }
+  return least;
+}
+
+std::vector<std::int64_t> copy_table::take_newcomers() { return std::exchange(newcomers_, {}); }
+
+void copy_table::admit(std::int64_t member, log_position end) {
+  const auto found = copies_.find(member);
+  if (found == copies_.end()) return;
+  found->second.needed = end;
+  if (found->second.position >= end) found->second.is_in_sync = true;
+}
+
+std::vector<std::int64_t> copy_table::in_sync(time_point now) const {
+  std::vector<std::int64_t> result;
+  for (const auto& [member, one] : copies_)
+    if (one.is_in_sync && now - one.caught_up <= limits_.catch_up) result.push_back(member);
+  return result;
+}
+
+bool copy_table::has_all(std::int64_t member, log_position log_end) const {
+  const auto found = copies_.find(member);
+  return found != copies_.end() && found->second.position >= log_end;
+}
+
+std::vector<copy_status> copy_table::all(log_position log_end, time_point now) const {
+  const auto sound = in_sync(now);
+  std::vector<copy_status> result;
+  for (const auto& [member, one] : copies_) {
+    const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - one.heard);
+    result.push_back({member, one.address, log_end - std::min(one.position, log_end),
+                      silent.count(), std::ranges::binary_search(sound, member)});
+  }
+  return result;
+}
+
+} // namespace cafmq

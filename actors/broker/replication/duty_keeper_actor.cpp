@@ -1,0 +1,280 @@
+#include "actors/broker/replication/duty_keeper_actor.hpp"
+
+#include <algorithm>
+#include <caf/typed_response_promise.hpp>
+#include <limits>
+#include <utility>
+
+#include "actors/broker/replication/duty_keeper_state_actor.hpp"
+#include "actors/broker/replication/log_follower_actor.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq {
+
+namespace duty_keeping {
+
+void change(pointer self, broker_duty duty, std::function<void()> then) {
+  auto& state = self->state;
+  state.duty = duty;
+  self->request(state.parts.host, caf::infinite, change_duty{duty, 0, state.master})
+    .then(
+      [=](const duty_changed&) {
+        if (then) then();
+      },
+      [=](const caf::error& why) {
+        log::warn("duty-change-failed", "the broker could not become ", name_of(duty), ": ",
+                  sentence(why));
+      });
+}
+
+namespace {
+
+/// How long a slave waits for a master that is there but does not let it copy, before it stands in.
+constexpr std::chrono::milliseconds master_patience{1'000};
+/// The same where only a name server knows no master: it may have restarted, and hear of it soon.
+constexpr std::chrono::milliseconds registration_patience{3'000};
+constexpr log_position everything{std::numeric_limits<std::int64_t>::max()};
+
+// -- a slave --------------------------------------------------------------------------------------
+
+void follow(pointer self) {
+  auto& state = self->state;
+  if (state.master.empty()) return;
+  self->send(state.follower, follow_member{state.master, 0, follow_mode::follow});
+}
+
+void stand_in(pointer self) {
+  auto& state = self->state;
+  if (state.duty != broker_duty::following || !state.config.enable_slave_acting_master) return;
+  self->request(state.parts.commit_log, caf::infinite, get_log_extent{})
+    .then(
+      [=](const log_extent& log) {
+        auto& now = self->state;
+        if (now.duty != broker_duty::following || !now.is_lost || log.end <= log.begin) return;
+        log::info("slave-stands-in",
+                  "the master is away; its consumers go on here until it is back");
+        self->send(now.parts.commit_log, copies_advanced{everything, false});
+        change(self, broker_duty::acting);
+      },
+      [](const caf::error&) {});
+}
+
+/// The master was only out of reach. What groups did here goes to it; theirs may have gone on
+/// there.
+void return_to_master(pointer self) {
+  change(self, broker_duty::following, [=] {
+    auto& state = self->state;
+    self->request(state.parts.metadata_store, caf::infinite, get_all_progress{})
+      .then(
+        [=](const all_progress& progress) {
+          self
+            ->request(self->state.parts.connector, reunion_patience,
+                      connect_broker{self->state.master})
+            .then(
+              [=](const broker_link& link) {
+                self->request(link.handle, reunion_patience, return_groups{progress.groups})
+                  .then([](const groups_returned&) {},
+                        [](const caf::error& why) {
+                          log::warn("offsets-not-merged",
+                                    "the master did not take the offsets that its "
+                                    "groups have reached here: ",
+                                    sentence(why), "; messages come again");
+                        });
+              },
+              [](const caf::error&) {});
+        },
+        [](const caf::error&) {});
+  });
+}
+
+void hear_master(pointer self, const follow_news& news) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  if (news.state == follow_state::following) {
+    self->send(state.parts.metadata_store, log_completed{});
+    state.is_lost = false;
+    state.follows = true;
+    state.may_act = {};
+    if (state.duty == broker_duty::acting) return_to_master(self);
+    return;
+  }
+  if (news.state == follow_state::refused) {
+    state.is_lost = false; // it serves, but other messages
+    log::warn("slave-cannot-follow", "this slave does not copy the master at ",
+              log::as{"address", news.address}, ": ", news.problem);
+    return;
+  }
+  state.follows = false;
+  if (!std::exchange(state.is_lost, true)) state.lost_since = now;
+  if (news.was_closed && now >= state.may_act) stand_in(self);
+}
+
+/// Who the master is, by the name servers. They know none when it is away.
+void hear_name_server(pointer self, const std::string& address) {
+  auto& state = self->state;
+  if (state.config.broker_id == 0) return;
+  if (address.empty()) { // one that has just started knows nobody, which is no news of the master
+    if (!state.follows && !std::exchange(state.is_lost, true))
+      state.lost_since = self->clock().now() + registration_patience - master_patience;
+    return;
+  }
+  if (address == state.parts.address || (address == state.master && !state.is_lost)) return;
+  state.master = address;
+  follow(self);
+}
+
+caf::result<acting_ended> end_standing_in(pointer self, const end_acting& request) {
+  auto& state = self->state;
+  if (state.config.broker_id == 0 || request.broker.value != state.config.broker_name)
+    return make_error(errc::invalid_parameter,
+                      "this broker is no slave of " + request.broker.value);
+  const bool has_acted = state.duty == broker_duty::acting;
+  state.master = request.address;
+  state.may_act = self->clock().now() + reunion_patience;
+  state.lost_since = state.may_act;
+  auto promise = self->make_response_promise<acting_ended>();
+  auto answer = [=]() mutable {
+    follow(self);
+    self->request(self->state.parts.metadata_store, caf::infinite, get_all_progress{})
+      .then(
+        [=](const all_progress& progress) mutable {
+          promise.deliver(acting_ended{has_acted, progress.groups});
+        },
+        [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  };
+  if (has_acted)
+    change(self, broker_duty::following, answer);
+  else
+    answer();
+  return promise;
+}
+
+void begin_slave(pointer self) {
+  auto& state = self->state;
+  self->send(state.parts.source, require_copies{0, copy_rule::none, {}, true});
+  change(self, broker_duty::following);
+}
+
+// -- both -----------------------------------------------------------------------------------------
+
+void look_around(pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  const auto patience = state.parts.identity.lacks_messages ? recovery_patience : reunion_patience;
+  if (state.duty == broker_duty::joining && state.slaves.contains(state.asked)
+      && now - state.heard > patience)
+    self->request(state.follower, caf::infinite, get_follow_state{})
+      .then(
+        [=](const follow_news& news) {
+          auto& later = self->state;
+          // A long way to catch up is no silence.
+          if (std::exchange(later.news.behind_bytes, news.behind_bytes) != news.behind_bytes)
+            later.heard = self->clock().now();
+          else
+            ask_next_slave(self);
+        },
+        [](const caf::error&) {});
+  if (state.duty == broker_duty::following && state.is_lost && now >= state.may_act
+      && now - state.lost_since > master_patience)
+    stand_in(self);
+  self->delayed_send(self, keeper_tick_interval, keep_duty{});
+}
+
+caf::result<replication_status> describe(pointer self) {
+  auto promise = self->make_response_promise<replication_status>();
+  const auto& state = self->state;
+  replication_status status;
+  status.duty = state.duty;
+  status.member = state.config.broker_id;
+  if (state.config.broker_id > 0) {
+    status.master = state.master;
+    self->request(state.follower, caf::infinite, get_follow_state{})
+      .then(
+        [=](const follow_news& news) mutable {
+          status.behind_bytes = news.behind_bytes;
+          // Who stands in has no master to copy: that is why, and no problem.
+          const bool is_known =
+            status.duty == broker_duty::acting && news.state == follow_state::lost;
+          if (!news.problem.empty() && !is_known) status.problems.push_back(news.problem);
+          promise.deliver(std::move(status));
+        },
+        [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+    return promise;
+  }
+  self->request(state.parts.source, caf::infinite, get_copies{})
+    .then(
+      [=](const copies_status& copies) mutable {
+        status.copies = copies.copies;
+        const auto& config = self->state.config;
+        if (status.duty == broker_duty::joining) // they have not asked yet, and may help
+          for (const auto& [member, address] : self->state.slaves)
+            if (std::ranges::find(status.copies, member, &copy_status::member)
+                == status.copies.end())
+              status.copies.push_back({member, address, -1, 0, false});
+        if (const auto& problem = self->state.problem; !problem.empty())
+          status.problems.push_back(problem);
+        else if (status.copies.empty() && config.broker_role == broker_role_type::sync_master)
+          status.problems.push_back("no slave copies " + config.broker_name
+                                    + ", so its messages have one copy only; start a slave, or set "
+                                      "brokerRole to ASYNC_MASTER");
+        promise.deliver(std::move(status));
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
+}
+
+void stop(pointer self, caf::exit_msg& message) {
+  auto& state = self->state;
+  self->send_exit(state.follower, message.reason);
+  state.follower = nullptr;
+  state.parts = {};
+  self->quit(std::move(message.reason));
+}
+
+inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config,
+                                       duty_keeper_parts parts) {
+  make_safe(self);
+  auto& state = self->state;
+  state.config = config;
+  state.parts = std::move(parts);
+  state.follower = spawn_log_follower(
+    self->system(), config,
+    {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
+     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home});
+  self->set_exit_handler([=](caf::exit_msg& message) { stop(self, message); });
+  const bool is_master = config.broker_id == 0;
+  if (is_master)
+    begin_master(self);
+  else
+    begin_slave(self);
+  self->delayed_send(self, keeper_tick_interval, keep_duty{});
+  return {
+    [=](const end_acting& request) { return end_standing_in(self, request); },
+    [=](const return_groups& returned) {
+      self->send(self->state.parts.host, merge_progress{returned.groups, false});
+      return groups_returned{};
+    },
+    [=](const master_told& told) { hear_name_server(self, told.address); },
+    [=](const follow_news& news) { is_master ? hear_slave(self, news) : hear_master(self, news); },
+    [](const copies_changed&) {}, // only controllers want to know
+    [](const reign_changed&) {},
+    [](const hand_over&) {},
+    [=](const get_replication_status&) { return describe(self); },
+    [=](const keep_duty&) { look_around(self); },
+    [=](look_for_name_server) { look_for_slaves(self, 0); },
+  };
+}
+
+} // namespace
+
+} // namespace duty_keeping
+
+duty_keeper_handle spawn_duty_keeper(caf::actor_system& system, const broker_config& config,
+                                     duty_keeper_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<duty_keeper_handle>(
+    spawn_in(home, system, duty_keeping::duty_keeper_actor, config, std::move(parts)));
+}
+
+} // namespace cafmq

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "actors/broker/write_lease.hpp"
+#include "actors/support/ports.hpp"
+#include "config/broker_config.hpp"
+#include "messages/client.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+class execution_unit;
+} // namespace caf
+
+namespace cafmq {
+
+/// What a duty keeper is built from, with controllers and without.
+struct duty_keeper_parts {
+  commit_log_handle commit_log;
+  log_source_handle source;
+  metadata_store_handle metadata_store;
+  cold_reader_handle cold_reader;
+  connector_handle connector;
+  duty_host_handle host; ///< the front door
+  std::string address;   ///< of this broker, as others reach it
+  store_identity identity;
+  std::shared_ptr<write_lease> lease;
+  caf::execution_unit* home = nullptr; ///< of the log follower; null: on the scheduler's workers
+};
+
+/// Starts the keeper of a broker without controllers: the id 0 is the master, the others are
+/// slaves.
+///
+/// A master that starts asks its slaves first. It takes what they have and it lacks, and the
+/// offsets of groups that went on there meanwhile. A slave follows the master that the name servers
+/// name, and stands in for it for consumers while it is away.
+duty_keeper_handle spawn_duty_keeper(caf::actor_system& system, const broker_config& config,
+                                     duty_keeper_parts parts);
+
+} // namespace cafmq

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/broker/replication/duty_keeper_actor.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::duty_keeping {
+
+/// A reminder to itself: a master with an empty disk asks the name servers again.
+struct look_for_name_server {};
+
+} // namespace cafmq::duty_keeping
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::duty_keeping::look_for_name_server)
+
+namespace cafmq::duty_keeping {
+
+// The inside of the keeper of a broker without controllers. duty_keeper_actor.cpp keeps a slave,
+// and answers everybody; returning_master_actor.cpp brings a master back to its office.
+
+inline constexpr std::chrono::milliseconds keeper_tick_interval{250};
+/// How long a master that starts waits for one sign of life of a slave.
+inline constexpr std::chrono::milliseconds reunion_patience{3'000};
+/// The same where the master may lack acknowledged messages, and the slave may be starting, too.
+inline constexpr std::chrono::milliseconds recovery_patience{30'000};
+
+struct keeper_state {
+  static inline const char* name = "duty_keeper";
+  using time_point = caf::actor_clock::time_point;
+
+  broker_config config;
+  duty_keeper_parts parts;
+  log_follower_handle follower;
+  broker_duty duty = broker_duty::joining;
+  std::string master; ///< whom a slave follows
+  follow_news news;   ///< the follower's last
+
+  // A master that starts.
+  std::map<std::int64_t, std::string> slaves; ///< that may have more than it has
+  std::int64_t asked = 0;                     ///< the slave that is being asked
+  std::optional<time_point> search_end;       ///< of the search for a name server
+  time_point heard{};                         ///< when it gave a sign of life
+  std::string problem;                        ///< why it does not lead yet
+  std::vector<acting_ended> returned;
+  std::size_t open_answers = 0;
+
+  // A slave.
+  time_point lost_since{};
+  bool follows = false; ///< the master's log comes in
+  bool is_lost = false;
+  time_point may_act{}; ///< not before: the master is just coming back
+};
+
+using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(look_for_name_server)>;
+using pointer = inbox::stateful_pointer<keeper_state>;
+
+/// `then` when the broker does it.
+void change(pointer self, broker_duty duty, std::function<void()> then = nullptr);
+
+// -- a master that starts -------------------------------------------------------------------------
+
+void begin_master(pointer self);
+/// The store may follow on a lost disk. The name servers, from this one on, know who has its
+/// messages.
+void look_for_slaves(pointer self, std::size_t name_server);
+/// What the follower says of the slave that is being asked.
+void hear_slave(pointer self, const follow_news& news);
+/// The next slave: does it have messages that this log has lost?
+void ask_next_slave(pointer self);
+
+} // namespace cafmq::duty_keeping

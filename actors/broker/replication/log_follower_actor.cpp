@@ -1,0 +1,285 @@
+#include "actors/broker/replication/log_follower_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <utility>
+
+#include "actors/broker/replication/copy_plan.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::copying {
+
+/// A reminder to itself: dial again, or find out that the other one is silent.
+struct follower_tick {};
+
+} // namespace cafmq::copying
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::copying::follower_tick)
+
+namespace cafmq {
+
+namespace {
+
+using copying::follower_tick;
+using follower_inbox = extended_handle<log_follower_handle, void(follower_tick)>;
+
+constexpr std::chrono::milliseconds follower_tick_interval{50};
+/// Waits between attempts: the first is short, since a master may be back at once.
+constexpr std::chrono::milliseconds retry_first{50};
+constexpr std::chrono::milliseconds retry_longest{2'000};
+
+struct log_follower_state {
+  static inline const char* name = "log_follower";
+
+  broker_config config;
+  log_follower_parts parts;
+  duty_keeper_handle keeper; ///< who is told the news; it gave the order
+
+  follow_member order;
+  bool is_wanted = false;
+  /// Grows with each attempt: what an earlier one still hears does not count.
+  std::uint64_t attempt = 0;
+  bool is_under_way = false; ///< an attempt is
+  broker_handle master;      ///< null: not linked
+  caf::actor_clock::time_point heard{};
+  caf::actor_clock::time_point next_attempt{};
+  std::chrono::milliseconds retry{retry_first};
+  std::int64_t metadata_revision = 0;
+  bool wants_metadata = false; ///< catching up: what is here must be taken first
+  follow_news last;
+};
+
+using follower_pointer = follower_inbox::stateful_pointer<log_follower_state>;
+
+void tell(follower_pointer self, follow_state what, std::string problem = {},
+          bool was_closed = false) {
+  auto& state = self->state;
+  const bool is_news = state.last.state != what || state.last.problem != problem
+                       || state.last.address != state.order.address
+                       || state.last.was_closed != was_closed;
+  state.last.state = what;
+  state.last.address = state.order.address;
+  state.last.problem = std::move(problem);
+  state.last.was_closed = was_closed;
+  if (is_news && state.keeper) self->send(state.keeper, state.last);
+}
+
+/// The attempt has ended; another one follows after a while.
+void give_up(follower_pointer self, follow_state what, std::string problem,
+             bool was_closed = false) {
+  auto& state = self->state;
+  ++state.attempt;
+  if (state.master) self->demonitor(state.master.address());
+  state.master = nullptr;
+  state.is_under_way = false;
+  state.last.behind_bytes = -1;
+  state.next_attempt = self->clock().now() + state.retry;
+  state.retry = std::min(2 * state.retry, retry_longest);
+  if (state.is_wanted) tell(self, what, std::move(problem), was_closed);
+}
+
+/// `then` for an answer that still counts, else a new attempt.
+template <class Answer, class Target, class Request, class Then>
+void ask(follower_pointer self, const Target& target, Request request, Then then) {
+  self->request(target, caf::infinite, std::move(request))
+    .then(
+      [=, attempt = self->state.attempt](const Answer& answer) {
+        if (attempt == self->state.attempt) then(answer);
+      },
+      [=, attempt = self->state.attempt](const caf::error& why) {
+        if (attempt != self->state.attempt) return;
+        const bool is_misfit =
+          code_of(why) == errc::store_corrupt || code_of(why) == errc::invalid_parameter;
+        self->state.parts.lacks_messages |= is_misfit; // next time the damaged end is copied anew
+        give_up(self, is_misfit ? follow_state::refused : follow_state::lost, sentence(why));
+      });
+}
+
+void copy_next(follower_pointer self, log_position from);
+
+void take_piece(follower_pointer self, const log_piece& piece) {
+  auto& state = self->state;
+  state.heard = self->clock().now();
+  const auto done = piece.from + std::ssize(piece.bytes.span());
+  state.last.behind_bytes = std::max<std::int64_t>(0, piece.end - done);
+  const bool is_idle = piece.bytes.empty() && piece.deletions.empty();
+  if (is_idle && state.order.mode == follow_mode::catch_up && !state.wants_metadata)
+    return tell(self, follow_state::caught_up);
+  if (is_idle && piece.confirmed.value == 0) return copy_next(self, piece.from);
+  ask<copy_appended>(self, state.parts.commit_log, append_copy{piece},
+                     [=](const copy_appended& copied) {
+                       self->state.retry = retry_first;
+                       copy_next(self, copied.end);
+                     });
+}
+
+void copy_next(follower_pointer self, log_position from) {
+  const auto& state = self->state;
+  const bool may_wait = state.order.mode == follow_mode::follow;
+  ask<log_piece>(
+    self, state.master,
+    copy_log{state.config.broker_id, state.order.reign, from, state.config.ha_transfer_batch_size,
+             may_wait ? state.config.ha_send_heartbeat_interval : std::chrono::milliseconds{0}},
+    [=](const log_piece& piece) { take_piece(self, piece); });
+}
+
+void copy_next_metadata(follower_pointer self) {
+  const auto& state = self->state;
+  ask<metadata_copy>(self, state.master,
+                     copy_metadata{state.config.broker_id, state.metadata_revision,
+                                   state.config.ha_send_heartbeat_interval},
+                     [=](const metadata_copy& copy) {
+                       self->state.heard = self->clock().now();
+                       ask<metadata_taken>(self, self->state.parts.host, take_metadata{copy},
+                                           [=, revision = copy.revision](const metadata_taken&) {
+                                             self->state.metadata_revision = revision;
+                                             self->state.wants_metadata = false;
+                                             if (self->state.order.mode == follow_mode::follow)
+                                               copy_next_metadata(self);
+                                           });
+                     });
+}
+
+void begin(follower_pointer self, const log_extent& own, const followed_log& other) {
+  auto& state = self->state;
+  const auto plan = plan_copy(own, other, state.order.mode, state.order.reign > 0);
+  if (plan.next == copy_plan::how::refuse)
+    return give_up(self, follow_state::refused, plan.problem);
+  if (plan.next == copy_plan::how::nothing_more) return tell(self, follow_state::caught_up);
+  const bool is_anew = plan.next == copy_plan::how::begin_anew;
+  begin_copy how;
+  how.keep_until = std::min(other.common_end, own.end);
+  how.common_bytes = other.common_bytes;
+  how.common_crc = other.common_crc;
+  how.epochs = other.log.epochs;
+  how.deletions = other.deletions;
+  how.is_anew = is_anew;
+  if (is_anew) {
+    how.begin = other.log.begin;
+    how.queue_starts = other.queue_starts;
+  }
+  state.wants_metadata = is_anew && state.order.mode == follow_mode::catch_up;
+  ask<log_extent>(self, state.parts.commit_log, std::move(how), [=](const log_extent& kept) {
+    self->state.parts.lacks_messages = false;
+    // The first piece may be long in coming: the master has no news.
+    self->state.last.behind_bytes = std::max<std::int64_t>(0, other.log.end - kept.end);
+    if (self->state.order.mode == follow_mode::follow) tell(self, follow_state::following);
+    copy_next(self, kept.end);
+    if (self->state.order.mode == follow_mode::follow || self->state.wants_metadata)
+      copy_next_metadata(self);
+  });
+}
+
+/// What may be missing in the end of this log is asked for, as if the log ended before.
+void introduce(follower_pointer self, log_extent own) {
+  const auto& state = self->state;
+  if (!state.parts.lacks_messages) own.doubtful_bytes = 0;
+  auto known = own;
+  known.end = own.end + -own.doubtful_bytes;
+  const auto& config = state.config;
+  ask<followed_log>(self, state.master,
+                    follow_log{{config.broker_name},
+                               config.broker_id,
+                               state.parts.address,
+                               state.parts.copy_id,
+                               state.order.reign,
+                               config.store.mapped_file_size_commit_log,
+                               known},
+                    [=](const followed_log& other) {
+                      self->state.heard = self->clock().now();
+                      begin(self, own, other);
+                    });
+}
+
+void dial(follower_pointer self) {
+  auto& state = self->state;
+  state.is_under_way = true;
+  state.metadata_revision = 0;
+  state.heard = self->clock().now();
+  ask<broker_link>(self, state.parts.connector, connect_broker{state.order.address},
+                   [=](const broker_link& link) {
+                     self->state.master = link.handle;
+                     self->monitor(link.handle);
+                     ask<log_extent>(self, self->state.parts.commit_log, get_log_extent{},
+                                     [=](const log_extent& own) { introduce(self, own); });
+                   });
+}
+
+void obey(follower_pointer self, const follow_member& order) {
+  auto& state = self->state;
+  state.keeper = caf::actor_cast<duty_keeper_handle>(self->current_sender());
+  const bool is_same = state.is_wanted && state.order.address == order.address
+                       && state.order.reign == order.reign && state.order.mode == order.mode;
+  if (is_same) { // said again, because the other one was heard of
+    state.retry = retry_first;
+    if (!state.is_under_way) dial(self);
+    return;
+  }
+  state.is_wanted = false;
+  give_up(self, follow_state::lost, {});
+  state.order = order;
+  state.is_wanted = true;
+  state.retry = retry_first;
+  state.last = {};
+  dial(self);
+}
+
+void look_around(follower_pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  if (state.is_wanted && state.is_under_way && state.last.state != follow_state::caught_up
+      && now - state.heard > state.config.ha_housekeeping_interval)
+    give_up(self, follow_state::lost,
+            "the master at " + state.order.address + " is silent for more than "
+              + std::to_string(state.config.ha_housekeeping_interval.count()) + " ms");
+  if (state.is_wanted && !state.is_under_way && now >= state.next_attempt) dial(self);
+  self->delayed_send(self, follower_tick_interval, follower_tick{});
+}
+
+void lose_master(follower_pointer self, const caf::actor_addr& who) {
+  if (self->state.master && self->state.master.address() == who)
+    give_up(self, follow_state::lost,
+            "the master at " + self->state.order.address + " has ended, or the connection to it",
+            true);
+}
+
+follower_inbox::behavior_type log_follower_actor(follower_pointer self, const broker_config& config,
+                                                 log_follower_parts parts) {
+  make_safe(self);
+  self->state.config = config;
+  self->state.parts = std::move(parts);
+  self->set_down_handler([=](caf::down_msg& down) { lose_master(self, down.source); });
+  self->set_exit_handler([=](caf::exit_msg& message) {
+    self->state.is_wanted = false;
+    ++self->state.attempt;
+    self->state.parts = {};
+    self->state.keeper = nullptr;
+    self->state.master = nullptr;
+    self->quit(std::move(message.reason));
+  });
+  self->delayed_send(self, follower_tick_interval, follower_tick{});
+  return {
+    [=](const follow_member& order) { obey(self, order); },
+    [=](const stop_following&) {
+      self->state.is_wanted = false;
+      give_up(self, follow_state::lost, {});
+    },
+    [=](const get_follow_state&) { return self->state.last; },
+    [=](follower_tick) { look_around(self); },
+  };
+}
+
+} // namespace
+
+log_follower_handle spawn_log_follower(caf::actor_system& system, const broker_config& config,
+                                       log_follower_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<log_follower_handle>(
+    spawn_in(home, system, log_follower_actor, config, std::move(parts)));
+}
+
+} // namespace cafmq

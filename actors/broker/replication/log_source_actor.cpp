@@ -1,0 +1,419 @@
+#include "actors/broker/replication/log_source_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "actors/broker/replication/copy_table.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::copying {
+
+/// A reminder to itself: look for silent slaves, and answer those that wait without news.
+struct source_tick {};
+
+} // namespace cafmq::copying
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::copying::source_tick)
+
+namespace cafmq {
+
+namespace {
+
+using copying::source_tick;
+using source_inbox = extended_handle<log_source_handle, void(source_tick)>;
+
+constexpr std::chrono::milliseconds source_tick_interval{250};
+/// It copies only while it starts, and then leaves without a word.
+constexpr std::int64_t returning_master = 0;
+/// A slave may hear of a new master before that itself does: it need not ask again.
+constexpr std::chrono::milliseconds early_follower_patience{500};
+
+/// They are remembered for ever.
+constexpr std::size_t members_max = 100;
+
+struct log_source_state {
+  static inline const char* name = "log_source";
+
+  /// Who asks for more of the log, and has all that there is.
+  struct waiting_copy {
+    copy_log request;
+    caf::typed_response_promise<log_piece> promise;
+    copy_table::time_point deadline;
+  };
+  struct early_follower {
+    follow_log request;
+    caf::strong_actor_ptr sender;
+    caf::typed_response_promise<followed_log> promise;
+    copy_table::time_point deadline;
+  };
+  struct waiting_end {
+    std::int64_t member = 0;
+    std::optional<log_position> needed; ///< nullopt: the whole log
+    caf::typed_response_promise<copy_complete> promise;
+  };
+
+  broker_config config;
+  log_source_parts parts;
+  copy_table copies;
+  /// Nobody may follow before the keeper has said so: a log that is about to begin a new epoch is
+  /// not yet what it will be.
+  require_copies order{0, copy_rule::none, {}, false};
+  duty_keeper_handle keeper; ///< who gave the order
+  bool watches_log = false;
+  log_position log_end;
+  std::vector<std::int64_t> told_in_sync;
+
+  std::map<std::int64_t, caf::actor_addr> followers;
+  std::map<std::int64_t, std::string> addresses; ///< of all members that ever followed
+  std::map<std::int64_t, std::vector<topic_deletion>> deletions; ///< not told yet
+  std::map<std::int64_t, waiting_copy> waiting;
+  std::map<std::int64_t, early_follower> early; ///< asked before this broker leads
+  std::vector<waiting_end> waiting_ends;
+};
+
+using source_pointer = source_inbox::stateful_pointer<log_source_state>;
+
+/// The commit log hears how far the copies are, the keeper who is in sync.
+void tell_progress(source_pointer self) {
+  auto& state = self->state;
+  if (state.order.rule != copy_rule::none)
+    self->send(state.parts.commit_log, state.copies.progress(state.log_end));
+  for (const auto member : state.copies.take_newcomers())
+    self->request(state.parts.commit_log, caf::infinite, get_log_extent{})
+      .then(
+        [=](const log_extent& log) {
+          self->state.copies.admit(member, log.end);
+          tell_progress(self);
+        },
+        [](const caf::error&) {});
+  auto in_sync = state.copies.in_sync(self->clock().now());
+  if (in_sync == state.told_in_sync || !state.keeper) return;
+  state.told_in_sync = in_sync;
+  copies_changed news{std::move(in_sync), {}};
+  for (const auto member : news.in_sync)
+    news.copy_ids.push_back(state.copies.copy_id_of(member));
+  self->send(state.keeper, std::move(news));
+}
+
+void settle_ends(source_pointer self) {
+  auto& state = self->state;
+  std::erase_if(state.waiting_ends, [&](auto& one) {
+    if (!state.copies.follows(one.member)) {
+      one.promise.deliver(make_error(errc::broker_not_exist, "member " + std::to_string(one.member)
+                                                               + " does not copy this log"));
+      return true;
+    }
+    if (!state.copies.has_all(one.member, one.needed.value_or(state.log_end))) return false;
+    one.promise.deliver(copy_complete{});
+    return true;
+  });
+}
+
+void report_lost(const log_source_state& state, std::int64_t member, const char* why) {
+  if (member != returning_master)
+    log::warn("slave-lost", "slave ", member, " of ", log::as{"broker", state.config.broker_name},
+              " is lost: ", why);
+}
+
+/// One that finds that it cannot copy this log asks again and again, which is no news.
+void report_begun(const log_source_state& state, std::int64_t member) {
+  const auto& address = state.addresses.at(member);
+  if (member == returning_master)
+    log::info("master-returns", "the master at ", log::as{"address", address},
+              " takes what it lacks from this slave");
+  else
+    log::info("slave-follows", "slave ", member, " of ",
+              log::as{"broker", state.config.broker_name}, " at ", log::as{"address", address},
+              " copies this log");
+}
+
+/// It may live, and would wait for ever.
+void end_waiting(log_source_state& state, std::int64_t member) {
+  if (auto one = state.waiting.extract(member); !one.empty())
+    one.mapped().promise.deliver(
+      make_error(errc::is_slave, "this member does not follow any more; it has to ask again"));
+}
+
+void lose(source_pointer self, std::int64_t member) {
+  auto& state = self->state;
+  state.copies.lose(member);
+  end_waiting(state, member);
+  state.deletions.erase(member);
+  if (auto follower = state.followers.extract(member); !follower.empty())
+    self->demonitor(follower.mapped());
+  settle_ends(self);
+  tell_progress(self);
+}
+
+/// What there is for this slave; the cold reader's where the disk may have to be asked.
+void serve(source_pointer self, const copy_log& request,
+           caf::typed_response_promise<log_piece> promise) {
+  auto& state = self->state;
+  state.copies.serve(request.member, self->clock().now());
+  if (auto news = state.deletions.extract(request.member); !news.empty()) {
+    promise.deliver(
+      log_piece{request.from, {}, state.log_end, {}, false, std::move(news.mapped())});
+    return;
+  }
+  if (state.parts.view->is_log_cold(request.from)) {
+    promise.delegate(state.parts.cold_reader, request);
+    return;
+  }
+  auto piece = state.parts.view->read_log(request.from, request.bytes_max);
+  if (piece)
+    promise.deliver(std::move(*piece));
+  else
+    promise.deliver(std::move(piece.error()));
+}
+
+bool has_news(const log_source_state& state, const copy_log& request) {
+  return request.from < state.log_end || state.deletions.contains(request.member);
+}
+
+caf::error check_follower(const log_source_state& state, std::int64_t reign) {
+  const auto& name = state.config.broker_name;
+  if (!state.order.may_serve)
+    return make_error(errc::is_slave, "this member of " + name + " is not its master");
+  if (reign > state.order.reign && !planted(bug::skip_reign_check))
+    return make_error(errc::is_slave, "another member of " + name + " has become its master");
+  return {};
+}
+
+caf::result<log_piece> take_request(source_pointer self, copy_log& request) {
+  auto& state = self->state;
+  if (auto refused = check_follower(state, request.reign)) return refused;
+  const auto now = self->clock().now();
+  request.bytes_max = std::clamp(request.bytes_max, 1, state.config.ha_transfer_batch_size);
+  const bool is_new = state.copies.is_new(request.member);
+  if (request.reign != state.order.reign
+      || !state.copies.hear(request.member, request.from, state.log_end, now))
+    return make_error(errc::is_slave, "member " + std::to_string(request.member)
+                                        + " does not follow this log; it has to ask first");
+  if (is_new) report_begun(state, request.member);
+  settle_ends(self);
+  tell_progress(self);
+  auto promise = self->make_response_promise<log_piece>();
+  if (has_news(state, request)) {
+    serve(self, request, promise);
+    return promise;
+  }
+  const auto suspend = std::min(request.suspend, state.config.ha_send_heartbeat_interval);
+  state.waiting.insert_or_assign(request.member,
+                                 log_source_state::waiting_copy{request, promise, now + suspend});
+  return promise;
+}
+
+void grow(source_pointer self, const log_grown& news) {
+  auto& state = self->state;
+  state.log_end = news.end;
+  if (!news.deletions.empty())
+    for (const auto& [member, follower] : state.followers) {
+      auto& known = state.deletions[member];
+      known.insert(known.end(), news.deletions.begin(), news.deletions.end());
+    }
+  for (auto one = state.waiting.begin(); one != state.waiting.end();) {
+    if (!has_news(state, one->second.request)) {
+      ++one;
+      continue;
+    }
+    const auto ready = std::move(one->second);
+    one = state.waiting.erase(one);
+    serve(self, ready.request, ready.promise);
+  }
+}
+
+/// The member is on disk before it copies anything: a master that starts asks all that it knows.
+void admit(source_pointer self, const follow_log& request, const caf::strong_actor_ptr& sender,
+           followed_log answer, caf::typed_response_promise<followed_log> promise) {
+  auto& state = self->state;
+  if (const auto former = state.followers.find(request.member); former != state.followers.end())
+    self->demonitor(former->second);
+  end_waiting(state, request.member);
+  state.deletions.erase(request.member);
+  state.followers[request.member] = caf::actor_cast<caf::actor_addr>(sender);
+  self->monitor(caf::actor_cast<caf::actor>(sender));
+  state.copies.follow(request.member, request.address, request.copy_id, self->clock().now());
+  state.log_end = std::max(state.log_end, answer.log.end);
+  answer.reign = state.order.reign;
+  const bool is_known =
+    std::exchange(state.addresses[request.member], request.address) == request.address;
+  if (is_known) {
+    promise.deliver(std::move(answer));
+    return;
+  }
+  self->request(state.parts.metadata_store, caf::infinite, save_members{state.addresses})
+    .then([=](const metadata_saved&) mutable { promise.deliver(std::move(answer)); },
+          [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+}
+
+void begin_following(source_pointer self, const follow_log& request,
+                     const caf::strong_actor_ptr& sender,
+                     caf::typed_response_promise<followed_log> promise) {
+  self->request(self->state.parts.cold_reader, caf::infinite, request)
+    .then([=](const followed_log& answer) { admit(self, request, sender, answer, promise); },
+          [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+}
+
+/// Those who came too early follow now, or hear that this broker does not lead.
+void settle_early_followers(source_pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  for (auto& [member, one] : std::exchange(state.early, {})) {
+    auto refused = check_follower(state, one.request.reign);
+    if (!refused)
+      begin_following(self, one.request, one.sender, one.promise);
+    else if (one.deadline > now)
+      state.early.emplace(member, std::move(one));
+    else
+      one.promise.deliver(std::move(refused));
+  }
+}
+
+caf::result<followed_log> take_follower(source_pointer self, const follow_log& request) {
+  auto& state = self->state;
+  const auto& config = state.config;
+  if (request.broker.value != config.broker_name)
+    return make_error(errc::broker_not_exist,
+                      "this is " + config.broker_name + ", not " + request.broker.value);
+  if (request.segment_bytes != config.store.mapped_file_size_commit_log)
+    return make_error(errc::invalid_parameter,
+                      "the master's mappedFileSizeCommitLog is "
+                        + std::to_string(config.store.mapped_file_size_commit_log)
+                        + ", the slave's is " + std::to_string(request.segment_bytes)
+                        + "; they must be equal");
+  if (!state.addresses.contains(request.member) && state.addresses.size() >= members_max)
+    return make_error(errc::invalid_parameter,
+                      config.broker_name + " has " + std::to_string(members_max)
+                        + " members already; give this one the brokerId of one that is gone");
+  const auto sender = self->current_sender();
+  if (!sender) return make_error(errc::invalid_parameter, "a slave needs a sender");
+  if (!std::exchange(state.watches_log, true)) self->send(state.parts.commit_log, watch_log{});
+  auto promise = self->make_response_promise<followed_log>();
+  if (const auto former = state.early.extract(request.member); !former.empty())
+    former.mapped().promise.deliver(make_error(errc::is_slave, "the member has asked again"));
+  if (check_follower(state, request.reign))
+    state.early.emplace(request.member,
+                        log_source_state::early_follower{
+                          request, sender, promise, self->clock().now() + early_follower_patience});
+  else
+    begin_following(self, request, sender, promise);
+  return promise;
+}
+
+void obey(source_pointer self, const require_copies& order) {
+  auto& state = self->state;
+  state.keeper = caf::actor_cast<duty_keeper_handle>(self->current_sender());
+  const bool is_other_reign = order.reign != state.order.reign || !order.may_serve;
+  state.order = order;
+  state.copies.require(order.rule, order.members);
+  if (is_other_reign) // they have to ask the master of this reign, whoever that is
+    for (const auto& [member, follower] : std::map{state.followers})
+      lose(self, member);
+  settle_early_followers(self);
+  tell_progress(self);
+}
+
+void look_around(source_pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  for (const auto member : state.copies.expire(now)) {
+    report_lost(state, member, "it was silent for longer than haHousekeepingInterval");
+    lose(self, member);
+  }
+  for (auto one = state.waiting.begin(); one != state.waiting.end();) {
+    if (one->second.deadline > now) {
+      ++one;
+      continue;
+    }
+    auto idle = std::move(one->second);
+    one = state.waiting.erase(one);
+    state.copies.serve(idle.request.member, now);
+    idle.promise.deliver(log_piece{
+      idle.request.from, {}, state.log_end, state.parts.view->confirmed_end(), false, {}});
+  }
+  settle_early_followers(self);
+  state.copies.drop_slow(now);
+  tell_progress(self);
+  self->delayed_send(self, source_tick_interval, source_tick{});
+}
+
+void bury_follower(source_pointer self, const caf::actor_addr& who) {
+  for (const auto& [member, follower] : std::map{self->state.followers}) {
+    if (follower != who) continue;
+    report_lost(self->state, member, "its process ended, or the connection to it");
+    lose(self, member);
+  }
+}
+
+/// Who waits is answered: a promise that is dropped would leave it waiting.
+void stop(source_pointer self) {
+  auto& state = self->state;
+  const auto why = make_error(errc::is_slave, "the master is stopping");
+  for (auto& [member, one] : std::exchange(state.waiting, {}))
+    one.promise.deliver(why);
+  for (auto& one : std::exchange(state.waiting_ends, {}))
+    one.promise.deliver(why);
+  for (auto& [member, one] : std::exchange(state.early, {}))
+    one.promise.deliver(why);
+  state.parts = {};
+  state.keeper = nullptr;
+}
+
+source_inbox::behavior_type log_source_actor(source_pointer self, const broker_config& config,
+                                             log_source_parts parts) {
+  make_safe(self);
+  auto& state = self->state;
+  state.config = config;
+  state.parts = std::move(parts);
+  state.addresses = state.parts.members;
+  state.copies = copy_table{{config.ha_housekeeping_interval, config.ha_max_time_slave_not_catchup,
+                             config.ha_slave_fallbehind_max}};
+  state.log_end = state.parts.view->extent().end;
+  self->set_down_handler([=](caf::down_msg& down) { bury_follower(self, down.source); });
+  self->set_exit_handler([=](caf::exit_msg& message) {
+    stop(self);
+    self->quit(std::move(message.reason));
+  });
+  self->delayed_send(self, source_tick_interval, source_tick{});
+  return {
+    [=](const follow_log& request) { return take_follower(self, request); },
+    [=](copy_log& request) { return take_request(self, request); },
+    [=](const get_records& request) -> caf::result<log_piece> {
+      return self->delegate(self->state.parts.cold_reader, request);
+    },
+    [=](const log_grown& news) { grow(self, news); },
+    [=](const require_copies& order) { obey(self, order); },
+    [=](const await_copy& wish) -> caf::result<copy_complete> {
+      auto promise = self->make_response_promise<copy_complete>();
+      std::optional<log_position> needed;
+      if (wish.is_rehearsal) needed = self->state.log_end;
+      self->state.waiting_ends.push_back({wish.member, needed, promise});
+      settle_ends(self);
+      return promise;
+    },
+    [=](const get_copies&) {
+      return copies_status{self->state.copies.all(self->state.log_end, self->clock().now())};
+    },
+    [=](source_tick) { look_around(self); },
+  };
+}
+
+} // namespace
+
+log_source_handle spawn_log_source(caf::actor_system& system, const broker_config& config,
+                                   log_source_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<log_source_handle>(
+    spawn_in(home, system, log_source_actor, config, std::move(parts)));
+}
+
+} // namespace cafmq

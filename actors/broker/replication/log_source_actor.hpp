@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "actors/broker/store/store_view.hpp"
+#include "config/broker_config.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+class execution_unit;
+} // namespace caf
+
+namespace cafmq {
+
+struct log_source_parts {
+  std::shared_ptr<const store_view> view;
+  commit_log_handle commit_log;
+  cold_reader_handle cold_reader;              ///< reads what may have to come from the disk
+  metadata_store_handle metadata_store;        ///< remembers who copies
+  std::map<std::int64_t, std::string> members; ///< that copied the log before, by their ids
+  caf::execution_unit* home = nullptr;         ///< where it runs; null: on the scheduler's workers
+};
+
+/// Starts the actor that lets other members of the broker's name copy its log. What they ask for
+/// says what they have, so their requests are their acknowledgements: it tells the commit log how
+/// far the copies are, by the rule that the duty keeper has set (`require_copies`).
+log_source_handle spawn_log_source(caf::actor_system& system, const broker_config& config,
+                                   log_source_parts parts);
+
+} // namespace cafmq

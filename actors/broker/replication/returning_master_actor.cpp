@@ -1,0 +1,196 @@
+#include <algorithm>
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/replication/duty_keeper_state_actor.hpp"
+#include "actors/support/log.hpp"
+
+// A master without controllers that starts: it takes what its slaves have and it lacks.
+
+namespace cafmq::duty_keeping {
+
+namespace {
+
+void lead(pointer self) {
+  auto& state = self->state;
+  const auto rule = state.config.broker_role == broker_role_type::sync_master ? copy_rule::one_copy
+                                                                              : copy_rule::none;
+  self->request(state.parts.commit_log, caf::infinite, lead_log{0, rule})
+    .then(
+      [=](const log_extent&) {
+        self->send(self->state.parts.metadata_store, log_completed{});
+        self->send(self->state.parts.source, require_copies{0, rule, {}, true});
+        change(self, broker_duty::leading);
+      },
+      [=](caf::error& why) {
+        log::error("cannot-lead", "the broker cannot lead: ", sentence(why));
+        self->quit(std::move(why));
+      });
+}
+
+/// Groups went on at a slave that stood in: what it says counts. Else it has a copy, and of each
+/// queue the higher offset counts: this master may have lost its last ones.
+void take_progress(pointer self) {
+  auto& state = self->state;
+  if (state.returned.empty()) return lead(self);
+  std::stable_partition(state.returned.begin(), state.returned.end(),
+                        [](const auto& one) { return one.has_acted; });
+  const auto next = std::move(state.returned.front());
+  state.returned.erase(state.returned.begin());
+  self
+    ->request(state.parts.metadata_store, caf::infinite,
+              merge_progress{next.groups, next.has_acted})
+    .then([=](const metadata_saved&) { take_progress(self); },
+          [=](const caf::error& why) {
+            log::warn("offsets-not-merged",
+                      "offsets of a slave could not be taken over: ", sentence(why),
+                      "; its groups go on where this master knows them");
+            take_progress(self);
+          });
+}
+
+/// From here on consumers wait until this broker leads: some milliseconds.
+void end_reunion(pointer self) {
+  auto& state = self->state;
+  self->send(state.follower, stop_following{});
+  state.open_answers = state.slaves.size();
+  if (state.slaves.empty()) return take_progress(self);
+  auto close_one = [=] {
+    if (--self->state.open_answers == 0) take_progress(self);
+  };
+  for (const auto& [member, address] : state.slaves)
+    self->request(state.parts.connector, reunion_patience, connect_broker{address})
+      .then(
+        [=](const broker_link& link) {
+          self
+            ->request(link.handle, reunion_patience,
+                      end_acting{{self->state.config.broker_name}, self->state.parts.address})
+            .then(
+              [=](const acting_ended& answer) {
+                self->state.returned.push_back(answer);
+                close_one();
+              },
+              [=](const caf::error&) { close_one(); });
+        },
+        [=](const caf::error&) { close_one(); });
+}
+
+/// Slaves may have what is damaged at the end of this log.
+void restore_end(pointer self) {
+  self
+    ->request(caf::actor_cast<caf::actor>(self->state.parts.cold_reader), caf::infinite,
+              restore_log_end{})
+    .then([=](damage_restored) { end_reunion(self); },
+          [=](const caf::error&) { end_reunion(self); });
+}
+
+void wait_for_slave(pointer self) {
+  auto& state = self->state;
+  if (!state.problem.empty()) return;
+  state.problem = "this master may have lost its last messages in a power cut or with its disk; it "
+                  "waits up to "
+                  + std::to_string(recovery_patience.count() / 1'000) + " s for slave "
+                  + std::to_string(state.asked) + " at " + state.slaves.at(state.asked)
+                  + ", which may have them";
+  log::warn("slave-awaited", state.problem);
+}
+
+void begin_reunion(pointer self, std::map<std::int64_t, std::string> slaves) {
+  auto& state = self->state;
+  state.slaves = std::move(slaves);
+  state.slaves.erase(state.config.broker_id);
+  if (state.slaves.empty()) return lead(self);
+  log::info("master-returns", "asking ", state.slaves.size(),
+            state.slaves.size() == 1 ? " slave" : " slaves", " for what this master may lack");
+  ask_next_slave(self);
+}
+
+/// No name server answers. After a power cut they may be starting, too.
+void look_again_or_lead(pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  if (!state.search_end) state.search_end = now + recovery_patience;
+  if (now >= *state.search_end || state.config.namesrv_addr.empty()) {
+    state.problem.clear();
+    return lead(self);
+  }
+  if (std::exchange(state.problem,
+                    "this master has an empty disk, and no name server answers who may have its "
+                    "messages; it waits up to "
+                      + std::to_string(recovery_patience.count() / 1'000) + " s for one")
+        .empty())
+    log::warn("name-server-awaited", state.problem);
+  self->delayed_send(self, keeper_tick_interval, look_for_name_server{});
+}
+
+} // namespace
+
+void ask_next_slave(pointer self) {
+  auto& state = self->state;
+  if (state.asked < 0) return; // all were asked
+  const auto next = state.slaves.upper_bound(state.asked);
+  state.problem.clear();
+  if (next == state.slaves.end()) {
+    state.asked = -1;
+    return restore_end(self);
+  }
+  state.asked = next->first;
+  state.heard = self->clock().now();
+  self->send(state.follower, follow_member{next->second, 0, follow_mode::catch_up});
+}
+
+/// A slave that cannot be reached is left out: it will copy this log. Where the log may lack
+/// messages it is waited for.
+void hear_slave(pointer self, const follow_news& news) {
+  auto& state = self->state;
+  const auto asked = state.slaves.find(state.asked);
+  if (asked == state.slaves.end() || news.address != asked->second) return;
+  if (news.state == follow_state::lost && state.parts.identity.lacks_messages)
+    return wait_for_slave(self); // the follower tries again
+  state.heard = self->clock().now();
+  if (news.state == follow_state::following) return;
+  if (news.state == follow_state::refused)
+    log::warn("slave-cannot-help", "slave ", asked->first, " at ", asked->second,
+              " has nothing that this master could take: ", news.problem);
+  ask_next_slave(self);
+}
+
+void look_for_slaves(pointer self, std::size_t name_server) {
+  auto& state = self->state;
+  if (name_server >= state.config.namesrv_addr.size()) return look_again_or_lead(self);
+  auto ask_next = [=](const caf::error&) { look_for_slaves(self, name_server + 1); };
+  self
+    ->request(state.parts.connector, reunion_patience,
+              connect_name_server{state.config.namesrv_addr[name_server]})
+    .then(
+      [=](const name_server_link& link) {
+        self->request(link.handle, reunion_patience, get_cluster_info{})
+          .then(
+            [=](const cluster_info& info) {
+              std::map<std::int64_t, std::string> slaves;
+              for (const auto& broker : info.brokers)
+                if (broker.broker.value == self->state.config.broker_name)
+                  slaves = broker.addresses;
+              for (const auto* away : {&info.missing, &info.stopped_slaves})
+                for (const auto& one : *away) // they may be on their way back, too
+                  if (one.broker.value == self->state.config.broker_name)
+                    slaves.try_emplace(one.broker_id, one.address);
+              self->state.problem.clear();
+              begin_reunion(self, std::move(slaves));
+            },
+            ask_next);
+      },
+      ask_next);
+}
+
+void begin_master(pointer self) {
+  auto& state = self->state;
+  if (!state.parts.identity.members.empty())
+    return begin_reunion(self, state.parts.identity.members);
+  if (state.parts.identity.lacks_messages) return look_for_slaves(self, 0);
+  lead(self);
+}
+
+} // namespace cafmq::duty_keeping

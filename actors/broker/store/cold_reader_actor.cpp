@@ -1,0 +1,179 @@
+#include "actors/broker/store/cold_reader_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/store/log_reader.hpp"
+#include "actors/broker/store/slow_requests.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/filter/property_filter.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq {
+
+namespace {
+
+template <class T>
+caf::result<T> reply(caf::expected<T> answer) {
+  if (!answer) return answer.error();
+  return std::move(*answer);
+}
+
+using cold_reader_inbox =
+  extended_handle<cold_reader_handle, void(offer_restoring), damage_restored(restore_log_end)>;
+
+using filter_ptr = std::shared_ptr<const property_filter>;
+
+struct cold_reader_state {
+  static inline const char* name = "cold_reader";
+  caf::actor restorer;                       ///< null: nobody can restore damaged messages
+  std::map<std::string, filter_ptr> filters; ///< by their expressions, so that each is read once
+  std::shared_ptr<broker_counters> counters; ///< null: not counted
+  slow_requests slow_pulls;
+};
+
+using cold_reader_pointer = cold_reader_inbox::stateful_pointer<cold_reader_state>;
+
+/// Null: the pull wants messages whatever their properties are.
+caf::expected<filter_ptr> filter_of(cold_reader_pointer self, const pull_messages& pull) {
+  constexpr std::size_t known_max = 256;
+  const auto& expression = pull.filter.properties;
+  if (expression.empty()) return filter_ptr{};
+  auto& filters = self->state.filters;
+  if (const auto known = filters.find(expression); known != filters.end()) return known->second;
+  auto parsed = property_filter::parse(expression);
+  if (!parsed) return std::move(parsed.error());
+  if (filters.size() == known_max) filters.clear();
+  return filters[expression] = std::make_shared<const property_filter>(std::move(*parsed));
+}
+
+/// What lies before the first damaged message; `why` where that is the next one.
+void deliver_sound(const store_view& view, pull_messages pull, const filter_ptr& filter,
+                   queue_offset damaged, caf::error why,
+                   caf::typed_response_promise<pulled_messages>& promise) {
+  const auto before = damaged.value - pull.from.value;
+  if (before <= 0) {
+    promise.deliver(std::move(why));
+    return;
+  }
+  pull.count_max = static_cast<std::int32_t>(std::min<std::int64_t>(pull.count_max, before));
+  if (auto sound = view.read(pull, filter.get()))
+    promise.deliver(std::move(*sound));
+  else
+    promise.deliver(std::move(sound.error()));
+}
+
+/// Reads, and tells when the disk was slow.
+caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& view,
+                                    const pull_messages& pull, const filter_ptr& filter) {
+  const auto begun = self->clock().now();
+  auto found = view.read(pull, filter.get());
+  const auto now = self->clock().now();
+  auto& slow = self->state.slow_pulls;
+  if (!slow.is_slow(now - begun)) return found;
+  if (const auto left_out = slow.next_line(now))
+    log::warn(
+      "pull-slow", "a pull of ", pull.client, " in group ", pull.group, " from queue ", pull.queue,
+      " of topic ", pull.topic, " has waited ",
+      log::as{"diskMs", std::chrono::duration_cast<std::chrono::milliseconds>(now - begun).count()},
+      " ms for the disk",
+      *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last such line",
+      log::about(pull.from));
+  return found;
+}
+
+/// Another member may have sound copies of what the disk has damaged here.
+caf::result<pulled_messages> take_pull(cold_reader_pointer self,
+                                       const std::shared_ptr<const store_view>& view,
+                                       const pull_messages& pull) {
+  const auto filter = filter_of(self, pull);
+  if (!filter) return filter.error();
+  auto found = read(self, *view, pull, *filter);
+  const auto& restorer = self->state.restorer;
+  if (const auto& counters = self->state.counters; found && counters)
+    counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get());
+  if (!found || found->damaged.empty() || !restorer) return reply(std::move(found));
+  auto promise = self->make_response_promise<pulled_messages>();
+  self->request(restorer, caf::infinite, restore_damage{})
+    .then(
+      [=](damage_restored) mutable {
+        if (auto again = view->read(pull, filter->get()))
+          promise.deliver(std::move(*again));
+        else
+          promise.deliver(std::move(again.error()));
+      },
+      [=, damaged = std::move(*found)](caf::error& why) mutable {
+        if (code_of(why) == errc::service_not_available) {
+          deliver_sound(*view, pull, *filter, damaged.damaged.front(), std::move(why), promise);
+          return;
+        }
+        self->state.restorer = nullptr; // it has ended
+        promise.deliver(std::move(damaged));
+      });
+  return promise;
+}
+
+cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
+                                                   const std::shared_ptr<const store_view>& view,
+                                                   std::shared_ptr<broker_counters> counters,
+                                                   std::chrono::milliseconds slow_request) {
+  make_safe(self);
+  self->state.counters = std::move(counters);
+  self->state.slow_pulls = slow_requests{slow_request};
+  return {
+    [=](const pull_messages& pull) { return take_pull(self, view, pull); },
+    [=](const get_queue_bounds& question) {
+      return view->bounds({question.topic, question.queue});
+    },
+    [=](const search_offset& question) {
+      return found_offset{
+        view->search({question.topic, question.queue}, question.timestamp, question.boundary)};
+    },
+    [=](const view_message& question) { return reply(view->view_message(question.position)); },
+    [=](const query_messages& question) { return reply(view->query(question)); },
+    [=](const get_store_times& question) {
+      store_times answer;
+      for (const auto& message : question.messages)
+        answer.times.push_back(view->store_time(message.queue, message.offset));
+      return answer;
+    },
+    [=](const follow_log& request) { return view->compare(request.log); },
+    [=](const copy_log& request) { return reply(view->read_log(request.from, request.bytes_max)); },
+    [=](const get_records& request) {
+      const auto common = common_end(view->extent(), request.log);
+      return reply(view->read_records(request.begin, std::min(request.end, common)));
+    },
+    [=](restore_log_end request) -> caf::result<damage_restored> {
+      const auto& restorer = self->state.restorer;
+      if (!restorer || view->extent().doubtful_bytes == 0) return damage_restored{};
+      self->delegate(restorer, request);
+      return caf::delegated<damage_restored>{};
+    },
+    [=](offer_restoring) {
+      self->state.restorer = caf::actor_cast<caf::actor>(self->current_sender());
+    },
+  };
+}
+
+} // namespace
+
+cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
+                                     std::shared_ptr<const store_view> view,
+                                     std::shared_ptr<broker_counters> counters,
+                                     std::chrono::milliseconds slow_request) {
+  return caf::actor_cast<cold_reader_handle>(
+    where == placement::own_thread
+      ? system.spawn<caf::detached>(cold_reader_actor, std::move(view), std::move(counters),
+                                    slow_request)
+      : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request));
+}
+
+} // namespace cafmq

@@ -1,0 +1,323 @@
+#include "actors/broker/store/commit_log_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/mailbox_element.hpp>
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/log_home.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "config/planted_bug.hpp"
+
+namespace cafmq {
+
+namespace writing {
+
+/// Everything that the mailbox holds becomes one burst: the reminder that ends it is queued
+/// behind.
+void commit_log_state::open_burst() {
+  if (std::exchange(burst_open, true)) return;
+  self->send(self, commit_burst{});
+}
+
+caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
+  if (!may_store()) return not_master();
+  const bool wants_sync = config.flush_disk == flush_disk_type::sync_flush && batch.wait_store
+                          && !planted(bug::acknowledge_before_sync);
+  std::optional<earlier_send> earlier;
+  if (batch.repeated) {
+    close_burst(); // an earlier attempt may be in it
+    earlier = store().find_earlier(batch);
+    if (earlier && earlier->stored_bytes == batch.drafts.size())
+      return confirm(earlier->receipt, batch, wants_sync);
+  }
+  // What a crash has left of a batch is completed, so that nothing of it is stored twice.
+  auto receipt =
+    store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, parts.clock());
+  if (!receipt) {
+    append_failed(receipt.error());
+    return receipt.error();
+  }
+  if (earlier) *receipt = earlier->receipt;
+  auto promise = self->make_response_promise<send_receipt>();
+  sends.add(store().burst_end(), wants_sync ? log_safety::synced : log_safety::written,
+            {promise, *receipt, store().burst_end(), batch.wait_store, batch.taken});
+  note(batch);
+  sync_asked |= wants_sync;
+  open_burst();
+  return promise;
+}
+
+/// Answers a send that an earlier attempt has stored. It stays stored, whatever happens now.
+caf::result<send_receipt> commit_log_state::confirm(const send_receipt& earlier,
+                                                    const send_batch& batch, bool wants_sync) {
+  const bool is_synced = !wants_sync || store().synced_end() >= store().end();
+  if (is_synced || (!store().is_broken() && store().sync())) {
+    auto promise = self->make_response_promise<send_receipt>();
+    const auto end = earlier.first_position + std::ssize(batch.drafts.span());
+    acknowledge({promise, earlier, end, batch.wait_store, batch.taken});
+    return promise;
+  }
+  tell_change();
+  return make_error(errc::outcome_unknown, "the message is stored, but the disk fails: "
+                                             + store().refusal().value_or("it cannot be synced"));
+}
+
+void commit_log_state::take_unanswered(const send_batch& batch) {
+  if (!may_store()) return;
+  if (auto receipt = store().append(batch, parts.clock()); !receipt) {
+    append_failed(receipt.error());
+    // While the store refuses, one line says so for all.
+    if (!refusing) log::warn("oneway-dropped", sentence(receipt.error()));
+    return;
+  }
+  note(batch);
+  open_burst();
+}
+
+/// What there is to do for a batch once its burst is written.
+void commit_log_state::note(const send_batch& batch) {
+  charges.push_back(batch.charge);
+  if (!parts.counters) return;
+  if (!meter || metered_topic != batch.topic) {
+    metered_topic = batch.topic;
+    meter = parts.counters->topics.of(batch.topic);
+  }
+  if (runs.empty() || runs.back().meter != meter || runs.back().type != batch.type)
+    runs.push_back({meter, batch.type});
+  runs.back().sizes.count(batch.drafts.span());
+}
+
+void commit_log_state::count_stored() {
+  for (const auto& [topic, type, sizes] : runs) {
+    topic->count_in(type, sizes);
+    parts.counters->messages_in += sizes.messages();
+    parts.counters->bytes_in += sizes.bytes;
+  }
+}
+
+/// A failed write has undone the whole burst; a message that breaks a limit has done nothing.
+void commit_log_state::append_failed(const caf::error& why) {
+  if (!store().has_burst()) refuse_waiting(why);
+}
+
+void commit_log_state::close_burst() {
+  burst_open = false;
+  if (!store().has_burst() && sends.empty()) return settle();
+  if (auto committed = store().commit(); !committed) return refuse_waiting(committed.error());
+  auto status = send_status::send_ok;
+  if (sync_asked && !planted(bug::publish_before_append)) {
+    auto started = now();
+    if (auto synced = store().sync(); !synced) return refuse_waiting(synced.error());
+    if (now() - started > config.sync_flush_timeout) status = send_status::flush_disk_timeout;
+  }
+  // First, since a copy must not be older than its acknowledgement.
+  const auto advanced = store().publish(parts.clock());
+  sends.settle(store().progress(), [=, this](waiting_send& send) {
+    send.receipt.status = status;
+    acknowledge(std::move(send));
+  });
+  count_stored();
+  tell_advanced(advanced);
+  if (copies.rule() == copy_rule::all_copies) tell_advanced(store().confirm(copies.copied()));
+  tell_source();
+  settle();
+  if (store().is_disk_filling()) clean();
+  tell_change();
+  if (store().bytes_since_checkpoint() > checkpoint_bytes_max) flush(true);
+}
+
+void commit_log_state::tell_advanced(const std::vector<advanced_queue>& advanced) {
+  for (const auto& one : advanced)
+    if (auto watcher = watchers.find(one.queue); watcher != watchers.end())
+      self->send(watcher->second, queue_advanced{one.max});
+}
+
+void commit_log_state::refuse_waiting(const caf::error& why) {
+  if (!sends.empty())
+    log::error("sends-refused", sends.size(), " waiting sends are refused: ", sentence(why));
+  sends.refuse([&](waiting_send& send) { send.promise.deliver(why); });
+  settle();
+  tell_change();
+}
+
+/// What the start had to leave out.
+void commit_log_state::tell_recovery() {
+  const auto& recovered = store().recovered();
+  if (recovered.cut_bytes > 0)
+    log::warn("log-cut-after-crash", "the broker died while it was writing; ", recovered.cut_bytes,
+              " bytes behind log position ", recovered.end,
+              " were an incomplete message and are removed");
+  tell_damage();
+}
+
+/// A line for each place where the disk has damaged the log, when it is found.
+void commit_log_state::tell_damage() {
+  for (const auto& problem : store().problems_of(store().damage().take_news()))
+    log::error("log-damaged", problem);
+  static_cast<void>(store().damage().save()); // tried again with the next flush
+}
+
+/// A line when the store begins to refuse and when it accepts again; each refused send would be a
+/// line too many.
+void commit_log_state::tell_change() {
+  auto reason = store().refusal();
+  if (reason.has_value() == refusing) return;
+  refusing = reason.has_value();
+  report();
+  if (refusing)
+    log::error("store-refuses", "the store takes no messages: ", *reason);
+  else
+    log::info("store-accepts", "the store takes messages again");
+}
+
+void commit_log_state::settle() {
+  charges.clear();
+  runs.clear();
+  sync_asked = false;
+}
+
+void commit_log_state::watch(const local_queue& queue) {
+  auto watcher = caf::actor_cast<message_queue_handle>(self->current_sender());
+  if (!watcher) return;
+  watchers[queue] = watcher;
+  // What was published since the watcher looked last is no news to anybody else.
+  self->send(watcher, queue_advanced{store().view()->max(queue)});
+}
+
+caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
+  close_burst();
+  std::erase_if(watchers, [&](const auto& watcher) { return watcher.first.topic == topic; });
+  if (parts.counters) parts.counters->topics.forget(topic);
+  meter.reset();
+  if (auto removed = store().remove_topic(topic); !removed) return removed.error();
+  if (source) self->send(source, log_grown{store().end(), {{topic, store().end()}}});
+  return queues_removed{};
+}
+
+store_status commit_log_state::status() {
+  auto reason = store().refusal();
+  return {!reason,
+          reason.value_or(""),
+          store().begin(),
+          store().end(),
+          store().synced_end(),
+          store().problems_of(store().damage().all()),
+          store().disk_used_percent()};
+}
+
+void commit_log_state::report() {
+  if (!parts.counters) return;
+  const auto last = parts.counters->log.last();
+  auto oldest = last.store.log_min == store().begin() ? last.oldest_stored : 0;
+  if (oldest == 0 && store().end() > store().begin()) oldest = store().view()->oldest_time();
+  parts.counters->log.post({status(), oldest, now() + config.flush_interval_commit_log});
+}
+
+/// The flusher ends first: until then it uses the store's directory, and what it was given to
+/// sync may fail.
+void commit_log_state::stop(caf::error reason) {
+  if (ending) return;
+  ending = std::move(reason);
+  close_burst();
+  if (!under_way) end_flusher();
+}
+
+void commit_log_state::close() {
+  close_burst();
+  if (auto closed = store().close(); !closed)
+    log::error("store-not-closed", sentence(closed.error()));
+  watchers.clear();
+  source = nullptr;
+  // With controllers another member becomes the master, perhaps without these messages.
+  const auto verdict =
+    copies.rule() == copy_rule::one_copy ? copy_verdict::late : copy_verdict::unknown;
+  copies.end([=, this](waiting_send& send) { answer(send, verdict); });
+  parts.store.reset();
+  self->quit(std::move(*ending));
+}
+
+namespace {
+
+inbox::behavior_type commit_log_actor(pointer self, placement where, const store_config& config,
+                                      const std::shared_ptr<commit_log_parts>& parts) {
+  make_safe(self);
+  auto& state = self->state;
+  state.self = self;
+  state.config = config;
+  state.parts = std::move(*parts);
+  state.where = where;
+  state.slow_sends = slow_requests{state.parts.slow_request};
+  state.copies = copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit};
+  state.start_flusher();
+  state.tell_recovery();
+  state.report();
+  state.thorough_due = self->clock().now() + config.flush_consume_queue_thorough_interval;
+  state.log_flush_due = self->clock().now();
+  // What a crash has left waits no second time: the first flush syncs it.
+  if (state.store().unsynced_bytes() == 0)
+    state.log_flush_due += config.flush_commit_log_thorough_interval;
+  self->set_exit_handler(
+    [self](caf::exit_msg& message) { self->state.stop(std::move(message.reason)); });
+  self->set_down_handler([self](caf::down_msg& down) { self->state.flusher_ended(down.reason); });
+  self->delayed_send(self, config.flush_interval_commit_log, flush_store{});
+  self->delayed_send(self, config.clean_resource_interval, clean_store{});
+  return {
+    [=](const send_batch& batch) { return self->state.take(batch); },
+    [=](const send_oneway& oneway) { self->state.take_unanswered(oneway.batch); },
+    [=](const watch_queue& request) { self->state.watch(request.queue); },
+    [=](const get_store_status&) { return self->state.status(); },
+    [=](const remove_queues& request) { return self->state.remove(request.topic); },
+    [=](const sync_log&) { return self->state.sync_now(); },
+    [=](const lead_log& order) { return self->state.lead(order); },
+    [=](const begin_copy& how) { return self->state.follow(how); },
+    [=](const append_copy& next) { return self->state.append(next.piece); },
+    [=](const copies_advanced& news) { self->state.advance_copies(news); },
+    [=](const watch_log&) { self->state.let_copy(); },
+    [=](const get_log_extent&) { return self->state.store().extent(); },
+    [=](const heal_log& gift) { return self->state.heal(gift); },
+    [=](const expire_copies&) {
+      self->state.expiry_due = false;
+      self->state.settle_copies();
+    },
+    [=](const commit_burst&) { self->state.close_burst(); },
+    [=](const flush_store& reminder) {
+      self->state.flush_tick();
+      self->state.report();
+      self->delayed_send(self, self->state.config.flush_interval_commit_log, reminder);
+    },
+    [=](const clean_store& reminder) {
+      self->state.clean();
+      self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
+    },
+  };
+}
+
+} // namespace
+
+} // namespace writing
+
+void log_home::expect(const caf::mailbox_element& message) {
+  const auto& what = message.content();
+  const bool is_quick = what.match_elements<send_batch>() || what.match_elements<commit_burst>()
+                        || what.match_elements<send_oneway>() || what.match_elements<watch_queue>()
+                        || what.match_elements<get_store_status>()
+                        || what.match_elements<append_copy>()
+                        || what.match_elements<copies_advanced>();
+  if (!is_quick) expect_file_work();
+}
+
+commit_log_handle spawn_commit_log(caf::actor_system& system, placement where,
+                                   const store_config& config, commit_log_parts parts) {
+  auto* home = parts.home;
+  auto shared = std::make_shared<commit_log_parts>(std::move(parts));
+  if (home != nullptr)
+    return caf::actor_cast<commit_log_handle>(
+      spawn_in(home, system, writing::commit_log_actor, where, config, shared));
+  return where == placement::own_thread
+           ? system.spawn<caf::detached>(writing::commit_log_actor, where, config, shared)
+           : system.spawn(writing::commit_log_actor, where, config, shared);
+}
+
+} // namespace cafmq

@@ -1,0 +1,154 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/support/log.hpp"
+#include "config/planted_bug.hpp"
+
+// A commit log that has copies on other members, or is one.
+
+namespace cafmq::writing {
+
+caf::error commit_log_state::not_master() const {
+  return make_error(errc::is_slave, "this broker is not the master now; nothing was stored");
+}
+
+/// What is stored now could be cut off, and consumers may have seen it by then.
+bool commit_log_state::may_store() const {
+  return !is_copy && !(parts.lease && parts.lease->has_lapsed(now()));
+}
+
+/// Answers a send that is stored, once it has the copies that it needs.
+void commit_log_state::acknowledge(waiting_send send) {
+  const bool has_lease = !parts.lease || parts.lease->holds(now());
+  const bool waits_for_none =
+    copies.rule() == copy_rule::none || !send.wants_copy || planted(bug::acknowledge_before_copy);
+  const auto verdict =
+    waits_for_none && has_lease ? copy_verdict::acknowledge : copies.judge(send.end, {}, has_lease);
+  if (verdict != copy_verdict::wait) return answer(send, verdict);
+  send.stored = now();
+  copies.add(send.end, *send.stored, std::move(send));
+  watch_copies();
+}
+
+void commit_log_state::answer(waiting_send& send, copy_verdict verdict) {
+  if (verdict == copy_verdict::unknown) {
+    send.promise.deliver(make_error(errc::outcome_unknown,
+                                    "this broker may not be the master any more; the message may "
+                                    "or may not be stored"));
+    return;
+  }
+  if (verdict == copy_verdict::no_copy) send.receipt.status = send_status::slave_not_available;
+  if (verdict == copy_verdict::late) send.receipt.status = send_status::flush_slave_timeout;
+  send.promise.deliver(send.receipt);
+  const auto took = now() - send.taken;
+  if (parts.counters) parts.counters->sends.count(took);
+  if (slow_sends.is_slow(took)) tell_slow(send);
+}
+
+void commit_log_state::settle_copies() {
+  copies.settle(now(), !parts.lease || parts.lease->holds(now()),
+                [this](waiting_send& send, copy_verdict verdict) { answer(send, verdict); });
+  watch_copies();
+}
+
+void commit_log_state::watch_copies() {
+  const auto next = copies.next_deadline();
+  if (!next || std::exchange(expiry_due, true)) return;
+  self->delayed_send(self, std::max<caf::timespan>(*next - now(), caf::timespan{0}),
+                     expire_copies{});
+}
+
+void commit_log_state::advance_copies(const copies_advanced& news) {
+  copies.advance(news.copied, news.has_copies);
+  tell_advanced(store().confirm(news.copied));
+  settle_copies();
+}
+
+/// Nobody may sync the log's files while they change.
+caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected<void>()> change) {
+  close_burst();
+  auto promise = self->make_response_promise<log_extent>();
+  auto go_on = [=, this]() mutable {
+    const auto changed = change();
+    tell_source(); // the log may end earlier now
+    if (changed)
+      promise.deliver(store().extent());
+    else
+      promise.deliver(changed.error());
+  };
+  if (under_way)
+    after_flush = go_on;
+  else
+    go_on();
+  return promise;
+}
+
+caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
+  return change_log([=, this]() -> caf::expected<void> {
+    // The next number may have been given already, in a log that went with its disk.
+    const auto epoch = order.epoch == 0 ? parts.clock() : order.epoch;
+    if (auto begun = store().lead(epoch); !begun) return begun;
+    is_copy = false;
+    copies.set_rule(order.rule);
+    store().hold_back(order.rule == copy_rule::all_copies);
+    if (order.rule != copy_rule::all_copies) tell_advanced(store().confirm(store().end()));
+    return caf::unit;
+  });
+}
+
+/// What waits for copies may be cut off now, or may be in the new master's log.
+caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
+  return change_log([=, this]() -> caf::expected<void> {
+    const auto end = store().end();
+    if (auto begun = store().begin_copy(how); !begun) return begun;
+    if (const auto cut = end - store().end(); cut > 0)
+      log::warn("log-cut-to-master", "the last ", cut,
+                " bytes of this log are removed, because the master's log does not have them");
+    is_copy = true;
+    store().hold_back(true);
+    copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
+    return caf::unit;
+  });
+}
+
+/// Also a piece that does not fit is taken up to where it stops to fit.
+caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
+  if (!is_copy) return make_error(errc::is_slave, "this log is not a copy");
+  auto done = store().copy_deletions(piece.deletions);
+  if (done) done = store().append_copy(piece, parts.clock());
+  if (store().has_burst() && !store().is_broken()) {
+    auto written = store().commit();
+    if (written && config.flush_disk == flush_disk_type::sync_flush) written = store().sync();
+    if (written) tell_advanced(store().publish(parts.clock()));
+    if (!written) done = written;
+  }
+  tell_advanced(store().confirm(piece.confirmed));
+  tell_source(); // a master that has lost messages may come for them
+  if (store().is_disk_filling()) clean();
+  tell_change();
+  if (store().bytes_since_checkpoint() > checkpoint_bytes_max) flush(true);
+  if (!done) return done.error();
+  return copy_appended{store().end()};
+}
+
+caf::result<log_healed> commit_log_state::heal(const heal_log& gift) {
+  close_burst();
+  const auto healed = store().heal(gift.begin, gift.records.span());
+  if (!healed) return healed.error();
+  log::info("log-healed", "damaged messages at log position ", gift.begin,
+            " were restored from another copy of the log");
+  return log_healed{*healed};
+}
+
+void commit_log_state::let_copy() {
+  source = caf::actor_cast<log_source_handle>(self->current_sender());
+  tell_source();
+}
+
+void commit_log_state::tell_source() {
+  if (source) self->send(source, log_grown{store().end()});
+}
+
+} // namespace cafmq::writing

@@ -1,0 +1,114 @@
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/flusher_actor.hpp"
+#include "actors/broker/store/log_home.hpp"
+#include "actors/support/log.hpp"
+
+// How the commit log gets to the disk, and what is deleted from it.
+
+namespace cafmq::writing {
+
+namespace {
+
+/// RocketMQ counts dirty data in pages.
+constexpr std::int64_t page_bytes = 4096;
+
+} // namespace
+
+void commit_log_state::flush_tick() {
+  close_burst(); // under load one is always open, and nothing of this can be done within it
+  // A probe writes behind the end and syncs what the flusher syncs.
+  if (store().needs_probe() && !under_way) store().probe();
+  tell_change();
+  tell_damage();
+  bool thorough = now() >= thorough_due || store().wants_thorough_flush();
+  bool enough = store().unsynced_bytes() >= config.flush_commit_log_least_pages * page_bytes;
+  if (thorough || enough || now() >= log_flush_due) flush(thorough);
+}
+
+void commit_log_state::flush(bool thorough) {
+  if (under_way || ending || store().has_burst() || store().is_broken()) return;
+  log_flush_due = now() + config.flush_commit_log_thorough_interval;
+  if (thorough) thorough_due = now() + config.flush_consume_queue_thorough_interval;
+  auto job = std::make_shared<const flush_job>(store().start_flush(thorough));
+  if (job->log_files.empty() && !thorough) return;
+  under_way = job;
+  if (parts.home != nullptr) parts.home->flush_begins();
+  self->request(flusher, caf::infinite, sync_files{job})
+    .then([=, this](const files_synced&) { finish(job, caf::error{}); },
+          [=, this](const caf::error& why) { finish(job, why); });
+}
+
+void commit_log_state::finish(std::shared_ptr<const flush_job> job, const caf::error& problem) {
+  if (under_way != job) return; // its flusher died, and that was told before
+  under_way = nullptr;
+  if (parts.home != nullptr) parts.home->flush_ends();
+  if (problem) log::error("flush-failed", sentence(problem));
+  const bool waited = store().wants_thorough_flush();
+  store().finish_flush(*job, problem);
+  if (waited && !store().wants_thorough_flush() && !ending) clean(); // it may go on now
+  tell_change();
+  answer_syncs(problem);
+  if (auto go_on = std::exchange(after_flush, nullptr)) go_on();
+  if (ending) end_flusher();
+}
+
+void commit_log_state::start_flusher() {
+  flusher = spawn_flusher(self->system(), where);
+  self->monitor(flusher);
+}
+
+void commit_log_state::end_flusher() {
+  if (flusher) self->send_exit(flusher, caf::exit_reason::user_shutdown);
+}
+
+void commit_log_state::flusher_ended(const caf::error& why) {
+  flusher = nullptr;
+  if (under_way)
+    finish(under_way, make_error(errc::io_error, "the flusher has died: " + sentence(why)));
+  if (ending) return close();
+  start_flusher();
+}
+
+void commit_log_state::tell_cleaned(const message_store::cleaned_log& cleaned) {
+  const auto begin = store().begin().value;
+  if (cleaned.unexpired > 0)
+    log::warn("messages-deleted-early", "the disk is nearly full: the oldest ", cleaned.segments,
+              " files of the log are deleted, ", cleaned.unexpired,
+              " of them before their time (cleanFileForciblyEnable); the log begins at position ",
+              log::as{"position", begin});
+  else if (cleaned.segments > 0)
+    log::info("messages-expired", cleaned.segments,
+              " files of the log are older than fileReservedTime and are deleted; the log begins "
+              "at position ",
+              log::as{"position", begin});
+}
+
+void commit_log_state::clean() {
+  close_burst(); // as above
+  auto time = parts.clock();
+  if (auto cleaned = store().clean(time, parts.local_hour(time)); !cleaned)
+    log::error("clean-failed", sentence(cleaned.error()));
+  tell_cleaned(store().cleaned());
+  tell_change();
+}
+
+caf::result<log_synced> commit_log_state::sync_now() {
+  close_burst();
+  if (store().synced_end() >= store().end()) return log_synced{};
+  if (store().is_broken())
+    return make_error(errc::service_not_available, store().refusal().value_or("the store fails"));
+  auto promise = self->make_response_promise<log_synced>();
+  syncs.add(store().end(), log_safety::synced, promise);
+  flush(false);
+  return promise;
+}
+
+void commit_log_state::answer_syncs(const caf::error& problem) {
+  if (problem) syncs.refuse([&](auto& promise) { promise.deliver(problem); });
+  syncs.settle(store().progress(), [](auto& promise) { promise.deliver(log_synced{}); });
+  if (!syncs.empty()) flush(false);
+}
+
+} // namespace cafmq::writing

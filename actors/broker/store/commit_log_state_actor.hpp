@@ -1,0 +1,137 @@
+#pragma once
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "actors/broker/store/commit_log_actor.hpp"
+#include "actors/broker/store/copy_waiters.hpp"
+#include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/slow_requests.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::writing {
+
+using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
+                              void(clean_store), void(expire_copies)>;
+
+struct commit_log_state;
+using pointer = inbox::stateful_pointer<commit_log_state>;
+
+/// So many bytes of log, and the rest of the segment before them, are checked again after a crash
+/// at most, whatever the flush intervals say.
+inline constexpr std::int64_t checkpoint_bytes_max = 1024ll * 1024 * 1024;
+
+/// The inside of the commit log actor.
+struct commit_log_state {
+  static inline const char* name = "commit_log";
+
+  struct waiting_send {
+    caf::typed_response_promise<send_receipt> promise;
+    send_receipt receipt;
+    log_position end;                                     // of its last record
+    bool wants_copy = false;                              // false: with WAIT=false
+    caf::actor_clock::time_point taken{};                 // at the front door
+    std::optional<caf::actor_clock::time_point> stored{}; // of one that waits for copies
+  };
+
+  pointer self = nullptr;
+  store_config config;
+  commit_log_parts parts;
+  placement where = placement::shared_thread;
+  flusher_handle flusher; // null: it has ended, and so will this actor
+
+  /// Messages of the open burst, one batch after the other in the same topic.
+  struct batch_run {
+    std::shared_ptr<topic_meter> meter;
+    message_type type = message_type::normal;
+    size_tally sizes{};
+  };
+
+  log_waiters<waiting_send> sends; // of the open burst, and so are the charges and the runs
+  std::vector<std::shared_ptr<void>> charges;
+  std::vector<batch_run> runs;
+  bool sync_asked = false; // by any of them
+  bool burst_open = false;
+  topic_name metered_topic; // of the last batch
+  std::shared_ptr<topic_meter> meter;
+  std::map<local_queue, message_queue_handle> watchers;
+  slow_requests slow_sends;
+  bool is_copy = false;              // of a master's log
+  copy_waiters<waiting_send> copies; // sends that are stored, and not acknowledged yet
+  bool expiry_due = false;           // a reminder is under way
+  log_source_handle source;          // lets slaves copy; null: there are none
+  std::function<void()> after_flush; // a change of the log waits until nobody syncs it
+
+  std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
+  log_waiters<caf::typed_response_promise<log_synced>> syncs;
+  std::optional<caf::error> ending; // why this actor ends, once it is asked to
+  bool refusing = false;            // what the log lines said last
+  caf::actor_clock::time_point thorough_due{};
+  caf::actor_clock::time_point log_flush_due{};
+  message_store& store() { return *parts.store; }
+  auto now() const { return self->clock().now(); }
+
+  // Everything that the mailbox holds becomes one burst.
+  void open_burst();
+  caf::result<send_receipt> take(const send_batch& batch);
+  caf::result<send_receipt> confirm(const send_receipt& earlier, const send_batch& batch,
+                                    bool wants_sync);
+  void take_unanswered(const send_batch& batch);
+  void append_failed(const caf::error& why);
+  void close_burst();
+  void tell_advanced(const std::vector<advanced_queue>& advanced);
+  void refuse_waiting(const caf::error& why);
+  void tell_recovery();
+  void tell_damage();
+  void tell_change();
+  void report();
+  void note(const send_batch& batch);
+  void count_stored();
+  void tell_slow(const waiting_send& send);
+  void settle();
+
+  // Flushing.
+  void flush_tick();
+  void flush(bool thorough);
+  void finish(std::shared_ptr<const flush_job> job, const caf::error& problem);
+  void start_flusher();
+  void end_flusher();
+  void flusher_ended(const caf::error& why);
+  void tell_cleaned(const message_store::cleaned_log& cleaned);
+  void clean();
+
+  // Others who count on the log.
+  caf::result<log_synced> sync_now();
+  void answer_syncs(const caf::error& problem);
+
+  // Copies on other members: commit_log_copies_actor.cpp.
+  caf::error not_master() const;
+  bool may_store() const;
+  void acknowledge(waiting_send send);
+  void answer(waiting_send& send, copy_verdict verdict);
+  void settle_copies();
+  void watch_copies();
+  void advance_copies(const copies_advanced& news);
+  caf::result<log_extent> change_log(std::function<caf::expected<void>()> change);
+  caf::result<log_extent> lead(const lead_log& order);
+  caf::result<log_extent> follow(const begin_copy& how);
+  caf::result<copy_appended> append(const log_piece& piece);
+  caf::result<log_healed> heal(const heal_log& gift);
+  void let_copy();
+  void tell_source();
+
+  // The rest.
+  void watch(const local_queue& queue);
+  caf::result<queues_removed> remove(const topic_name& topic);
+  store_status status();
+  void stop(caf::error reason);
+  void close();
+};
+
+} // namespace cafmq::writing

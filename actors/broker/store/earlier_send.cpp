@@ -1,0 +1,99 @@
+#include "actors/broker/store/earlier_send.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include "messages/codec/java_hash.hpp"
+#include "messages/codec/properties.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// A client gives up long before. What waits in a broker was born earlier.
+constexpr wall_time_ms looked_back_max = 3'600'000;
+constexpr std::int64_t units_looked_at_max = 4096;
+constexpr std::size_t same_hash_max = 64;
+
+std::string_view unique_key_of(const record_view& record) {
+  return find_property(record.properties, property::unique_key);
+}
+
+/// Records of the log that may be `first`, which has `key`.
+std::vector<log_position> candidates(const store_contents& contents, const send_batch& batch,
+                                     const record_view& first, std::string_view key) {
+  const auto queue = contents.queues.find(batch.topic.value, batch.queue);
+  if (!queue) return {};
+  if (contents.config.message_index_enable) {
+    const auto newest = contents.newest_time.load(std::memory_order_relaxed);
+    const auto born = std::max<wall_time_ms>(0, first.born_timestamp); // any number, from a client
+    auto found =
+      contents.index.find(index_hash(java_hash(key, queue->key_seed)),
+                          std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max);
+    return found ? std::move(*found) : std::vector<log_position>{};
+  }
+  const auto max = queue->units.max();
+  const auto from = std::max(queue->units.min(), max + -units_looked_at_max);
+  const auto units = queue->units.read(from, static_cast<std::size_t>(max - from));
+  std::vector<log_position> positions;
+  if (!units) return positions;
+  for (const auto& unit : *units)
+    positions.push_back(unit.position);
+  return positions;
+}
+
+/// The batch if it lies at `position`: as it was sent, message behind message.
+std::optional<earlier_send> batch_at(const store_contents& contents, const send_batch& batch,
+                                     log_position position) {
+  if (contents.deletions.covers(batch.topic.value, position)) return std::nullopt;
+  const log_position log_end{contents.log_end.load(std::memory_order_relaxed)};
+  const auto reading = contents.log.read(position);
+  auto stored = reading.bytes;
+  std::optional<earlier_send> result;
+  auto at = position;
+  for (auto drafts = batch.drafts.span(); !drafts.empty();) {
+    if (result && at == log_end) return result;
+    const auto sent = check_record(drafts);
+    const auto found = check_record(stored, body_check::crc); // a damaged one is to be sent again
+    if (sent.kind != record_kind::valid || found.kind != record_kind::valid) return std::nullopt;
+    const auto& record = found.record;
+    if (record.topic != batch.topic.value || record.queue != batch.queue
+        || unique_key_of(record) != unique_key_of(sent.record)
+        || record.reconsume_times != sent.record.reconsume_times) // a retry keeps its key
+      return std::nullopt;
+    if (!result)
+      result =
+        earlier_send{{send_status::send_ok, record.offset, position, record.store_timestamp}};
+    result->stored_bytes += static_cast<std::size_t>(sent.size);
+    drafts = drafts.subspan(static_cast<std::size_t>(sent.size));
+    stored = stored.subspan(static_cast<std::size_t>(found.size));
+    at = at + found.size;
+  }
+  return result;
+}
+
+} // namespace
+
+std::optional<earlier_send> find_earlier_send(const store_contents& contents,
+                                              const send_batch& batch) {
+  const auto first = check_record(batch.drafts.span());
+  if (first.kind != record_kind::valid) return std::nullopt;
+  const auto key = unique_key_of(first.record);
+  if (key.empty()) return std::nullopt;
+  for (const auto position : candidates(contents, batch, first.record, key))
+    if (auto found = batch_at(contents, batch, position)) return found;
+  return std::nullopt;
+}
+
+send_batch rest_of(const send_batch& batch, std::size_t stored_bytes) {
+  auto rest = batch;
+  const auto drafts = batch.drafts.span().subspan(stored_bytes);
+  rest.drafts = byte_block{{drafts.begin(), drafts.end()}};
+  rest.count = 0;
+  for (auto left = drafts; !left.empty(); ++rest.count)
+    left = left.subspan(static_cast<std::size_t>(check_record(left).size));
+  return rest;
+}
+
+} // namespace cafmq

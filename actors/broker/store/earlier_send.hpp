@@ -1,0 +1,27 @@
+#pragma once
+
+#include <optional>
+
+#include "actors/broker/store/store_contents.hpp"
+#include "messages/producing.hpp"
+
+namespace cafmq {
+
+/// What an earlier attempt has stored of a batch.
+struct earlier_send {
+  send_receipt receipt;         ///< of the whole batch
+  std::size_t stored_bytes = 0; ///< of its drafts; fewer than all: the log ends behind them,
+                                ///< because a crash tore the batch
+};
+
+/// nullopt when nothing was stored, or others came behind a torn batch, so that it cannot be
+/// completed. Messages are the same when their unique keys are. Looks an hour back in the key
+/// index; without one at the last few thousand messages of the queue. For the writer's thread,
+/// which has published what it stored.
+std::optional<earlier_send> find_earlier_send(const store_contents& contents,
+                                              const send_batch& batch);
+
+/// What is left of a batch behind its first `stored_bytes`.
+send_batch rest_of(const send_batch& batch, std::size_t stored_bytes);
+
+} // namespace cafmq

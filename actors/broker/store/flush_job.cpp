@@ -1,0 +1,25 @@
+#include "actors/broker/store/flush_job.hpp"
+
+#include <algorithm>
+
+namespace cafmq {
+
+void derived_files::add(const derived_files& more) {
+  auto insert = [](auto& into, const auto& files) {
+    into.insert(into.end(), files.begin(), files.end());
+    std::sort(into.begin(), into.end());
+    into.erase(std::unique(into.begin(), into.end()), into.end());
+  };
+  insert(index, more.index);
+  insert(queues, more.queues);
+}
+
+caf::expected<void> sync(const flush_job& job) {
+  for (const auto& file : job.log_files)
+    if (auto synced = file->sync(); !synced) return synced;
+  for (const auto& file : job.derived.index)
+    if (auto synced = file->sync(); !synced) return synced;
+  return job.directory->sync(job.derived.queues);
+}
+
+} // namespace cafmq

@@ -1,0 +1,125 @@
+#include "actors/broker/store/log_healing.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "actors/broker/store/dispatch.hpp"
+#include "actors/broker/store/log_gaps.hpp"
+#include "actors/broker/store/redispatch.hpp"
+
+namespace cafmq {
+
+namespace {
+
+bool are_records_of(std::span<const std::uint8_t> records, log_position at) {
+  while (!records.empty()) {
+    const auto checked = check_record(records, body_check::crc);
+    if (checked.kind != record_kind::valid || checked.record.position != at) return false;
+    records = records.subspan(static_cast<std::size_t>(checked.size));
+    at = at + checked.size;
+  }
+  return true;
+}
+
+/// Whether the bytes are the blank that ends the segment of `at`, of which the head is enough.
+bool is_blank_of(const store_contents& contents, std::span<const std::uint8_t> bytes,
+                 log_position at) {
+  const auto segment = contents.log.segment_bytes();
+  const auto checked = check_record(bytes);
+  return checked.kind == record_kind::blank && std::ssize(bytes) == blank_bytes
+         && checked.size == segment - at.value % segment;
+}
+
+/// Whether a later message has the offset of this one: nobody knew the queue's end when the damage
+/// was there.
+caf::expected<bool> is_replaced(const store_contents& contents, const record_view& record) {
+  const auto queue = contents.queues.find(record.topic, record.queue);
+  if (!queue || !takes_offset(record) || contents.deletions.covers(record.topic, record.position)
+      || record.offset < queue->units.min() || record.offset >= queue->units.max())
+    return false;
+  const auto now = queue->units.read(record.offset, 1);
+  if (!now) return now.error();
+  return !now->empty() && !contents.damage.covers(now->front().position)
+         && is_record_of(now->front(), record.offset,
+                         contents.log.read(now->front().position).bytes, body_check::skip);
+}
+
+/// The last damaged bytes from `from` to `to`; nullopt: there are none.
+std::optional<log_gap> damage_between(const store_contents& contents, log_position from,
+                                      log_position to) {
+  std::optional<log_gap> last;
+  for (const auto& gap : contents.damage.all())
+    if (gap.begin >= from && gap.begin < to) last = {gap.begin, std::min(gap.end, to)};
+  return last;
+}
+
+/// The units of lost messages point to the damaged bytes as a whole. The last messages of a queue
+/// may have none. `healed`: where the bytes begin that the record came with.
+caf::expected<void> correct_unit(store_contents& contents, const record_view& record,
+                                 log_position healed) {
+  const auto place = dispatch(record, contents.delays, 0, nullptr);
+  if (!place.takes_offset || contents.deletions.covers(record.topic, record.position))
+    return caf::unit;
+  const auto queue = contents.queues.find_or_add(record.topic, record.queue);
+  auto& units = queue->units;
+  if (record.offset < units.min()) return caf::unit;
+  if (record.offset < units.max()) {
+    queue->dirty = true;
+    return units.replace(record.offset, place.unit);
+  }
+  if (units.end_position() > record.position) return caf::unit;
+  // A copy shows consumers its queues up to where the master has confirmed them.
+  const bool is_confirmed =
+    units.shown_max() == units.max() && record.position.value < contents.log_end.load();
+  if (record.offset > units.max() && units.max() > units.min()) {
+    const auto lost = damage_between(contents, units.end_position(), healed);
+    if (!lost) return caf::unit;
+    redispatch::enter_lost(*queue, record.offset, *lost);
+  }
+  units.append(record.offset, place.unit);
+  if (is_confirmed && units.shown_max() < units.max()) units.show_until(units.max());
+  queue->next = record.offset + 1;
+  queue->dirty = true;
+  return caf::unit;
+}
+
+} // namespace
+
+caf::expected<log_position> heal(store_contents& contents, log_position at,
+                                 std::span<const std::uint8_t> records) {
+  const bool is_blank = is_blank_of(contents, records, at);
+  const log_gap part{at, at + (is_blank ? check_record(records).size : std::ssize(records))};
+  const auto known = contents.damage.all();
+  const auto gap = std::ranges::find_if(
+    known, [&](const log_gap& one) { return one.begin <= at && at < one.end; });
+  if (gap == known.end())
+    return make_error(errc::message_not_found,
+                      "no damage is known at log position " + std::to_string(at.value));
+  if (records.empty() || part.end > gap->end || !(is_blank || are_records_of(records, at)))
+    return make_error(errc::message_illegal,
+                      "these bytes are no records for the damage at log position "
+                        + std::to_string(at.value));
+  caf::expected<bool> replaced = false;
+  for_each_record(records, [&](const record_view& record) {
+    if (replaced && !*replaced) replaced = is_replaced(contents, record);
+  });
+  if (!replaced) return replaced.error();
+  if (*replaced)
+    return make_error(errc::message_illegal,
+                      "later messages have taken the offsets of those at log position "
+                        + std::to_string(at.value));
+  if (auto written = contents.log.write(at, records); !written) return written.error();
+  for (const auto& file : contents.log.files_between(part.begin, part.end))
+    if (auto synced = file->sync(); !synced) return synced.error();
+  caf::expected<void> corrected = caf::unit;
+  for_each_record(records, [&](const record_view& record) {
+    if (corrected) corrected = correct_unit(contents, record, at);
+  });
+  if (!corrected) return corrected.error();
+  contents.damage.remove(part);
+  if (auto saved = contents.damage.save(); !saved) return saved.error();
+  return part.end;
+}
+
+} // namespace cafmq

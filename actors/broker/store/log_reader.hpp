@@ -1,0 +1,39 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <cstdint>
+
+#include "actors/broker/store/store_contents.hpp"
+#include "messages/replication.hpp"
+
+namespace cafmq {
+
+// What slaves are told of a log, and how they get it. For any thread; some of it reads the disk.
+
+/// What can be copied of the log.
+log_extent extent_of(const store_contents& contents);
+
+/// Up to where two logs are equal by their epochs: the end of the last epoch that both have, in the
+/// one that ends it first. -1: they have none in common.
+log_position common_end(const log_extent& one, const log_extent& other);
+
+/// The CRC of the `bytes` before `end`; 0 when they are not there.
+std::uint32_t crc_before(const store_contents& contents, log_position end, std::int32_t bytes);
+
+/// How many of the `bytes` before `end` are whole, sound records without a gap: fewer where the
+/// disk has damaged some. Pre: they are in one file.
+std::int32_t sound_before(const store_contents& contents, log_position end, std::int32_t bytes);
+
+/// How this log compares to the one of the member that asks. The reign is the caller's.
+followed_log compare(const store_contents& contents, const log_extent& with);
+
+/// The log from `from` on, at most `bytes_max` unless a single record is longer. Errors:
+/// message_not_found, when the log begins later; invalid_parameter, when no record begins there.
+caf::expected<log_piece> read_log(const store_contents& contents, log_position from,
+                                  std::int32_t bytes_max);
+
+/// The first sound records in `begin`..`end`, without a gap between them. Error: message_not_found.
+caf::expected<log_piece> read_records(const store_contents& contents, log_position begin,
+                                      log_position end);
+
+} // namespace cafmq

@@ -1,0 +1,356 @@
+#include "actors/broker/store/message_store.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cassert>
+#include <utility>
+
+#include "actors/broker/store/retention_policy.hpp"
+#include "messages/transactions.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr const char* abort_path = "abort";
+/// How often it is looked whether the disk fills up.
+constexpr std::int64_t bytes_between_looks = 1024 * 1024;
+/// Fewer wait for the next thorough flush: the files of thousands of queues cost more to open than
+/// a recovery to make their last units again.
+constexpr std::size_t units_worth_writing = 256;
+
+} // namespace
+
+caf::error message_store::unavailable(const std::string& reason) {
+  return make_error(errc::service_not_available, "the broker is not accepting messages: " + reason);
+}
+
+message_store::message_store(store_directory& directory, const store_config& config,
+                             store_host host)
+    : contents_(std::make_shared<store_contents>(directory, config)),
+      view_(std::make_shared<store_view>(contents_)), host_(host), writer_(contents_->log),
+      burst_(*contents_), repair_(*contents_) {}
+
+caf::expected<std::unique_ptr<message_store>>
+message_store::open(store_directory& directory, const store_config& config, store_host host,
+                    const std::string& abort_text, wall_time_ms now, store_writer writer) {
+  std::unique_ptr<message_store> store{new message_store{directory, config, host}};
+  if (auto started = store->start(abort_text, now, writer); !started) return started.error();
+  return store;
+}
+
+caf::expected<void> message_store::start(const std::string& abort_text, wall_time_ms now,
+                                         store_writer writer) {
+  auto& directory = contents_->directory;
+  if (auto locked = directory.lock(); !locked) return locked;
+  auto abort_file = directory.read_small(abort_path);
+  if (!abort_file) return abort_file.error();
+  if (auto loaded = contents_->log.load(); !loaded) return loaded;
+  if (auto loaded = contents_->queues.load(); !loaded) return loaded;
+  if (auto loaded = contents_->index.load(); !loaded) return loaded;
+  if (auto loaded = contents_->deletions.load(); !loaded) return loaded;
+  if (auto loaded = contents_->epochs.load(); !loaded) return loaded;
+  if (auto loaded = contents_->damage.load(); !loaded) return loaded;
+  const bool is_clean = !*abort_file && ends_soundly(*contents_);
+  const auto exit = is_clean ? last_exit::clean : last_exit::crash;
+  auto checkpoint = load_checkpoint(directory);
+  if (!checkpoint) return checkpoint.error();
+  checkpoint_ = *checkpoint;
+  // A recovery changes files. If it is cut short, the next start may not take them for complete.
+  if (auto written = directory.write_small(abort_path, abort_text); !written) return written;
+  auto recovered = recover(*contents_, exit, checkpoint_, now);
+  if (!recovered) return recovered.error();
+  recovered_ = *recovered;
+  recovered_.exit = exit;
+  checkpoint_due_ = checkpoint_ != *checkpoint;
+  clock_.start(recovered_.newest_time != 0 ? recovered_.newest_time : checkpoint->log_time);
+  visible_ = recovered_.end;
+  writer_.start_at(visible_);
+  synced_ = checkpoint_end_ = exit == last_exit::crash ? recovered_.checked_from : visible_;
+  // Consumers are about to see what the process had written and not synced yet when it died.
+  if (contents_->config.flush_disk == flush_disk_type::sync_flush)
+    if (auto synced = sync(); !synced) return synced;
+  contents_->copy_end.store(visible_.value, std::memory_order_release);
+  contents_->log_end.store(visible_.value, std::memory_order_release);
+  contents_->newest_time.store(clock_.newest(), std::memory_order_relaxed);
+  const auto checked_from =
+    contents_->config.check_crc_on_recover ? recovered_.checked_from : recovered_.end;
+  contents_->checked_from.store(checked_from.value, std::memory_order_relaxed);
+  static_cast<void>(contents_->damage.save()); // on a full disk the next flush tries again
+  directory.keep_reserve();
+  look_at_disk();
+  if (writer == store_writer::open) return caf::unit;
+  // Before anything is written where the log may have lost its end.
+  if (exit == last_exit::crash || contents_->epochs.newest() == 0)
+    return contents_->epochs.begin_next(begin(), visible_);
+  return caf::unit;
+}
+
+/// What a producer may not send.
+caf::expected<void> message_store::check(const send_batch& batch) const {
+  if (auto reason = refusal()) return unavailable(*reason);
+  const draft_limits limits{contents_->config.max_message_size};
+  return validate_drafts(batch.drafts.span(), batch.topic.value, batch.count, limits);
+}
+
+caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_time_ms now) {
+  if (auto checked = check(batch); !checked) return checked.error();
+  if (static_cast<std::int64_t>(batch.drafts.size()) + blank_bytes > contents_->log.segment_bytes())
+    return make_error(errc::message_illegal,
+                      "a batch of " + std::to_string(batch.drafts.size())
+                        + " bytes does not fit into a segment of the log; split it");
+  const auto drafts = batch.drafts.span();
+  if (auto room = writer_.make_room(static_cast<std::int64_t>(drafts.size())); !room)
+    return fail_writing(room.error());
+  auto queue = contents_->queues.find_or_add(batch.topic.value, batch.queue);
+  const auto time = next_store_time(now);
+  const send_receipt receipt{send_status::send_ok, queue->next, writer_.end(), time};
+  burst_.begin(queue);
+  auto position = writer_.end();
+  for (auto rest = writer_.append(drafts); !rest.empty();) {
+    const auto size =
+      stamp_record(rest, {batch.queue, queue->next, position, time, host_.address, host_.port});
+    const auto entered = burst_.add(check_record(rest).record);
+    if (!entered.deferred_by.empty()) {
+      const std::string property{entered.deferred_by};
+      burst_.drop_last();
+      writer_.drop_last(drafts.size());
+      return make_error(
+        errc::not_supported,
+        "a message has the property " + property
+          + ", by which others come later: delayed messages are sent one by one, and those of "
+            "transactions as such");
+    }
+    position = position + size;
+    rest = rest.subspan(static_cast<std::size_t>(size));
+  }
+  if (writer_.is_full())
+    if (auto written = writer_.write_out(); !written) return fail_writing(written.error());
+  return receipt;
+}
+
+/// The checkpoint names a time up to which everything is safe. When times go back, that would come
+/// to mean messages that are not.
+wall_time_ms message_store::next_store_time(wall_time_ms now) {
+  if (clock_.goes_back(now) && !forget_checkpoint()) return clock_.newest();
+  return clock_.next(now);
+}
+
+bool message_store::forget_checkpoint() {
+  auto written = write_checkpoint(contents_->directory, checkpoint_file_, {});
+  if (!written || !(*written)->sync()) return false;
+  checkpoint_file_ = *written;
+  checkpoint_ = {};
+  checkpoint_due_ = true;
+  ++checkpoint_series_;
+  return true;
+}
+
+caf::expected<void> message_store::commit() {
+  if (auto written = writer_.write_out(); !written) return fail_writing(written.error());
+  return caf::unit;
+}
+
+caf::expected<void> message_store::sync() {
+  for (const auto& file : contents_->log.files_between(synced_, writer_.written()))
+    if (auto synced = file->sync(); !synced) return fail_writing(synced.error());
+  synced_ = writer_.written();
+  return caf::unit;
+}
+
+std::vector<advanced_queue> message_store::publish(wall_time_ms now) {
+  visible_ = writer_.end();
+  contents_->newest_time.store(clock_.newest(), std::memory_order_relaxed);
+  auto advanced = std::exchange(published_early_, {});
+  const auto shown = holds_back_ ? burst_dispatch::view::hidden : burst_dispatch::view::shown;
+  if (auto entered = burst_.enter(now, shown, advanced); !entered) repair_.fail(entered.error());
+  contents_->copy_end.store(visible_.value, std::memory_order_release);
+  show_published(advanced);
+  progress().check_invariants();
+  return advanced;
+}
+
+caf::error message_store::fail_writing(const caf::error& why) {
+  repair_.fail(why);
+  undo_burst();
+  return unavailable(sentence(why));
+}
+
+/// Takes the burst back: offsets, and bytes that may have got into the files. A refused message
+/// must not come back with a recovery.
+void message_store::undo_burst() {
+  burst_.drop_all();
+  writer_.start_at(visible_);
+  synced_ = std::min(synced_, visible_);
+  repair_.cut_log(visible_);
+}
+
+bool message_store::probe() {
+  assert(!has_burst());
+  repair_.run(synced_, visible_);
+  look_at_disk(); // the room may come from the reserve, which is not for messages
+  return !refusal();
+}
+
+flush_job message_store::start_flush(bool thorough) {
+  assert(!repair_.is_broken());
+  flush_job job;
+  job.directory = &contents_->directory;
+  job.log_end = visible_;
+  job.log_files = contents_->log.flusher_files_between(synced_, visible_);
+  job.checkpoint = checkpoint_;
+  job.checkpoint.log_time = clock_.newest();
+  job.checkpoint_series = checkpoint_series_;
+  const bool all_written = write_out_derived(thorough);
+  if (!thorough) return job;
+  job.derived = take_derived_files();
+  job.thorough = all_written; // the checkpoint must not vouch for what is in memory only
+  if (job.thorough) job.checkpoint.queue_time = job.checkpoint.index_time = clock_.newest();
+  return job;
+}
+
+/// Whether everything that was to be written is in the files.
+bool message_store::write_out_derived(bool thorough) {
+  bool all_written = true;
+  auto give_up = [&](const caf::error& why) {
+    repair_.fail(why);
+    all_written = false;
+  };
+  for (const auto& queue : contents_->queues.all()) {
+    if (!queue->dirty || (!thorough && queue->units.unwritten() < units_worth_writing)) continue;
+    if (auto written = queue->units.write_out(); !written)
+      give_up(written.error());
+    else
+      queue->dirty = false;
+    queue->units.rest();
+  }
+  if (thorough)
+    if (auto written = contents_->index.write_out(); !written) give_up(written.error());
+  return all_written;
+}
+
+/// All files of queues and index that were written since the last thorough flush.
+derived_files message_store::take_derived_files() {
+  auto files = repair_.take_written_again();
+  derived_files written{contents_->index.take_written_files(), {}};
+  for (const auto& queue : contents_->queues.all()) {
+    auto paths = queue->units.take_written_files();
+    written.queues.insert(written.queues.end(), paths.begin(), paths.end());
+  }
+  files.add(written);
+  return files;
+}
+
+void message_store::finish_flush(const flush_job& job, const caf::error& problem) {
+  if (problem) return repair_.fail_to_sync(problem, job.derived);
+  synced_ = std::max(synced_, std::min(job.log_end, visible_));
+  if (job.thorough) {
+    checkpoint_end_ = job.log_end;
+    retention_waits_ = false; // until it finds something to wait for again
+  }
+  contents_->log.release_flusher_files(synced_);
+  if (job.checkpoint_series != checkpoint_series_) return; // its times mean something else now
+  checkpoint_.log_time = job.checkpoint.log_time;
+  if (job.thorough) {
+    checkpoint_ = job.checkpoint;
+    checkpoint_due_ = false;
+  }
+  auto written = write_checkpoint(contents_->directory, checkpoint_file_, checkpoint_);
+  if (written)
+    checkpoint_file_ = *written; // an older checkpoint only makes the next recovery longer
+}
+
+void message_store::look_at_disk() {
+  const auto& directory = contents_->directory;
+  if (directory.keeps_messages()
+      && directory.used_percent() > contents_->config.disk_space_warning_level_ratio)
+    repair_.set_disk_full(true);
+}
+
+bool message_store::is_disk_filling() {
+  if (visible_ - looked_at_disk_ < bytes_between_looks) return false;
+  looked_at_disk_ = visible_;
+  // Sends end here, not where the disk does: queues and index still need room for what is stored.
+  look_at_disk();
+  const auto& directory = contents_->directory;
+  const auto& config = contents_->config;
+  return (config.clean_file_forcibly_enable || !directory.keeps_messages())
+         && directory.used_percent() > config.disk_space_clean_forcibly_ratio;
+}
+
+caf::expected<void> message_store::clean(wall_time_ms now, int hour) {
+  auto& log = contents_->log;
+  cleaned_ = {};
+  std::vector<wall_time_ms> modified;
+  for (std::size_t i = 0; i < log.segment_count(); ++i)
+    modified.push_back(log.modified_at(i));
+  const bool keeps_messages = contents_->directory.keeps_messages();
+  auto config = contents_->config;
+  config.clean_file_forcibly_enable |= !keeps_messages;
+  auto decision =
+    decide_retention(modified, now, hour, contents_->directory.used_percent(), config);
+  repair_.set_disk_full(decision.refuse_sends);
+  // A queue must know on the disk how far it got before the last trace of that goes.
+  std::size_t removable = 0;
+  while (
+    removable < decision.segments_to_remove
+    && (!keeps_messages || log.first_of(removable) + log.segment_bytes() <= checkpoint_end_.value))
+    ++removable;
+  retention_waits_ = removable < decision.segments_to_remove;
+  caf::expected<void> removed = caf::unit;
+  const auto segments = log.segment_count();
+  if (removable > 0) removed = log.remove_oldest(removable);
+  cleaned_.segments = segments - log.segment_count();
+  const auto of_age = decision.segments_to_remove - decision.unexpired;
+  cleaned_.unexpired = cleaned_.segments - std::min(cleaned_.segments, of_age);
+  // Even when nothing went now: a former round may have failed here.
+  for (const auto& queue : contents_->queues.all())
+    if (auto expired = queue->units.expire(log.begin()); !expired) return expired;
+  if (auto expired = contents_->index.expire(log.begin()); !expired) return expired;
+  // A copy hears of deletions before it has the last of their messages.
+  const auto deleted_until = is_copy_ ? log_position{INT64_MAX} : visible_;
+  if (auto confined = contents_->deletions.confine(log.begin(), deleted_until); !confined)
+    return confined;
+  contents_->damage.confine(log.begin(), visible_);
+  // What went may have made room enough.
+  const bool is_full =
+    decision.refuse_sends
+    && contents_->directory.used_percent() > contents_->config.disk_space_warning_level_ratio;
+  repair_.set_disk_full(is_full);
+  if (!is_full) contents_->directory.keep_reserve();
+  return removed;
+}
+
+caf::expected<void> message_store::remove_topic(const topic_name& topic) {
+  assert(!has_burst());
+  // Some of its messages may wait in other topics.
+  const bool has_any = std::ranges::any_of(
+    std::array<std::string_view, 4>{topic.value, schedule_topic, timer_topic, half_topic},
+    [this](auto one) { return contents_->queues.has(one); });
+  if (!has_any) return caf::unit;
+  // A position behind what the disk has could come to mean other messages. A broken store cannot
+  // sync; its next start confines the position.
+  if (!repair_.is_broken())
+    if (auto synced = sync(); !synced) return synced;
+  // First, so that no start enters again what the log still holds, wherever a crash comes.
+  if (auto added = contents_->deletions.add(topic.value, visible_); !added) return added;
+  return contents_->queues.remove_topic(topic.value, visible_);
+}
+
+caf::expected<void> message_store::close() {
+  assert(!has_burst());
+  if (repair_.is_broken()) probe(); // a last time
+  if (auto saved = contents_->damage.save(); !saved) repair_.fail(saved.error());
+  if (!repair_.is_broken()) {
+    auto job = start_flush(true);
+    auto synced = cafmq::sync(job);
+    finish_flush(job, synced ? caf::error{} : synced.error());
+  }
+  // The abort file stays after an error: the next start checks everything.
+  if (repair_.is_broken()) return make_error(errc::io_error, refusal().value_or(""));
+  if (checkpoint_file_)
+    if (auto synced = checkpoint_file_->sync(); !synced) return synced;
+  return contents_->directory.remove(abort_path);
+}
+
+} // namespace cafmq

@@ -1,0 +1,225 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/broker/store/dispatch.hpp"
+#include "actors/broker/store/earlier_send.hpp"
+#include "actors/broker/store/flush_job.hpp"
+#include "actors/broker/store/log_healing.hpp"
+#include "actors/broker/store/log_progress.hpp"
+#include "actors/broker/store/log_reader.hpp"
+#include "actors/broker/store/log_writer.hpp"
+#include "actors/broker/store/store_clock.hpp"
+#include "actors/broker/store/store_contents.hpp"
+#include "actors/broker/store/store_recovery.hpp"
+#include "actors/broker/store/store_repair.hpp"
+#include "actors/broker/store/store_view.hpp"
+#include "messages/copying.hpp"
+#include "messages/producing.hpp"
+
+namespace cafmq {
+
+/// Who writes a store that is opened.
+enum class store_writer : std::uint8_t {
+  master, ///< it goes on at once
+  open,   ///< it is not known yet: `lead` or `begin_copy` say so
+};
+
+/// The address that stands in records and message ids.
+struct store_host {
+  std::uint32_t address = 0; ///< IPv4, host order
+  std::int32_t port = 0;
+};
+
+/// The writer of a store: log, consume queues, key index, checkpoint. Single-threaded; readers use
+/// `view()`.
+///
+/// Sends are stored in bursts: any number of `append`, then `commit` writes all of them with one
+/// call, then, if anybody asked for it, `sync`, and `publish` makes them visible. Until `publish`
+/// the whole burst can be undone, and is, when a write or sync fails: then nothing of it is in the
+/// log.
+///
+/// Its parts: `log_writer` brings records into the log, `burst_dispatch` into queues and index,
+/// `log_progress` says how far they are, and `store_repair` leads back after an error.
+class message_store {
+public:
+  /// Locks, loads and recovers. `directory` must outlive the store. Errors: store_locked,
+  /// store_corrupt, io_error.
+  static caf::expected<std::unique_ptr<message_store>>
+  open(store_directory& directory, const store_config& config, store_host host,
+       const std::string& abort_text, wall_time_ms now, store_writer writer = store_writer::master);
+
+  std::shared_ptr<const store_view> view() const { return view_; }
+  const recovered_store& recovered() const { return recovered_; }
+  /// The places of the log that cannot be read any more.
+  damage_table& damage() const { return contents_->damage; }
+  /// The same as sentences that say what to do.
+  std::vector<std::string> problems_of(const std::vector<log_gap>& damage) const {
+    return describe_damage(damage, contents_->log.segment_bytes(),
+                           contents_->directory.description());
+  }
+
+  /// Puts the records of another copy of the log in the place of damaged ones. Pre: no burst is
+  /// open. Errors: as the function of this name.
+  caf::expected<log_position> heal(log_position at, std::span<const std::uint8_t> records) {
+    return cafmq::heal(*contents_, at, records);
+  }
+
+  /// Consumers that read more than `bytes` behind the end of the log are sent to this member. Pre:
+  /// nobody reads yet.
+  void send_old_reads_to(std::int64_t member, std::int64_t bytes) {
+    contents_->old_reads_member = member;
+    contents_->old_reads_behind = bytes;
+  }
+
+  /// Checks a producer's batch and gives its messages their places. The receipt holds after
+  /// `commit`. Errors: message_illegal; not_supported, when one is to be delayed, but
+  /// not in the topic of those that wait, or belongs to a transaction; service_not_available, when
+  /// a segment cannot be made.
+  caf::expected<send_receipt> append(const send_batch& batch, wall_time_ms now);
+  /// What an earlier attempt has stored of a batch; nullopt: nothing. Pre: no burst is open.
+  std::optional<earlier_send> find_earlier(const send_batch& batch) const {
+    return find_earlier_send(*contents_, batch);
+  }
+  bool has_burst() const { return writer_.end() != visible_ || !burst_.empty(); }
+  /// Writes the burst. Error: service_not_available with the reason; the burst is undone and the
+  /// store refuses sends until `probe`.
+  caf::expected<void> commit();
+  /// Makes the committed burst durable. Errors: as `commit`.
+  caf::expected<void> sync();
+  /// Enters the burst into queues and index, shows it to readers, and says which queues grew. An
+  /// I/O error of queues or index makes the store refuse sends; the messages themselves are safe in
+  /// the log.
+  std::vector<advanced_queue> publish(wall_time_ms now);
+
+  /// Why sends are refused now, a sentence; nullopt when they are not.
+  std::optional<std::string> refusal() const { return repair_.refusal(); }
+  /// Whether a write or sync has failed, so that nothing may be flushed before a probe.
+  bool is_broken() const { return repair_.is_broken(); }
+  bool needs_probe() const { return repair_.is_due(); }
+  /// After an error: tries to write and sync again. Returns whether sends are accepted. Pre: no
+  /// burst is open, no flush under way.
+  bool probe();
+
+  /// Bytes of the log that are not known to be on the disk.
+  std::int64_t unsynced_bytes() const { return visible_ - synced_; }
+  /// Bytes of the log since the last thorough flush.
+  std::int64_t bytes_since_checkpoint() const { return visible_ - checkpoint_end_; }
+  /// Writes out what gathered in memory and lists what is to be synced. `thorough`: queues and
+  /// index, too; the job is not thorough when something of these cannot be written. Pre: the store
+  /// is not broken: a sync that succeeds says nothing of pages that an earlier one dropped.
+  flush_job start_flush(bool thorough);
+  /// `job` was synced, or failed with `problem`. A thorough one moves the checkpoint.
+  void finish_flush(const flush_job& job, const caf::error& problem);
+
+  /// Whether something waits for a thorough flush: segments that are due, or a start that had to
+  /// make queues again and should not have to do so twice.
+  bool wants_thorough_flush() const { return retention_waits_ || checkpoint_due_; }
+  /// Applies retention; `hour` is the local hour.
+  caf::expected<void> clean(wall_time_ms now, int hour);
+  struct cleaned_log {
+    std::size_t segments = 0;  ///< that were deleted
+    std::size_t unexpired = 0; ///< so many of them to make room
+  };
+  /// What the last `clean` did, also when it ended in an error.
+  const cleaned_log& cleaned() const { return cleaned_; }
+  /// 0 in memory.
+  std::int32_t disk_used_percent() const { return contents_->directory.used_percent(); }
+  /// To be asked after each burst; looks at the disk now and then. Whether `clean` should run now,
+  /// because the oldest messages give way to new ones here and the room ends. Otherwise sends are
+  /// refused before it does.
+  bool is_disk_filling();
+  /// Deletes a topic's messages, for later starts, too, though the log keeps them until retention
+  /// takes their segments. Pre: no burst is open. Error: io_error; a restart completes what was
+  /// begun.
+  caf::expected<void> remove_topic(const topic_name& topic);
+  // -- a log that has copies, or is one (message_store_copies.cpp). Pre: no burst is open --------
+
+  /// The log goes on as a master's, in a new epoch (`log_epochs::begin_next`). Error: io_error.
+  caf::expected<void> lead(std::int64_t epoch);
+  /// The log becomes a copy of another one; errors as `begin_copy` says.
+  caf::expected<void> begin_copy(const cafmq::begin_copy& how);
+  /// Opens a burst with the next piece of the copy: whole records, the blank that ends a segment,
+  /// or damaged bytes. Errors: invalid_parameter, when the log does not end where the piece begins;
+  /// store_corrupt, when a record does not fit there: what came before it is taken;
+  /// service_not_available.
+  caf::expected<void> append_copy(const log_piece& piece, wall_time_ms now);
+  /// Topics that were deleted in the copied log. Error: io_error.
+  caf::expected<void> copy_deletions(const std::vector<topic_deletion>& deletions);
+  /// Whether what is published is hidden from consumers until `confirm` shows it.
+  void hold_back(bool on) { holds_back_ = on; }
+  /// Consumers may see what lies before `end`. Returns the queues that grew for them.
+  std::vector<advanced_queue> confirm(log_position end);
+  log_extent extent() const { return extent_of(*contents_); }
+
+  /// Writes and syncs everything, and marks the end as clean. Pre: as `probe`. Error: io_error; the
+  /// next start then checks the store as after a crash.
+  caf::expected<void> close();
+
+  log_position begin() const { return contents_->log.begin(); }
+  log_position end() const { return visible_; }
+  log_position burst_end() const { return writer_.end(); }
+  log_position synced_end() const { return synced_; }
+  log_progress progress() const { return {writer_.written(), synced_, visible_}; }
+
+private:
+  message_store(store_directory& directory, const store_config& config, store_host host);
+
+  caf::expected<void> start(const std::string& abort_text, wall_time_ms now, store_writer writer);
+  caf::expected<void> check(const send_batch& batch) const;
+  wall_time_ms next_store_time(wall_time_ms now);
+  bool forget_checkpoint();
+  void doubt_end(const cafmq::begin_copy& how);
+  caf::expected<void> cut_back(log_position end);
+  caf::expected<void> begin_anew(const cafmq::begin_copy& how);
+  void go_on_at(log_position end);
+  void show_published(std::vector<advanced_queue>& advanced);
+  caf::expected<void> append_record(const record_view& record, std::span<const std::uint8_t> bytes,
+                                    wall_time_ms now);
+  caf::expected<void> append_damaged(std::span<const std::uint8_t> bytes, std::int64_t left);
+  caf::expected<void> find_copied_queue(const record_view& record, wall_time_ms now);
+  std::optional<log_gap> damage_behind(log_position from, log_position to) const;
+  static caf::error unavailable(const std::string& reason);
+  void look_at_disk();
+  caf::error fail_writing(const caf::error& why);
+  void undo_burst();
+  bool write_out_derived(bool thorough);
+  derived_files take_derived_files();
+
+  std::shared_ptr<store_contents> contents_;
+  std::shared_ptr<const store_view> view_;
+  store_host host_;
+  recovered_store recovered_;
+
+  store_clock clock_;
+  log_writer writer_;
+  burst_dispatch burst_;
+  log_position visible_; ///< where the open burst began; equal to the writer's end between bursts
+  bool is_copy_ = false;
+  bool holds_back_ = false;
+  /// Published, and not shown yet: by the end of their burst.
+  std::deque<std::pair<log_position, std::vector<advanced_queue>>> hidden_;
+  std::vector<advanced_queue> published_early_; ///< while the open burst was made
+  std::shared_ptr<stored_queue> copied_queue_;  ///< of the last copied record
+  log_position synced_;
+  store_repair repair_;
+
+  store_checkpoint checkpoint_;
+  store_file_ptr checkpoint_file_;
+  log_position checkpoint_end_;
+  std::int64_t checkpoint_series_ = 0; ///< grows when the checkpoint is forgotten
+  bool checkpoint_due_ = false;        ///< it was forgotten, so that a crash now costs much
+  bool retention_waits_ = false;
+  cleaned_log cleaned_;
+  log_position looked_at_disk_; ///< the log's end then
+};
+
+} // namespace cafmq

@@ -1,0 +1,245 @@
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/redispatch.hpp"
+#include "config/planted_bug.hpp"
+
+// A store whose log has copies on other members, or is one itself.
+
+namespace cafmq {
+
+namespace {
+
+caf::error misfit(log_position at) {
+  return make_error(errc::store_corrupt, "what the other copy holds at log position "
+                                           + std::to_string(at.value)
+                                           + " does not continue this log");
+}
+
+} // namespace
+
+caf::expected<void> message_store::lead(std::int64_t epoch) {
+  assert(!has_burst());
+  if (auto confined = contents_->deletions.confine(begin(), visible_); !confined) return confined;
+  contents_->damage.confine(begin(), visible_); // a copy that ended early may have noted more
+  if (auto begun = contents_->epochs.begin_next(begin(), visible_, epoch); !begun) return begun;
+  is_copy_ = false;
+  contents_->is_copy = false;
+  return caf::unit;
+}
+
+caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
+  assert(!has_burst());
+  if (auto reason = refusal()) return unavailable(*reason);
+  if (!how.is_anew && how.common_bytes > 0
+      && crc_before(*contents_, how.keep_until, how.common_bytes) != how.common_crc
+      && sound_before(*contents_, how.keep_until, how.common_bytes) == how.common_bytes) {
+    if (recovered_.exit == last_exit::crash) doubt_end(how);
+    return make_error(errc::store_corrupt, "this log and the master's differ before position "
+                                             + std::to_string(how.keep_until.value)
+                                             + ", though they should be copies of one log");
+  }
+  auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until);
+  if (!changed) return changed;
+  is_copy_ = true;
+  contents_->is_copy = true;
+  if (auto adopted = contents_->epochs.adopt(how.epochs); !adopted) return adopted;
+  return copy_deletions(how.deletions);
+}
+
+/// A crash can leave old bytes in a record, and no CRC is over its properties. The next try to copy
+/// begins before the last record, the one after it twice as far back.
+void message_store::doubt_end(const cafmq::begin_copy& how) {
+  const auto doubted = std::max<std::int64_t>(1, visible_ - how.keep_until);
+  auto from = how.keep_until + -how.common_bytes;
+  for (auto at = from; at <= how.keep_until + -doubted;) {
+    from = at;
+    const auto checked = check_record(contents_->log.read(at).bytes);
+    if (checked.kind != record_kind::valid) break;
+    at = at + checked.size;
+  }
+  if (from >= recovered_.checked_from) contents_->doubtful_from = from.value;
+}
+
+/// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
+caf::expected<void> message_store::cut_back(log_position end) {
+  if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
+  if (!forget_checkpoint())
+    return make_error(errc::io_error, "the checkpoint of the store cannot be written");
+  for (const auto& queue : contents_->queues.all()) {
+    if (auto cut = queue->units.truncate(end); !cut) return cut;
+    queue->next = queue->units.max();
+    queue->dirty = true;
+  }
+  if (auto cut = contents_->index.truncate(end); !cut) return cut;
+  if (auto cut = contents_->log.truncate(end); !cut) return cut;
+  contents_->damage.confine(begin(), end);
+  go_on_at(end);
+  return caf::unit;
+}
+
+/// Without epochs a log is no copy of anything: a start after a crash in here begins anew again.
+caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
+  if (!forget_checkpoint())
+    return make_error(errc::io_error, "the checkpoint of the store cannot be written");
+  if (auto adopted = contents_->epochs.adopt({}); !adopted) return adopted;
+  if (auto cleared = contents_->queues.clear(); !cleared) return cleared;
+  if (auto cleared = contents_->index.truncate({0}); !cleared) return cleared;
+  if (auto cleared = contents_->log.clear(); !cleared) return cleared;
+  const log_position all{INT64_MAX};
+  if (auto forgotten = contents_->deletions.confine(all, all); !forgotten) return forgotten;
+  contents_->damage.confine(how.begin, how.begin);
+  for (const auto& start : how.queue_starts) {
+    auto queue = contents_->queues.find_or_add(start.queue.topic.value, start.queue.id);
+    if (auto begun = queue->units.begin_at(start.offset); !begun) return begun;
+    queue->next = start.offset;
+    queue->dirty = true;
+  }
+  if (auto added = contents_->log.add_segment(how.begin); !added) return added;
+  go_on_at(how.begin);
+  synced_ = checkpoint_end_ = how.begin;
+  return caf::unit;
+}
+
+void message_store::go_on_at(log_position end) {
+  writer_.start_at(end);
+  visible_ = looked_at_disk_ = end;
+  synced_ = std::min(synced_, end);
+  checkpoint_end_ = std::min(checkpoint_end_, end);
+  hidden_.clear();
+  contents_->doubtful_from = INT64_MAX;
+  contents_->copy_end.store(end.value, std::memory_order_release);
+  contents_->log_end.store(end.value, std::memory_order_release);
+  contents_->checked_from.store(std::min(contents_->checked_from.load(), end.value));
+}
+
+caf::expected<void> message_store::copy_deletions(const std::vector<topic_deletion>& deletions) {
+  assert(!has_burst());
+  for (const auto& [topic, log_end] : deletions) {
+    if (contents_->deletions.covers(topic.value, log_end + -1)) continue; // known
+    if (auto added = contents_->deletions.add(topic.value, log_end); !added) return added;
+    if (auto removed = contents_->queues.remove_topic(topic.value, log_end); !removed)
+      return removed;
+  }
+  return caf::unit;
+}
+
+caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time_ms now) {
+  if (auto reason = refusal()) return unavailable(*reason);
+  if (piece.from != writer_.end())
+    return make_error(errc::invalid_parameter,
+                      "the copy goes on at log position " + std::to_string(piece.from.value)
+                        + ", but this log ends at " + std::to_string(writer_.end().value));
+  copied_queue_ = nullptr;
+  for (auto bytes = piece.bytes.span(); !bytes.empty();) {
+    const auto left = contents_->log.capacity() - writer_.end();
+    if (piece.is_damaged) return append_damaged(bytes, left);
+    const auto checked = check_record(bytes, body_check::crc);
+    if (checked.kind == record_kind::blank && checked.size == left && left > 0) {
+      if (auto closed = writer_.close_segment(); !closed) return fail_writing(closed.error());
+      return caf::unit;
+    }
+    const bool fits = checked.kind == record_kind::valid && checked.record.position == writer_.end()
+                      && (left == 0 || writer_.has_room(checked.size));
+    if (!fits) return misfit(writer_.end());
+    const auto size = static_cast<std::size_t>(checked.size);
+    if (auto appended = append_record(checked.record, bytes.first(size), now); !appended)
+      return appended;
+    bytes = bytes.subspan(size);
+  }
+  return caf::unit;
+}
+
+caf::expected<void> message_store::append_record(const record_view& record,
+                                                 std::span<const std::uint8_t> bytes,
+                                                 wall_time_ms now) {
+  if (!contents_->deletions.covers(record.topic, record.position)) {
+    if (auto found = find_copied_queue(record, now); !found) return found;
+    burst_.add(record);
+  }
+  if (auto room = writer_.make_room(record.size); !room) return fail_writing(room.error());
+  next_store_time(record.store_timestamp);
+  writer_.append(bytes);
+  return caf::unit;
+}
+
+/// What the disk of the other copy has damaged takes its place here, too: positions must not move.
+caf::expected<void> message_store::append_damaged(std::span<const std::uint8_t> bytes,
+                                                  std::int64_t left) {
+  if (left == 0) {
+    if (auto room = writer_.make_room(0); !room) return fail_writing(room.error());
+    left = contents_->log.capacity() - writer_.end();
+  }
+  if (std::ssize(bytes) > left) return misfit(writer_.end());
+  contents_->damage.add({writer_.end(), writer_.end() + std::ssize(bytes)});
+  writer_.append(bytes);
+  return caf::unit;
+}
+
+/// Sees to it that the record is the next one of its queue.
+caf::expected<void> message_store::find_copied_queue(const record_view& record, wall_time_ms now) {
+  const bool is_same = copied_queue_ && copied_queue_->name.topic.value == record.topic
+                       && copied_queue_->name.id == record.queue;
+  if (!is_same) copied_queue_ = contents_->queues.find_or_add(record.topic, record.queue);
+  auto& queue = *copied_queue_;
+  const bool is_next = record.offset == queue.next || !takes_offset(record);
+  if (!is_next) {
+    // What follows changes the queue at once, so that everything before must have been entered.
+    if (auto written = commit(); !written) return written;
+    published_early_ = publish(now);
+    const bool is_empty = queue.units.min() == queue.units.max();
+    if (record.offset < queue.next) { // its topic was deleted and made again
+      if (record.offset.value > 0) {
+        // The master could not read the last messages of the queue. Here they are sound, and have
+        // to go: the log is copied anew from there.
+        if (const auto same = queue.units.read(record.offset, 1); same && !same->empty())
+          contents_->damage.add(
+            {same->front().position, same->front().position + same->front().size});
+        return misfit(record.position);
+      }
+      if (auto cleared = queue.units.clear(); !cleared) return cleared;
+    } else {
+      const auto gap = damage_behind(queue.units.end_position(), record.position);
+      // A queue may begin behind 0 also because its first messages have expired.
+      const auto room = gap ? gap->bytes() / static_cast<std::int64_t>(record_fixed_bytes_v1) : 0;
+      if (!is_empty && !gap) return misfit(record.position);
+      if (!is_empty || room >= record.offset - queue.units.max())
+        redispatch::enter_lost(queue, record.offset, *gap);
+    }
+    queue.next = record.offset;
+  }
+  if (!is_same || !is_next) burst_.begin(copied_queue_);
+  return caf::unit;
+}
+
+/// The last damaged bytes between two positions: there the messages were that are missing.
+std::optional<log_gap> message_store::damage_behind(log_position from, log_position to) const {
+  std::optional<log_gap> last;
+  for (const auto& gap : contents_->damage.all())
+    if (gap.begin >= from && gap.end <= to) last = gap;
+  return last;
+}
+
+void message_store::show_published(std::vector<advanced_queue>& advanced) {
+  if (holds_back_)
+    hidden_.emplace_back(visible_, std::exchange(advanced, {}));
+  else
+    contents_->log_end.store(visible_.value, std::memory_order_release);
+}
+
+std::vector<advanced_queue> message_store::confirm(log_position end) {
+  std::vector<advanced_queue> shown;
+  for (; !hidden_.empty() && hidden_.front().first <= end; hidden_.pop_front()) {
+    for (const auto& [name, max] : hidden_.front().second) {
+      if (const auto queue = contents_->queues.find(name.topic.value, name.id))
+        queue->units.show_until(max);
+      shown.push_back({name, max});
+    }
+    contents_->log_end.store(hidden_.front().first.value, std::memory_order_release);
+  }
+  return shown;
+}
+
+} // namespace cafmq

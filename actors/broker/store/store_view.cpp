@@ -1,0 +1,385 @@
+#include "actors/broker/store/store_view.hpp"
+
+#include <algorithm>
+#include <limits>
+
+#include "actors/broker/store/log_gaps.hpp"
+#include "actors/broker/store/log_reader.hpp"
+#include "actors/broker/store/store_clock.hpp"
+#include "actors/broker/store/store_contents.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/codec/java_hash.hpp"
+#include "messages/filter/property_filter.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// What stands where a unit points to.
+enum class unit_target : std::uint8_t {
+  sound,
+  damaged, ///< bytes that are not the unit's record
+  gone,    ///< retention was faster
+  refused, ///< by the condition on properties
+};
+
+/// The first offset in from..to that `is_wanted`; `to` when there is none. Pre: behind one that is
+/// wanted are only such.
+template <class IsWanted>
+queue_offset first_offset(queue_offset from, queue_offset to, IsWanted is_wanted) {
+  while (from < to) {
+    const auto middle = from + (to - from) / 2;
+    if (is_wanted(middle))
+      to = middle;
+    else
+      from = middle + 1;
+  }
+  return from;
+}
+
+/// Collects records of one queue into a block; neighbours in the log are copied as one run.
+class record_collector {
+public:
+  record_collector(const store_contents& contents, const property_filter* condition)
+      : contents_(contents), condition_(condition) {}
+
+  /// Adds the record of the unit at `offset` when it is sound and wanted.
+  unit_target add(const queue_unit& unit, queue_offset offset) {
+    if (contents_.damage.covers(unit.position)) return unit_target::damaged;
+    auto bytes = !run_.empty() && unit.position == run_end_ ? reading_.bytes.subspan(run_.size())
+                                                            : std::span<const std::uint8_t>{};
+    const bool follows = !bytes.empty();
+    segmented_log::reading other;
+    if (!follows) {
+      other = contents_.log.read(unit.position);
+      bytes = other.bytes;
+    }
+    if (bytes.empty()) return unit_target::gone;
+    if (!is_record_of(unit, offset, bytes, check_of(unit.position))) {
+      if (is_damaged_record(unit, bytes))
+        contents_.damage.add({unit.position, unit.position + unit.size});
+      return unit_target::damaged;
+    }
+    if (condition_ && !condition_->accepts(check_record(bytes).record.properties))
+      return unit_target::refused;
+    if (!follows) {
+      finish_run();
+      reading_ = std::move(other);
+    }
+    run_ = reading_.bytes.first(run_.size() + static_cast<std::size_t>(unit.size));
+    run_end_ = unit.position + unit.size;
+    ++count_;
+    return unit_target::sound;
+  }
+  void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
+  std::int32_t count() const { return count_; }
+  byte_block take() {
+    finish_run();
+    return byte_block{std::move(bytes_)};
+  }
+
+private:
+  /// Bodies are checked where they may come from the disk. What this process has written or checked
+  /// is in memory until newer messages push it out.
+  body_check check_of(log_position position) const {
+    const bool is_fresh =
+      position.value >= contents_.checked_from.load(std::memory_order_relaxed)
+      && position.value >= contents_.log_end.load(std::memory_order_relaxed) - recent_log_bytes;
+    return is_fresh ? body_check::skip : body_check::crc;
+  }
+
+  void finish_run() {
+    bytes_.insert(bytes_.end(), run_.begin(), run_.end());
+    run_ = {};
+  }
+
+  const store_contents& contents_;
+  const property_filter* condition_; ///< null: none
+  byte_block::bytes bytes_;
+  segmented_log::reading reading_;
+  std::span<const std::uint8_t> run_;
+  log_position run_end_;
+  std::int32_t count_ = 0;
+};
+
+} // namespace
+
+wall_time_ms store_view::store_time(log_position position) const {
+  auto checked = check_record(contents_->log.read(position).bytes);
+  return checked.kind == record_kind::valid ? checked.record.store_timestamp : 0;
+}
+
+wall_time_ms store_view::store_time(const local_queue& queue, queue_offset offset) const {
+  auto found = contents_->queues.find(queue.topic.value, queue.id);
+  if (!found || offset < found->units.min() || offset >= found->units.max()) return 0;
+  auto units = found->units.read(offset, 1);
+  return units && !units->empty() ? store_time(units->front().position) : 0;
+}
+
+queue_bounds store_view::offsets(const local_queue& queue) const {
+  queue_bounds result;
+  if (auto found = contents_->queues.find(queue.topic.value, queue.id)) {
+    result.min = found->units.min();
+    result.max = found->units.shown_max();
+  }
+  return result;
+}
+
+queue_bounds store_view::bounds(const local_queue& queue) const {
+  auto result = offsets(queue);
+  if (result.min == result.max) return result;
+  auto found = contents_->queues.find(queue.topic.value, queue.id);
+  if (!found) return result;
+  if (auto first = found->units.read(result.min, 1); first && !first->empty())
+    result.min_timestamp = store_time(first->front().position);
+  if (auto last = found->units.read(result.max + -1, 1); last && !last->empty())
+    result.max_timestamp = store_time(last->front().position);
+  return result;
+}
+
+queue_offset store_view::max(const local_queue& queue) const {
+  auto found = contents_->queues.find(queue.topic.value, queue.id);
+  return found ? found->units.max() : queue_offset{};
+}
+
+bool store_view::is_cold(const pull_messages& request) const {
+  const auto epoch = request.history.log_epoch;
+  if (epoch != 0 && epoch != log_epoch()) return true; // old offsets are looked up in the units
+  auto found = contents_->queues.find(request.topic.value, request.queue);
+  if (!found || request.from < found->units.min() || request.from >= found->units.shown_max())
+    return false;
+  if (!request.filter.properties.empty()) return true;
+  const auto written_at = found->units.fresh_position(request.from);
+  return !written_at
+         || written_at->value
+              < contents_->log_end.load(std::memory_order_relaxed) - recent_log_bytes;
+}
+
+std::optional<pulled_messages> store_view::read_resident(const pull_messages& request) const {
+  if (is_cold(request)) return std::nullopt;
+  auto answer = read(request);
+  // Damaged messages may be restored first.
+  return answer && answer->damaged.empty() ? std::optional{std::move(*answer)} : std::nullopt;
+}
+
+caf::expected<pulled_messages> store_view::read(const pull_messages& request,
+                                                const property_filter* condition) const {
+  pulled_messages reply;
+  auto found = contents_->queues.find(request.topic.value, request.queue);
+  if (found) {
+    reply.min = found->units.min();
+    reply.max = found->units.shown_max();
+  }
+  reply.next = request.from;
+  reply.history = {request.history.topic_created, log_epoch()};
+  const auto epoch = request.history.log_epoch;
+  if (epoch != 0 && epoch != reply.history.log_epoch) {
+    const auto kept = first_rewritten({request.topic, request.queue}, epoch);
+    if (request.from > kept) {
+      reply.status = pull_status::history_changed;
+      reply.next = kept;
+      return reply;
+    }
+  }
+  // A new master shows what the copies have confirmed to itself. Consumers may have had more from
+  // the former one: they wait for it.
+  const auto end = found ? found->units.max() : reply.max;
+  if (request.from < reply.min || request.from > end) {
+    reply.status = pull_status::offset_illegal;
+    reply.next = request.from < reply.min ? reply.min : reply.max;
+    return reply;
+  }
+  if (request.from >= reply.max) return reply;
+  auto examined_max =
+    std::min(reply.max - request.from,
+             std::max<std::int64_t>(contents_->config.max_filter_message_size / queue_unit_bytes,
+                                    request.count_max));
+  auto units = found->units.read(request.from, static_cast<std::size_t>(examined_max));
+  if (!units) return units.error();
+  if (const auto far = contents_->old_reads_behind; far > 0 && !units->empty())
+    if (contents_->log_end.load(std::memory_order_relaxed) - units->front().position.value > far)
+      reply.suggested_member = contents_->old_reads_member;
+  record_collector records{*contents_, condition};
+  std::int64_t bytes = 0;
+  for (const auto& unit : *units)
+    if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
+  records.reserve(static_cast<std::size_t>(std::min<std::int64_t>(bytes, request.bytes_max)));
+  bytes = 0;
+  for (const auto& unit : *units) {
+    // A lost message has no tags code: it may have been any.
+    bool wanted = unit.size != pre_blank_size
+                  && (request.filter.accepts(unit.tags_code)
+                      || (unit.tags_code == 0 && contents_->damage.covers(unit.position)));
+    bool full = records.count() > 0
+                && (records.count() >= request.count_max || bytes + unit.size > request.bytes_max);
+    if (wanted && full) break;
+    if (wanted) switch (records.add(unit, reply.next)) {
+        case unit_target::sound: bytes += unit.size; break;
+        case unit_target::damaged: reply.damaged.push_back(reply.next); break;
+        case unit_target::gone:
+        case unit_target::refused: break;
+      }
+    reply.next = reply.next + 1;
+  }
+  reply.count = records.count();
+  // Damage is news to a consumer, too: it must not wait for the next message.
+  reply.status = reply.count > 0 || !reply.damaged.empty() ? pull_status::found
+                                                           : pull_status::no_matched_message;
+  reply.records = records.take();
+  return reply;
+}
+
+/// Store times grow with the offsets, but for messages that were stored while the clock was far
+/// ahead. These count as stored just before the next that has a sound time.
+queue_offset store_view::search(const local_queue& queue, wall_time_ms time,
+                                time_boundary boundary) const {
+  auto found = contents_->queues.find(queue.topic.value, queue.id);
+  if (!found) return {};
+  const auto min = found->units.min(), max = found->units.shown_max();
+  if (min == max) return max;
+  const auto known = contents_->newest_time.load(std::memory_order_relaxed);
+  const auto newest = known != 0 ? known : std::numeric_limits<wall_time_ms>::max() / 2;
+  const auto time_of = [&](queue_offset offset) {
+    wall_time_ms stored = 0; // a damaged message has none: that of the next one
+    for (; offset < max && stored == 0; offset = offset + 1)
+      if (auto units = found->units.read(offset, 1); units && !units->empty())
+        stored = store_time(units->front().position);
+    return stored;
+  };
+  const auto is_before = [=](wall_time_ms stored) {
+    return boundary == time_boundary::lower ? stored < time : stored <= time;
+  };
+  const auto is_sound = [=](wall_time_ms stored) { return stored <= newest + store_time_lead_max; };
+  // The first offset whose store time is at or after `time` (upper: after it).
+  auto low = is_before(newest) ? max : min, high = max;
+  while (low < high) {
+    const auto middle = low + (high - low) / 2;
+    auto sound = middle;
+    auto stored = time_of(sound);
+    if (!is_sound(stored)) {
+      sound =
+        first_offset(middle + 1, high, [&](auto offset) { return is_sound(time_of(offset)); });
+      if (sound < high) stored = time_of(sound);
+    }
+    if (sound < high && is_before(stored))
+      low = sound + 1;
+    else
+      high = middle;
+  }
+  if (boundary == time_boundary::lower) return low;
+  return low == min ? min : low + -1;
+}
+
+caf::expected<found_messages> store_view::view_message(log_position position) const {
+  auto missing = make_error(errc::message_not_found,
+                            "no message begins at log position " + std::to_string(position.value));
+  if (position.value < 0 || position.value >= contents_->log_end.load(std::memory_order_acquire))
+    return missing;
+  const auto damaged =
+    make_error(errc::message_damaged, "the disk has damaged the message at log position "
+                                        + std::to_string(position.value));
+  if (contents_->damage.covers(position)) return damaged;
+  auto reading = contents_->log.read(position);
+  auto checked = check_record(reading.bytes, body_check::crc);
+  if (checked.kind != record_kind::valid || checked.record.position != position) {
+    const auto framed = check_record(reading.bytes);
+    if (framed.kind != record_kind::valid || framed.record.position != position) return missing;
+    contents_->damage.add({position, position + framed.size});
+    return damaged;
+  }
+  if (checked.record.born_timestamp == lost_born_time) return damaged;
+  auto bytes = reading.bytes.first(static_cast<std::size_t>(checked.size));
+  return found_messages{1, byte_block{{bytes.begin(), bytes.end()}}};
+}
+
+caf::expected<found_messages> store_view::query(const query_messages& query) const {
+  auto hash = index_hash(java_hash(query.key, java_hash("#", java_hash(query.topic.value))));
+  auto count_max = std::clamp(query.count_max, 1, contents_->config.max_msgs_num_batch);
+  auto positions =
+    contents_->index.find(hash, query.begin, query.end, static_cast<std::size_t>(count_max));
+  if (!positions) return positions.error();
+  found_messages result;
+  byte_block::bytes bytes;
+  for (auto position : *positions) {
+    auto one = view_message(position);
+    if (!one) continue; // its segment has gone
+    ++result.count;
+    auto record = one->records.span();
+    bytes.insert(bytes.end(), record.begin(), record.end());
+  }
+  result.records = byte_block{std::move(bytes)};
+  return result;
+}
+
+bool store_view::is_copy() const { return contents_->is_copy.load(std::memory_order_relaxed); }
+
+std::vector<std::int64_t> store_view::codes(const local_queue& queue, queue_offset from,
+                                            std::size_t count) const {
+  std::vector<std::int64_t> result;
+  const auto found = contents_->queues.find(queue.topic.value, queue.id);
+  if (!found) return result;
+  if (const auto units = found->units.read(from, count))
+    for (const auto& unit : *units)
+      result.push_back(unit.tags_code);
+  return result;
+}
+
+topic_deletions store_view::deletions() const { return contents_->deletions.shared(); }
+
+std::vector<local_queue> store_view::queues() const {
+  std::vector<local_queue> result;
+  for (const auto& queue : contents_->queues.all())
+    result.push_back(queue->name);
+  return result;
+}
+
+log_extent store_view::extent() const { return extent_of(*contents_); }
+
+log_position store_view::confirmed_end() const {
+  return {contents_->log_end.load(std::memory_order_acquire)};
+}
+
+followed_log store_view::compare(const log_extent& with) const {
+  return cafmq::compare(*contents_, with);
+}
+
+caf::expected<log_piece> store_view::read_log(log_position from, std::int32_t bytes_max) const {
+  return cafmq::read_log(*contents_, from, bytes_max);
+}
+
+caf::expected<log_piece> store_view::read_records(log_position begin, log_position end) const {
+  return cafmq::read_records(*contents_, begin, end);
+}
+
+bool store_view::is_log_cold(log_position from) const {
+  const auto fresh =
+    std::max(contents_->checked_from.load(std::memory_order_relaxed),
+             contents_->copy_end.load(std::memory_order_relaxed) - recent_log_bytes);
+  return from.value < fresh;
+}
+
+std::vector<std::pair<log_position, log_position>> store_view::damage() const {
+  std::vector<std::pair<log_position, log_position>> result;
+  for (const auto& gap : contents_->damage.all())
+    result.emplace_back(gap.begin, gap.end);
+  return result;
+}
+
+std::int64_t store_view::log_epoch() const { return contents_->epochs.newest(); }
+
+wall_time_ms store_view::newest_time() const { return contents_->newest_time; }
+
+wall_time_ms store_view::oldest_time() const { return store_time(contents_->log.begin()); }
+
+queue_offset store_view::first_rewritten(const local_queue& queue, std::int64_t epoch) const {
+  auto found = contents_->queues.find(queue.topic.value, queue.id);
+  if (!found) return {};
+  const auto from = epoch > 0 ? contents_->epochs.rewritten_from(epoch) : std::nullopt;
+  // Also what is not shown yet: a former master may have shown it.
+  if (!from || planted(bug::forget_to_clamp_offsets)) return found->units.max();
+  // Where the units cannot be read, nobody can say which offsets still hold.
+  const auto first = found->units.first_at_or_behind(*from);
+  return first ? *first : found->units.min();
+}
+
+} // namespace cafmq

@@ -1,0 +1,170 @@
+#include "actors/client/producer/message_encoder.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "config/config_check.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+
+namespace cafmq {
+
+namespace {
+
+caf::error illegal(std::string sentence) {
+  return make_error(errc::message_illegal, std::move(sentence));
+}
+
+caf::expected<void> check_producer(const producer_config& config) {
+  if (const auto wrong = wrong_setting(config))
+    return make_error(errc::invalid_parameter, "producer: " + *wrong);
+  return check_name(group_name{config.producer_group});
+}
+
+} // namespace
+
+caf::expected<compression> parse_compression(std::string_view name) {
+  if (name == "ZLIB") return compression::zlib;
+  if (name == "LZ4") return compression::lz4;
+  if (name == "ZSTD") return compression::zstd;
+  return make_error(errc::invalid_parameter,
+                    "'" + std::string{name}
+                      + "' is not a kind of compression; use ZLIB, LZ4 or ZSTD");
+}
+
+message_encoder::message_encoder(const producer_config& config, std::uint32_t address,
+                                 unique_key_source keys)
+    : config_(config), compression_(parse_compression(config.compress_type)
+                                      ? *parse_compression(config.compress_type)
+                                      : compression::zlib),
+      address_(address), keys_(std::move(keys)), usable_(check_producer(config)) {}
+
+caf::expected<void> message_encoder::check_one(const message& m) const {
+  if (!usable_) return usable_.error();
+  if (auto named = check_name(m.topic); !named) return named.error();
+  if (m.body.empty())
+    return illegal("a message for " + m.topic.value + " has no body, but each message needs one");
+  if (m.body.size() > static_cast<std::size_t>(config_.max_message_size))
+    return illegal("a message for " + m.topic.value + " has a body of "
+                   + std::to_string(m.body.size()) + " bytes; the limit is maxMessageSize, "
+                   + std::to_string(config_.max_message_size));
+  std::size_t properties_bytes = property_size(property::unique_key, {}) + unique_key_length;
+  for (const auto& [name, value] : m.properties) {
+    if (!is_storable_property(name, value))
+      return illegal(
+        "property '" + name + "' of a message for " + m.topic.value
+        + " cannot be stored: names and values are not empty and do not hold the bytes 1 and 2");
+    if (name != property::unique_key) properties_bytes += property_size(name, value);
+  }
+  if (properties_bytes > properties_bytes_max)
+    return illegal("the properties of a message for " + m.topic.value + " take "
+                   + std::to_string(properties_bytes) + " bytes; the limit is "
+                   + std::to_string(properties_bytes_max));
+  return caf::unit;
+}
+
+caf::expected<prepared_message> message_encoder::prepare(const message& m) const {
+  if (auto checked = check_one(m); !checked) return checked.error();
+  prepared_message result;
+  result.content = &m;
+  if (m.body.size() <= static_cast<std::size_t>(config_.compress_msg_body_over_howmuch)
+      || !is_compressible(m.body))
+    return result;
+  // When it cannot be compressed the plain body is sent, as RocketMQ's clients do.
+  if (auto packed = compress(m.body, compression_, config_.compress_level);
+      packed && packed->size() < m.body.size()) {
+    result.packed = std::move(*packed);
+    result.sys_flags = compression_flags(compression_);
+  }
+  return result;
+}
+
+caf::expected<prepared_message> message_encoder::prepare_half(const message& m) const {
+  if (m.is_delayed())
+    return illegal("a message of a transaction for " + m.topic.value
+                   + " cannot be delayed: it comes when the transaction is committed");
+  return prepare(m);
+}
+
+caf::expected<void> message_encoder::check(std::span<const message> batch) const {
+  if (batch.empty()) return illegal("a batch without messages cannot be sent");
+  std::size_t bytes = 0;
+  for (const auto& m : batch) {
+    if (auto checked = check_one(m); !checked) return checked.error();
+    if (m.topic != batch.front().topic || m.wait_store() != batch.front().wait_store())
+      return illegal("all messages of a batch need the same topic and the same WAIT flag");
+    if (is_retry_topic(m.topic) || is_dead_letter_topic(m.topic) || m.is_placed_alone())
+      return illegal("a batch may not hold messages with a delay or a priority, or go to a retry "
+                     "topic");
+    bytes += m.body.size();
+  }
+  if (bytes > static_cast<std::size_t>(config_.max_message_size))
+    return illegal("a batch for " + batch.front().topic.value + " has " + std::to_string(bytes)
+                   + " bytes of bodies; the limit is maxMessageSize, "
+                   + std::to_string(config_.max_message_size) + ": split it");
+  return caf::unit;
+}
+
+void message_encoder::append(std::vector<std::uint8_t>& drafts, const prepared_message& m,
+                             wall_time_ms now) {
+  const auto& content = *m.content;
+  std::array<char, unique_key_length> made;
+  auto key = content.get(property::unique_key);
+  if (key.size() != unique_key_length) {
+    keys_.write_next(now, made);
+    key = {made.data(), made.size()};
+  }
+  properties_.clear();
+  append_property(properties_, property::unique_key, key);
+  for (const auto& [name, value] : content.properties)
+    if (name != property::unique_key) append_property(properties_, name, value);
+  draft d;
+  d.topic = content.topic.value;
+  d.flag = content.flag;
+  d.sys_flag = m.sys_flags;
+  d.born_timestamp = now;
+  d.born_address = address_;
+  d.body = m.body();
+  d.properties = properties_;
+  encode_draft(drafts, d);
+}
+
+namespace {
+
+outgoing_run run_of(const message& first, std::int32_t count, std::vector<std::uint8_t> drafts) {
+  outgoing_run run{first.topic, std::move(drafts), {}};
+  auto& send = run.sends.emplace_back();
+  send.count = count;
+  send.bytes = static_cast<std::uint32_t>(run.drafts.size());
+  send.wait_store = first.wait_store();
+  send.alone = first.is_placed_alone();
+  send.choice = choice_of(first);
+  return run;
+}
+
+} // namespace
+
+std::unique_ptr<queue_choice> choice_of(const message& m) {
+  const auto group = m.get(property::sharding_key);
+  if (group.empty()) return nullptr;
+  return std::make_unique<queue_choice>(queue_choice{{}, {}, std::string{group}});
+}
+
+caf::expected<outgoing_run> message_encoder::encode(const message& m, wall_time_ms now) {
+  auto prepared = prepare(m);
+  if (!prepared) return prepared.error();
+  std::vector<std::uint8_t> drafts;
+  append(drafts, *prepared, now);
+  return run_of(m, 1, std::move(drafts));
+}
+
+caf::expected<outgoing_run> message_encoder::encode(std::span<const message> batch,
+                                                    wall_time_ms now) {
+  if (auto checked = check(batch); !checked) return checked.error();
+  std::vector<std::uint8_t> drafts;
+  for (const auto& m : batch)
+    append(drafts, {&m, {}, 0}, now);
+  return run_of(batch.front(), static_cast<std::int32_t>(batch.size()), std::move(drafts));
+}
+
+} // namespace cafmq

@@ -1,0 +1,109 @@
+#include <utility>
+
+#include "actors/client/producer/producer_state_actor.hpp"
+
+namespace cafmq::producing {
+
+void producer_state::transmit(transaction_endings::request& request) {
+  self->request(request.broker, caf::infinite, std::move(request.content))
+    .then(
+      [=, this, number = request.number](const transactions_ended& answer) {
+        endings->answered(number, answer);
+        pump();
+      },
+      [=, this, number = request.number](const caf::error& why) {
+        log::debug("transaction-end-repeated",
+                   "endings of transactions are repeated: ", sentence(why));
+        endings->failed(number);
+        pump();
+      });
+}
+
+caf::result<transaction_ended> producer_state::end(const end_transaction& wanted) {
+  auto promise = self->make_response_promise<transaction_ended>();
+  const auto& half = wanted.half;
+  const auto done = [=](const caf::expected<transaction_end>& outcome) mutable {
+    if (outcome)
+      promise.deliver(transaction_ended{*outcome});
+    else
+      promise.deliver(outcome.error());
+  };
+  endings->accept({half.queue.broker, {half.msg_id, half.offset, wanted.state}, done}, now());
+  pump_soon();
+  return promise;
+}
+
+void producer_state::begin_to_answer(const answer_checks& from) {
+  checker = from.checker;
+  has_answers = true;
+  // Every broker has this topic, and may have to ask, also before anything is sent.
+  self->send(parts->client, watch_topic{{std::string{half_topic}}, false});
+  for (auto& [broker, known] : joined) // they are told at once
+    known.next_beat = now();
+  heartbeat();
+}
+
+void producer_state::check(const check_transactions& request) {
+  for (auto& question : questions_of(request)) {
+    if (checker)
+      ask(std::move(question));
+    else if (parts->transactions.ask)
+      parts->transactions.ask(std::move(question));
+  }
+  settle();
+}
+
+void producer_state::ask(transaction_question question) {
+  self->request(checker, caf::infinite, std::move(question.of))
+    .then(
+      [this, answer = std::move(question.answer)](const transaction_checked& found) mutable {
+        answer.decision.state = found.state;
+        if (found.state == transaction_state::unknown) return;
+        endings->accept(std::move(answer), now());
+        pump_soon();
+      },
+      [](const caf::error& why) {
+        log::warn("transaction-check-failed",
+                  "it is not known how a transaction has ended: ", sentence(why));
+      });
+}
+
+caf::result<received_reply> producer_state::ask_consumers(const send_request& wanted) {
+  auto promise = self->make_response_promise<received_reply>();
+  if (const auto known = clusters.find(wanted.content.topic); known != clusters.end()) {
+    send(wanted, known->second, promise);
+    return promise;
+  }
+  self->request(parts->client, wanted.timeout, get_topic_route{wanted.content.topic})
+    .then(
+      [=, this](const topic_route& route) {
+        const auto cluster = route.brokers.empty() ? "" : route.brokers.front().cluster.value;
+        send(wanted, clusters[wanted.content.topic] = cluster, promise);
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
+}
+
+void producer_state::send(const send_request& wanted, const std::string& cluster,
+                          caf::typed_response_promise<received_reply> promise) {
+  send_message request{wanted.content, wanted.key, {}, false};
+  const auto id = requests->begin(request.content, cluster, wanted.timeout, now(),
+                                  [=](const caf::expected<received_reply>& answer) mutable {
+                                    if (answer)
+                                      promise.deliver(*answer);
+                                    else
+                                      promise.deliver(answer.error());
+                                  });
+  auto encoded = encode(request);
+  if (!encoded) return requests->fail(id, encoded.error());
+  auto& first = encoded->sends.front();
+  if (!wanted.key.empty())
+    first.choice = std::make_unique<queue_choice>(queue_choice{{}, {}, wanted.key});
+  first.done = [=, this](const send_outcome& outcome) {
+    if (!outcome.stored()) requests->fail(id, outcome.failure());
+  };
+  accept(std::move(*encoded));
+  pump_soon();
+}
+
+} // namespace cafmq::producing

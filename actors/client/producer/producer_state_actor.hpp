@@ -1,0 +1,362 @@
+#pragma once
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/client/outage_watch.hpp"
+#include "actors/client/producer/open_requests.hpp"
+#include "actors/client/producer/producer_actor.hpp"
+#include "actors/client/producer/send_batcher.hpp"
+#include "actors/support/log.hpp"
+#include "messages/type_ids.hpp"
+
+// The inside of a producer. producer_actor.cpp has its sends, routes and groups;
+// producer_answers_actor.cpp what brokers ask it, and what consumers answer.
+
+namespace cafmq::producing {
+
+/// A reminder to itself: some broker has rested.
+struct ask_again {};
+
+} // namespace cafmq::producing
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::producing::ask_again)
+
+namespace cafmq::producing {
+
+/// How often deadlines are looked at.
+inline constexpr std::chrono::milliseconds tick_interval{50};
+/// A group is joined again after this, where a broker was not its name's master.
+inline constexpr std::chrono::milliseconds wait_for_master{1'000};
+
+using inbox = extended_handle<producer_handle, void(topic_view), void(producer_tick),
+                              void(producer_heartbeat), void(ask_again)>;
+
+struct producer_state;
+using producer_pointer = inbox::stateful_pointer<producer_state>;
+
+inline sent_message sent_message_of(const send_result& result) {
+  return {result.status(),
+          result.msg_id(),
+          result.offset_msg_id(),
+          result.queue(),
+          {result.queue_offset()}};
+}
+
+/// A view may come before the first answer of a name server: then it has neither queues nor a
+/// problem.
+inline bool is_answered(const topic_view& view) {
+  return view.problem != 0 || !view.write_queues.empty() || !view.read_queues.empty();
+}
+
+/// Its place in the group on one broker.
+struct membership {
+  caf::actor_addr link;
+  std::chrono::milliseconds heartbeat{0}; // as often as the broker wants to hear of it
+  std::chrono::steady_clock::time_point next_beat{};
+};
+
+struct producer_state {
+  static inline const char* name = "producer";
+
+  producer_pointer self = nullptr;
+  std::optional<producer_parts> parts;
+  std::optional<send_batcher> sends;
+  std::optional<transaction_endings> endings;
+  std::optional<open_requests> requests;
+  std::map<topic_name, std::string> clusters; // of topics that were asked
+  transaction_checker_handle checker;         // an actor that knows how transactions have ended
+  bool has_answers = false;
+  std::optional<outage_watch> outages;
+  bool pump_is_due = false;
+  std::optional<std::chrono::steady_clock::time_point> wake_at; // the earliest reminder
+  std::map<broker_name, membership> joined;                     // brokers that know this member
+  std::set<broker_name> replaced; // where another client has taken its place
+  std::map<topic_name, std::vector<caf::typed_response_promise<writable_queues>>> queue_questions;
+  std::vector<caf::typed_response_promise<producer_closed>> closers; // not empty: it is closing
+
+  auto now() const { return self->clock().now(); }
+
+  // -- sends ----------------------------------------------------------------------------------
+  void accept(outgoing_run run) {
+    if (!closers.empty())
+      sends->refuse(
+        std::move(run),
+        make_error(errc::client_closed, "the producer is being closed and takes no more messages"));
+    else
+      sends->accept(std::move(run), now());
+  }
+
+  void drain() {
+    pump_is_due = false;
+    for (auto& run : parts->outbox.take())
+      accept(std::move(run));
+    for (auto& ending : parts->transactions.take())
+      endings->accept(std::move(ending), now());
+    pump();
+  }
+
+  /// `convert` makes the reply of a stored outcome.
+  template <class Reply, class Convert>
+  caf::result<Reply> send_for_actor(caf::expected<outgoing_run> encoded, const std::string& key,
+                                    const message_queue& queue, Convert convert) {
+    if (!encoded) return encoded.error();
+    auto promise = self->template make_response_promise<Reply>();
+    auto& send = encoded->sends.front();
+    if (!key.empty() || !queue.broker.value.empty())
+      send.choice = std::make_unique<queue_choice>(queue_choice{queue, {}, key});
+    send.done = [promise, convert](const send_outcome& outcome) mutable {
+      if (outcome.stored())
+        promise.deliver(convert(outcome));
+      else
+        promise.deliver(outcome.failure());
+    };
+    accept(std::move(*encoded));
+    pump_soon();
+    return promise;
+  }
+
+  caf::expected<outgoing_run> encode(const send_message& request) {
+    if (request.half)
+      if (auto checked = parts->encoder.prepare_half(request.content); !checked)
+        return checked.error();
+    auto encoded = parts->encoder.encode(request.content, parts->clock());
+    if (encoded) encoded->sends.front().half = request.half;
+    return encoded;
+  }
+
+  void send_once(const message& content) {
+    auto encoded = parts->encoder.encode(content, parts->clock());
+    if (!encoded) return log::warn("oneway-dropped", sentence(encoded.error()));
+    encoded->sends.front().mode = send_mode::oneway;
+    accept(std::move(*encoded));
+    pump_soon();
+  }
+
+  /// Sends of other actors that wait in the mailbox travel together.
+  void pump_soon() {
+    if (!std::exchange(pump_is_due, true)) self->send(self, drain_outbox{});
+  }
+
+  /// Asks for the views of new topics, and sends what can be sent.
+  void pump() {
+    for (const auto& topic : sends->take_new_topics())
+      self->send(parts->client, watch_topic{topic, true});
+    for (const auto& topic : sends->take_doubted_topics())
+      self->send(parts->client, refresh_topic{topic});
+    for (auto& batch : sends->take_batches())
+      transmit(batch);
+    if (!endings->idle())
+      for (auto& request : endings->take_requests(sends->brokers()))
+        transmit(request);
+    settle();
+    watch_rests();
+    if (!closers.empty() && is_idle()) finish_closing();
+  }
+
+  bool is_idle() const { return sends->idle() && endings->idle() && requests->idle(); }
+
+  /// A change of masters takes less time than a tick.
+  void watch_rests() {
+    const auto next = sends->next_wake();
+    if (!next || (wake_at && *wake_at <= *next)) return;
+    wake_at = next;
+    self->delayed_send(self, std::max<caf::timespan>(*next - now(), caf::timespan{0}), ask_again{});
+  }
+
+  void wake() {
+    wake_at.reset();
+    sends->wake(now());
+    pump();
+  }
+
+  void settle() {
+    const auto freed = sends->take_freed_room();
+    parts->outbox.settle(freed.messages, freed.bytes);
+  }
+
+  /// A dead remote never answers: the batcher's deadlines and the loss of the link end what stays
+  /// open.
+  void transmit(send_batcher::batch& batch) {
+    auto number = batch.number;
+    self->request(batch.broker, caf::infinite, std::move(batch.request))
+      .then(
+        [=, this](const send_receipt& receipt) {
+          sends->succeeded(number, receipt);
+          pump();
+        },
+        [=, this](const caf::error& why) {
+          sends->failed(number, why, now());
+          pump();
+        });
+  }
+
+  // -- transactions and requests: producer_answers_actor.cpp ------------------------------------
+  void transmit(transaction_endings::request& request);
+  caf::result<transaction_ended> end(const end_transaction& wanted);
+  void begin_to_answer(const answer_checks& from);
+  void check(const check_transactions& request);
+  void ask(transaction_question question);
+  caf::result<received_reply> ask_consumers(const send_request& wanted);
+  void send(const send_request& wanted, const std::string& cluster,
+            caf::typed_response_promise<received_reply> promise);
+
+  // -- routes and groups ----------------------------------------------------------------------
+  void show(const topic_view& view) {
+    if (view.topic.value != half_topic) watch_outages(view);
+    sends->show(view, now());
+    if (is_answered(view))
+      if (auto asked = queue_questions.extract(view.topic); !asked.empty())
+        for (auto& promise : asked.mapped())
+          answer_queues(promise, view);
+    join_new_brokers();
+    pump();
+  }
+
+  void watch_outages(const topic_view& view) {
+    const bool was_returning = outages->is_returning();
+    outages->show(view, now());
+    if (!was_returning && outages->is_returning())
+      outages->add_waiting({view.topic, {}, {}}, sends->messages());
+  }
+
+  void join(const broker_name& broker, const broker_handle& handle) {
+    beat_later(joined[broker]);
+    self
+      ->request(handle, caf::infinite,
+                join_producer_group{{parts->config.producer_group}, parts->id, has_answers})
+      .then(
+        [=, this](const group_joined& answer) {
+          auto known = joined.find(broker);
+          if (known == joined.end()) return;
+          auto wanted = answer.heartbeat.count() > 0 ? answer.heartbeat : parts->heartbeat_interval;
+          if (std::exchange(known->second.heartbeat, wanted) != wanted) beat_later(known->second);
+        },
+        [=, this](const caf::error& why) {
+          if (code_of(why) != errc::is_slave)
+            return log::warn("producer-group-refused", sentence(why));
+          auto known = joined.find(broker); // there will be another master, or it will be one
+          if (known == joined.end()) return;
+          known->second.next_beat = now() + wait_for_master;
+          self->delayed_send(self, wait_for_master, producer_heartbeat{});
+        });
+  }
+
+  void beat_later(membership& of) {
+    of.next_beat = now() + of.heartbeat;
+    self->delayed_send(self, of.heartbeat, producer_heartbeat{});
+  }
+
+  void join_new_brokers() {
+    auto brokers = sends->brokers();
+    std::erase_if(joined, [&](const auto& known) {
+      auto broker = brokers.find(known.first);
+      return broker == brokers.end() || broker->second.address() != known.second.link;
+    });
+    for (const auto& [broker, handle] : brokers)
+      if (replaced.count(broker) == 0
+          && joined.try_emplace(broker, membership{handle.address(), parts->heartbeat_interval})
+               .second)
+        join(broker, handle);
+  }
+
+  void heartbeat() {
+    for (const auto& [broker, handle] : sends->brokers())
+      if (auto known = joined.find(broker);
+          known != joined.end() && known->second.next_beat <= now())
+        join(broker, handle);
+  }
+
+  /// Joining again would take the place back, and the two would go on like that for ever. A
+  /// producer needs no place in the group to send.
+  void give_way(const member_replaced& news) {
+    joined.erase(news.broker);
+    if (!replaced.insert(news.broker).second) return;
+    log::warn("member-replaced", "another client with the name ", parts->id,
+              " has joined producer group ", news.group, " on broker ", news.broker,
+              ", so this one is not listed there any more; it goes on sending. Give each client an "
+              "instanceName of its own");
+  }
+
+  void answer_queues(caf::typed_response_promise<writable_queues>& promise,
+                     const topic_view& view) {
+    if (view.write_queues.empty() && view.problem != 0)
+      promise.deliver(make_error(static_cast<errc>(view.problem), view.problem_sentence));
+    else
+      promise.deliver(writable_queues{view.write_queues});
+  }
+
+  caf::result<writable_queues> queues_of(const topic_name& topic) {
+    auto promise = self->make_response_promise<writable_queues>();
+    if (const auto* view = sends->view(topic); view != nullptr && is_answered(*view)) {
+      answer_queues(promise, *view);
+    } else {
+      queue_questions[topic].push_back(promise);
+      self->send(parts->client, watch_topic{topic, true});
+    }
+    return promise;
+  }
+
+  // -- the end --------------------------------------------------------------------------------
+  caf::result<producer_closed> close() {
+    auto promise = self->make_response_promise<producer_closed>();
+    drain();
+    closers.push_back(promise);
+    if (is_idle()) finish_closing();
+    return promise;
+  }
+
+  void finish_closing() {
+    for (const auto& [broker, handle] : sends->brokers())
+      if (joined.count(broker) > 0)
+        self
+          ->request(handle, caf::infinite,
+                    leave_producer_group{{parts->config.producer_group}, parts->id})
+          .then([](const group_left&) {}, [](const caf::error&) {});
+    give_up_questions();
+    answer_closers(0);
+    self->quit();
+  }
+
+  void answer_closers(std::int32_t unfinished) {
+    for (auto& promise : std::exchange(closers, {}))
+      promise.deliver(producer_closed{unfinished});
+  }
+
+  void give_up_questions() {
+    for (auto& [topic, promises] : std::exchange(queue_questions, {}))
+      for (auto& promise : promises)
+        promise.deliver(make_error(errc::client_closed, "the producer was closed"));
+  }
+
+  void tick() {
+    sends->expire(now());
+    endings->tick(now());
+    requests->expire(now());
+    if (now() >= outages->next_tick())
+      for (const auto& event : outages->tick(now()))
+        parts->tell(event);
+    pump();
+  }
+
+  void stop(caf::error why) {
+    for (auto& run : parts->outbox.take())
+      sends->refuse(std::move(run), make_error(errc::client_closed, "the producer was closed"));
+    auto unfinished = sends->abandon();
+    endings->abandon();
+    requests->abandon();
+    settle();
+    give_up_questions();
+    answer_closers(unfinished);
+    self->quit(std::move(why));
+  }
+};
+
+} // namespace cafmq::producing

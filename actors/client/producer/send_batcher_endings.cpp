@@ -1,0 +1,370 @@
+#include <algorithm>
+
+#include "actors/client/producer/send_batcher.hpp"
+
+namespace cafmq {
+
+// What becomes of sends whose request has ended, or whose time is up.
+
+void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) {
+  auto landed = land(number);
+  if (!landed) return;
+  heard_from(*landed->to->broker);
+  found_master(*landed->to->broker);
+  auto first = receipt;
+  auto where = landed->to->where;
+  if (where && receipt.queue.value >= 0) { // the broker has chosen another one
+    auto chosen = std::make_shared<sent_to>(*where);
+    chosen->queue.id = receipt.queue;
+    where = std::move(chosen);
+  }
+  auto records = landed->content.drafts.span();
+  for (auto& send : landed->content.sends) {
+    if (!send.gone) {
+      count_end(send);
+      if (send.done) send.done(send_outcome{first, where, records.first(send.bytes)});
+    }
+    records = records.subspan(send.bytes);
+    first.first_offset = first.first_offset + send.count;
+    first.first_position = first.first_position + static_cast<std::int64_t>(send.bytes);
+  }
+}
+
+void send_batcher::failed(std::uint64_t number, const caf::error& why, time_point now) {
+  auto landed = land(number);
+  if (!landed) return;
+  if (leaves_doubt(why)) {
+    landed->to->rests = true; // the link is about to be lost
+    return keep_in_doubt(std::move(*landed), now);
+  }
+  heard_from(*landed->to->broker);
+  auto code = code_of(why);
+  if (code == errc::is_slave) return turned_away(std::move(*landed), now);
+  found_master(*landed->to->broker);
+  if (code == errc::topic_not_exist || code == errc::no_permission
+      || code == errc::invalid_parameter)
+    doubt(landed->to->queue.topic, refresh_interval, now);
+  if (code == errc::message_illegal && landed->content.sends.size() > 1)
+    try_alone(std::move(*landed));
+  else
+    refused(std::move(*landed), why, now);
+}
+
+// -- no answer ----------------------------------------------------------------------------------
+
+/// Nobody will say whether these sends are stored. They wait to be repeated, one-way sends
+/// excepted.
+void send_batcher::keep_in_doubt(flight landed, time_point now) {
+  auto& to = *landed.to;
+  auto& content = landed.content;
+  content.take_if([](const outgoing& send) { return send.mode == send_mode::oneway; },
+                  [&](outgoing send, std::span<const std::uint8_t>) {
+                    finish(send, make_error(errc::outcome_unknown));
+                  });
+  if (content.open == 0) return;
+  for (auto& send : content.sends)
+    send.in_doubt = true;
+  if (!content.lost_at) content.lost_at = now;
+  wake_by(now + return_wait);
+  repeat_first(to, std::move(content));
+}
+
+/// In front of the rest of the request that it was part of.
+void send_batcher::repeat_first(lane& to, parcel content) {
+  auto place = std::lower_bound(
+    to.again.begin(), to.again.end(), content.number,
+    [](const parcel& before, std::uint64_t number) { return before.number < number; });
+  to.again.insert(place, std::move(content));
+  list(to);
+}
+
+/// Sends to a broker that stays away, or silent, go to one that answers. Those whose queue was
+/// chosen stay.
+void send_batcher::leave_for_others(lane& from, parcel& what, bool may_be_stored) {
+  auto is_free = [=](const outgoing& send) {
+    return send.choice == nullptr && !(may_be_stored && send.mode == send_mode::oneway);
+  };
+  auto waits = [&](const outgoing& send) { return !send.gone && is_free(send); };
+  if (std::none_of(what.sends.begin(), what.sends.end(), waits)) return;
+  auto* next = next_lane(*from.topic, from.queue.broker, reach::others_that_answer);
+  if (next == nullptr) return;
+  gathering leaving;
+  what.take_if(is_free, [&](outgoing send, std::span<const std::uint8_t> records) {
+    send.in_doubt = send.in_doubt || may_be_stored;
+    leaving.add(std::move(send), records);
+  });
+  next->sends.add_first(std::move(leaving));
+  list(*next);
+}
+
+// -- refusals -----------------------------------------------------------------------------------
+
+/// A broker has stored nothing of a request. Its sends take other queues, unless their caller chose
+/// the queue, the answer is final, they were refused often enough, or time is up.
+void send_batcher::refused(flight landed, const caf::error& why, time_point now) {
+  auto& from = *landed.to;
+  const auto code = code_of(why);
+  if (landed.content.lost_at && is_passing(code)) { // the first attempt may be stored all the same
+    from.rests = true;
+    return keep_in_doubt(std::move(landed), now);
+  }
+  const bool takes_none = code == errc::service_not_available;
+  auto is_final = [&](const outgoing& send) {
+    return send.refusals >= attempts_max(send.mode, config_) || send.deadline <= now
+           || (send.choice && !takes_none) || !is_retriable_answer(code, send.mode);
+  };
+  gathering staying, leaving;
+  landed.content.take_all([&](outgoing send, std::span<const std::uint8_t> records) {
+    ++send.refusals;
+    if (is_final(send))
+      finish(send, why);
+    else
+      (send.choice ? staying : leaving).add(std::move(send), records);
+  });
+  // A broker that is stopping will be back: better wait for it than ask its other queues.
+  if (!leaving.sends.empty())
+    go_on(from, std::move(leaving), takes_none ? reach::others_that_answer : reach::any);
+  if (staying.sends.empty()) return;
+  from.rests = true;
+  from.sends.add_first(std::move(staying));
+  list(from);
+}
+
+/// Whoever was asked is not the master of its name, and has stored nothing. Other brokers take the
+/// sends, also those that gather for this one; where there are none they wait for the new master.
+void send_batcher::turned_away(flight landed, time_point now) {
+  auto& from = *landed.to;
+  auto& broker = *from.broker;
+  doubt(from.queue.topic, hurried_refresh_interval, now);
+  broker.is_slave = true;
+  if (!broker.rests_until) broker.rests_until = now + master_wait;
+  wake_by(*broker.rests_until);
+  // The first attempt may be stored all the same, and the new master finds it then.
+  if (!landed.content.lost_at) leave_for_others(from, landed.content, false);
+  if (landed.content.open > 0) repeat_first(from, std::move(landed.content));
+  for (auto* one : std::vector<lane*>{watched_})
+    if (one->broker == &broker) leave_lane(*one);
+}
+
+/// Sends that may take any queue go to brokers that answer, if there are any.
+void send_batcher::leave_lane(lane& of) {
+  if (of.sends.empty()
+      || next_lane(*of.topic, of.queue.broker, reach::others_that_answer) == nullptr)
+    return;
+  of.sends.take_unless([](const outgoing& send) { return send.choice != nullptr; },
+                       [&](outgoing send, std::span<const std::uint8_t> records) {
+                         gather(*lane_to_fill(*of.topic), std::move(send), records);
+                       });
+}
+
+/// Refused sends go to the next queue within reach; where there is none, back to their own after a
+/// rest.
+void send_batcher::go_on(lane& from, gathering sends, reach how) {
+  auto* next = next_lane(*from.topic, from.queue.broker, how);
+  if (next == nullptr) {
+    next = &from;
+    from.rests = true;
+  }
+  next->sends.add_first(std::move(sends));
+  list(*next);
+}
+
+/// One bad send must not harm those that travelled with it: each is sent by itself, in order.
+void send_batcher::try_alone(flight landed) {
+  auto& to = *landed.to;
+  auto singles = std::move(landed.content).split(1);
+  if (!singles.empty() && singles.front().lost_at) {
+    to.again.insert(to.again.begin(), std::make_move_iterator(singles.begin()),
+                    std::make_move_iterator(singles.end()));
+  } else {
+    for (auto single = singles.rbegin(); single != singles.rend(); ++single)
+      single->take_all([&](outgoing send, std::span<const std::uint8_t> records) {
+        send.alone = true;
+        gathering alone;
+        alone.add(std::move(send), records);
+        to.sends.add_first(std::move(alone));
+      });
+  }
+  list(to);
+}
+
+void send_batcher::doubt(const topic_name& name, std::chrono::milliseconds interval,
+                         time_point now) {
+  auto& topic = topics_.at(name);
+  if (topic.refreshed && now < *topic.refreshed + interval) return;
+  topic.refreshed = now;
+  doubted_topics_.push_back(name);
+}
+
+// -- time ---------------------------------------------------------------------------------------
+
+void send_batcher::expire(time_point now) {
+  auto is_late = [&](const held_send& held) { return held.send.deadline <= now; };
+  for (auto& [name, topic] : topics_) {
+    for (auto& held : topic.unrouted)
+      if (is_late(held)) finish_late(held.send, topic);
+    std::erase_if(topic.unrouted, is_late);
+  }
+  expire_flights(now);
+  find_silent_brokers(now);
+  for (auto* one : std::exchange(watched_, {})) {
+    one->watched = false;
+    expire_lane(*one, now);
+    one->rests = false;
+    list(*one);
+  }
+  last_look_ = now;
+}
+
+void send_batcher::wake(time_point now) {
+  next_wake_.reset();
+  for (auto& [name, broker] : windows_) {
+    if (!broker.rests_until) continue;
+    if (*broker.rests_until <= now)
+      broker.rests_until.reset();
+    else
+      wake_by(*broker.rests_until);
+  }
+  for (auto* one : std::vector<lane*>{watched_}) {
+    leave_when_away(*one, now);
+    list(*one);
+  }
+}
+
+/// What a broker may have stored that is away goes to another one, when it had time to return.
+void send_batcher::leave_when_away(lane& of, time_point now) {
+  if (of.link && !of.rests && of.broker->is_ready()) return;
+  const auto patience = of.link && of.broker->is_slave ? new_master_wait : return_wait;
+  for (auto& what : of.again) {
+    if (what.lost_at && now - *what.lost_at < patience)
+      wake_by(*what.lost_at + patience);
+    else
+      leave_for_others(of, what, what.lost_at.has_value());
+  }
+  std::erase_if(of.again, [](const parcel& what) { return what.open == 0; });
+}
+
+void send_batcher::expire_lane(lane& of, time_point now) {
+  if (of.sends.holds_late(now))
+    of.sends.take_unless(
+      [&](const outgoing& send) { return send.deadline > now; },
+      [&](outgoing send, std::span<const std::uint8_t>) { finish_late(send, *of.topic); });
+  for (auto& what : of.again)
+    what.take_if(
+      [&](const outgoing& send) { return send.deadline <= now; },
+      [&](outgoing send, std::span<const std::uint8_t>) { finish_late(send, *of.topic); });
+  std::erase_if(of.again, [](const parcel& what) { return what.open == 0; });
+  leave_when_away(of, now);
+  if (!of.broker->is_ready()) leave_lane(of);
+}
+
+void send_batcher::expire_flights(time_point now) {
+  std::vector<std::uint64_t> hopeless;
+  for (auto& [number, request] : flights_) {
+    auto& to = *request.to;
+    request.content.take_if([&](const outgoing& send) { return send.deadline <= now; },
+                            [&](outgoing send, std::span<const std::uint8_t>) {
+                              send.in_doubt = true;
+                              finish_late(send, *to.topic);
+                            });
+    if (request.content.open > 0) continue;
+    if (!request.hollow_since) {
+      request.hollow_since = now;
+      to.broker->silent = true;
+    } else if (now - *request.hollow_since >= hollow_request_max) {
+      hopeless.push_back(number);
+    }
+  }
+  for (auto number : hopeless)
+    land(number);
+}
+
+/// What is under way to a broker that has stopped answering goes to others where it may.
+void send_batcher::find_silent_brokers(time_point now) {
+  const auto silence_max = config_.send_msg_timeout / silent_part_of_timeout;
+  // After a halt of this process the answers may be here, but not read yet.
+  const bool was_halted = now - last_look_ >= silence_max / 2;
+  for (auto& [name, broker] : windows_) {
+    if (broker.in_flight == 0) continue;
+    if (!broker.unanswered_since || was_halted) broker.unanswered_since = now;
+    if (now - *broker.unanswered_since >= silence_max) broker.silent = true;
+  }
+  for (auto& [number, request] : flights_)
+    if (request.to->broker->silent) leave_for_others(*request.to, request.content, true);
+}
+
+// -- ends ---------------------------------------------------------------------------------------
+
+void send_batcher::count_end(const outgoing& send) {
+  --unfinished_;
+  messages_ -= send.count;
+  if (!send.holds_room) return;
+  freed_.messages += send.count;
+  freed_.bytes += send.bytes;
+}
+
+void send_batcher::finish(outgoing& send, caf::error why) {
+  count_end(send);
+  if (!send.done) return;
+  if (send.in_doubt && code_of(why) != errc::outcome_unknown)
+    why = make_error(errc::outcome_unknown,
+                     sentence(why)
+                       + "; an earlier attempt got no answer, so the message may or may "
+                         "not be stored");
+  send.done(send_outcome{std::move(why)});
+}
+
+void send_batcher::finish_late(outgoing& send, const topic_state& topic) {
+  finish(send, late_error(topic.name, topic.view ? &*topic.view : nullptr, send.in_doubt,
+                          config_.send_msg_timeout));
+}
+
+void send_batcher::refuse(outgoing_run run, const caf::error& why) {
+  unfinished_ += static_cast<std::int64_t>(run.sends.size());
+  for (auto& send : run.sends) {
+    messages_ += send.count;
+    finish(send, why);
+  }
+}
+
+std::int32_t send_batcher::abandon() {
+  auto given_up = static_cast<std::int32_t>(unfinished_);
+  auto closed =
+    make_error(errc::client_closed, "the producer was closed before the message was acknowledged");
+  auto end = [&](outgoing send, std::span<const std::uint8_t>) { finish(send, closed); };
+  for (auto& [number, request] : std::exchange(flights_, {})) {
+    for (auto& send : request.content.sends)
+      send.in_doubt = true;
+    request.content.take_all(end);
+  }
+  for (auto* one : std::exchange(watched_, {})) {
+    for (auto& what : std::exchange(one->again, {}))
+      what.take_all(end);
+    one->sends.take_unless([](const outgoing&) { return false; }, end);
+  }
+  for (auto& [name, topic] : topics_)
+    for (auto& held : std::exchange(topic.unrouted, {}))
+      finish(held.send, closed);
+  return given_up;
+}
+
+caf::error late_error(const topic_name& topic, const topic_view* view, bool in_doubt,
+                      std::chrono::milliseconds timeout) {
+  auto within = " within " + std::to_string(timeout.count()) + " ms (sendMsgTimeout)";
+  if (in_doubt)
+    return make_error(errc::outcome_unknown, "no answer to a send to topic " + topic.value + within
+                                               + "; the message may or may not be stored");
+  if (view != nullptr && view->problem != 0)
+    return make_error(static_cast<errc>(view->problem), view->problem_sentence);
+  if (view != nullptr && !view->write_queues.empty())
+    return make_error(errc::broker_not_exist, "no broker of topic " + topic.value + " took a send"
+                                                + within + "; the message is not stored");
+  if (view != nullptr && !view->read_queues.empty())
+    return make_error(errc::no_permission,
+                      "topic " + topic.value
+                        + " has no queue that may be written; change its perm or writeQueueNums");
+  return make_error(errc::no_name_server,
+                    "no name server has answered where topic " + topic.value + " is served");
+}
+
+} // namespace cafmq

@@ -1,0 +1,285 @@
+#include "actors/client/remoting/remote_broker_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <chrono>
+
+#include "actors/client/remoting/remote_broker_state_actor.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/remoting/request_fields.hpp"
+
+namespace cafmq::remote {
+
+using remoting::command;
+using remoting::request_code;
+using remoting::request_fields;
+
+void tell(remote_pointer self, call what) {
+  self->send(self->state.line, frames_to_send{self->state.calls->tell(std::move(what))});
+}
+
+void ask(remote_pointer self, call what, remote_calls::reader then) {
+  self->send(self->state.line,
+             frames_to_send{self->state.calls->ask(std::move(what), std::move(then))});
+}
+
+namespace {
+
+/// How often members look who else is there (RocketMQ: RebalanceService.java).
+constexpr std::chrono::seconds between_looks{20};
+
+/// Collects the answers to several requests, and answers with the first problem or `reply`.
+template <class Reply>
+class answers_to_all {
+public:
+  answers_to_all(caf::typed_response_promise<Reply> promise, std::size_t count, Reply reply)
+      : promise_(std::move(promise)), open_(count), reply_(std::move(reply)) {}
+
+  Reply& reply() { return reply_; }
+  void finish_one(caf::error problem) {
+    if (problem && !problem_) problem_ = std::move(problem);
+    if (--open_ > 0) return;
+    problem_ ? promise_.deliver(std::move(problem_)) : promise_.deliver(std::move(reply_));
+  }
+
+private:
+  caf::typed_response_promise<Reply> promise_;
+  std::size_t open_;
+  Reply reply_;
+  caf::error problem_;
+};
+
+/// Makes all these requests; `take(i, answer, reply)` reads one answer.
+template <class Reply, class Take>
+caf::result<Reply> ask_all(remote_pointer self, std::vector<call> calls, Reply reply, Take take) {
+  if (calls.empty()) return reply;
+  auto promise = self->make_response_promise<Reply>();
+  const auto all = std::make_shared<answers_to_all<Reply>>(promise, calls.size(), std::move(reply));
+  for (std::size_t i = 0; i < calls.size(); ++i)
+    ask(self, std::move(calls[i]),
+        [=](const command& answer) { all->finish_one(take(i, answer, all->reply())); });
+  return promise;
+}
+
+caf::result<send_receipt> store(remote_pointer self, const send_batch& batch) {
+  const bool is_half = batch.half;
+  return ask_for<send_receipt>(self, call_of(batch), [=](const command& answer) {
+    auto receipt = receipt_in(answer);
+    if (receipt && is_half) self->state.halves[receipt->first_offset] = receipt->first_position;
+    return receipt;
+  });
+}
+
+caf::result<pulled_messages> pull(remote_pointer self, const pull_messages& letter) {
+  subscription wanted{letter.topic};
+  if (const auto known = self->state.consumers.find(letter.group);
+      known != self->state.consumers.end())
+    for (const auto& one : known->second.letter.subscriptions)
+      if (one.topic == letter.topic) wanted = one;
+  return ask_for<pulled_messages>(self, call_of(letter, wanted), pulled_in);
+}
+
+caf::result<queue_bounds> find_bounds(remote_pointer self, const get_queue_bounds& letter) {
+  const remoting::command_fields queue{{"topic", letter.topic.value},
+                                       {"queueId", std::to_string(letter.queue.value)}};
+  return ask_all<queue_bounds>(
+    self, {{request_code::get_min_offset, queue}, {request_code::get_max_offset, queue}}, {},
+    [](std::size_t i, const command& answer, queue_bounds& bounds) -> caf::error {
+      const auto offset = offset_in(answer);
+      if (!offset) return offset.error();
+      (i == 0 ? bounds.min : bounds.max) = *offset;
+      return {};
+    });
+}
+
+caf::result<committed_offsets> find_offsets(remote_pointer self, const fetch_offsets& letter) {
+  std::vector<call> calls;
+  committed_offsets found;
+  for (const auto& queue : letter.queues) {
+    calls.push_back(call_of(letter.group, queue));
+    found.positions.push_back({queue, no_offset});
+  }
+  return ask_all<committed_offsets>(
+    self, std::move(calls), std::move(found),
+    [](std::size_t i, const command& answer, committed_offsets& all) -> caf::error {
+      const auto offset = offset_in(answer);
+      if (!offset) return offset.error();
+      all.positions[i].offset = *offset;
+      return {};
+    });
+}
+
+caf::result<offsets_committed> commit(remote_pointer self, const commit_offsets& letter) {
+  std::vector<call> calls;
+  for (const auto& position : letter.positions)
+    calls.push_back(call_of(letter.group, position));
+  return ask_all<offsets_committed>(
+    self, std::move(calls), {},
+    [](std::size_t, const command& answer, offsets_committed&) { return error_in(answer); });
+}
+
+caf::result<send_receipt> give_back(remote_pointer self, const return_messages& letter) {
+  return ask_all<send_receipt>(
+    self, calls_of(letter), {},
+    [](std::size_t, const command& answer, send_receipt&) { return error_in(answer); });
+}
+
+caf::result<found_offset> find_time(remote_pointer self, const search_offset& letter) {
+  return ask_for<found_offset>(self,
+                               {request_code::search_offset_by_timestamp,
+                                {{"topic", letter.topic.value},
+                                 {"queueId", std::to_string(letter.queue.value)},
+                                 {"timestamp", std::to_string(letter.timestamp)}}},
+                               [](const command& answer) -> caf::expected<found_offset> {
+                                 const auto offset = offset_in(answer);
+                                 if (!offset) return offset.error();
+                                 return found_offset{*offset};
+                               });
+}
+
+caf::result<locked_queues> lock(remote_pointer self, const lock_queues& letter) {
+  return ask_for<locked_queues>(self,
+                                call_for_locks(request_code::lock_queues, letter.group,
+                                               letter.client, letter.queues, self->state.broker),
+                                [](const command& answer) -> caf::expected<locked_queues> {
+                                  if (auto refused = error_in(answer)) return refused;
+                                  return locked_queues{locks_in(answer)};
+                                });
+}
+
+/// Brokers never answer these.
+caf::result<transactions_ended> end(remote_pointer self, const end_transactions& letter) {
+  constexpr const char* unknown = "0";
+  constexpr const char* commits = "8";
+  constexpr const char* rolls_back = "12";
+  transactions_ended result;
+  for (const auto& decision : letter.decisions) {
+    const auto known = self->state.halves.extract(decision.half);
+    const auto position = known.empty() ? log_position{0} : known.mapped();
+    const auto commits_it = decision.state == transaction_state::commit;
+    const auto is_open = decision.state == transaction_state::unknown;
+    tell(self, {request_code::end_transaction,
+                {{"producerGroup", letter.producer_group.value},
+                 {"tranStateTableOffset", std::to_string(decision.half.value)},
+                 {"commitLogOffset", std::to_string(position.value)},
+                 {"commitOrRollback", is_open      ? unknown
+                                      : commits_it ? commits
+                                                   : rolls_back},
+                 {"fromTransactionCheck", "false"},
+                 {"msgId", decision.unique_key},
+                 {"transactionId", decision.unique_key}}});
+    result.ends.push_back(is_open      ? transaction_end::open
+                          : commits_it ? transaction_end::committed
+                                       : transaction_end::rolled_back);
+  }
+  return result;
+}
+
+/// How has this transaction ended? The broker asks any member of the group.
+void pass_check(remote_pointer self, const command& question) {
+  request_fields fields{question};
+  const queue_offset half{fields.number("tranStateTableOffset")};
+  const log_position position{fields.number("commitLogOffset")};
+  if (fields.problem()) return;
+  const byte_block record{{question.body.begin(), question.body.end()}};
+  const auto found = check_record(record.span());
+  if (found.kind != record_kind::valid) return;
+  const group_name group{
+    std::string{find_property(found.record.properties, property::reply_to_group)}};
+  const auto member = self->state.producers.find(group);
+  if (member == self->state.producers.end()) return;
+  self->state.halves[half] = position;
+  self->send(member->second, check_transactions{group, self->state.broker, {half}, record});
+}
+
+void serve(remote_pointer self, const command& question) {
+  switch (static_cast<request_code>(question.code)) {
+    case request_code::members_changed: return rebalance_all(self);
+    case request_code::check_transaction_state: return pass_check(self, question);
+    default: break; // tools ask, which then say that nobody answers
+  }
+}
+
+/// What only the native link can.
+template <class Reply, class Request>
+auto refuses(const char* what) {
+  return [=](const Request&) -> caf::result<Reply> {
+    return make_error(errc::not_supported,
+                      std::string{what} + " needs the native link (client.protocol=CAFMQ)");
+  };
+}
+
+broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
+  make_safe(self);
+  auto& state = self->state;
+  state.calls.emplace(parts.who);
+  state.line = parts.line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
+  state.parts.emplace(std::move(parts));
+  self->monitor(state.line);
+  self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
+  self->delayed_send(self, between_looks, look_at_groups{});
+  return {
+    [=](const send_batch& letter) { return store(self, letter); },
+    [=](const send_oneway& letter) { tell(self, call_of(letter.batch)); },
+    [=](const pull_messages& letter) { return pull(self, letter); },
+    [=](const return_messages& letter) { return give_back(self, letter); },
+    refuses<offsets_committed, reset_offsets>("moving a group"),
+    [=](const get_queue_bounds& letter) { return find_bounds(self, letter); },
+    [=](const search_offset& letter) { return find_time(self, letter); },
+    [=](const join_consumer_group& letter) { return join(self, letter); },
+    [=](const leave_consumer_group& letter) { return leave(self, letter); },
+    [=](const release_queues& letter) { release(self, letter); },
+    [=](const commit_offsets& letter) { return commit(self, letter); },
+    [=](const fetch_offsets& letter) { return find_offsets(self, letter); },
+    [=](const lock_queues& letter) { return lock(self, letter); },
+    [=](const unlock_queues& letter) {
+      tell(self, call_for_locks(request_code::unlock_queues, letter.group,
+                                self->state.parts->client, letter.queues, self->state.broker));
+    },
+    [=](const join_producer_group& letter) { return join(self, letter); },
+    [=](const leave_producer_group& letter) { return leave(self, letter); },
+    refuses<topic_changed, update_topic>("a change of topics"),
+    refuses<topic_deleted, delete_topic>("a change of topics"),
+    refuses<topic_configs, get_topic_configs>("a look at topics"),
+    refuses<topic_stats, get_topic_stats>("a look at topics"),
+    refuses<group_list, list_groups>("a look at groups"),
+    refuses<group_updated, update_group>("a change of groups"),
+    [=](const end_transactions& letter) { return end(self, letter); },
+    refuses<open_transactions, list_transactions>("a look at transactions"),
+    refuses<group_description, describe_group>("a look at groups"),
+    refuses<group_deleted, delete_group>("a change of groups"),
+    refuses<found_messages, view_message>("a look at stored messages"),
+    refuses<found_messages, query_messages>("a look at stored messages"),
+    refuses<message_recalled, recall_message>("recalling a message"),
+    refuses<broker_status, get_broker_status>("a look at brokers"),
+    refuses<broker_traffic, get_traffic>("a look at brokers"),
+    refuses<broker_settings, get_settings>("a look at brokers"),
+    refuses<access_answer, access_request>("a look at users"),
+    refuses<followed_log, follow_log>("replication"),
+    refuses<log_piece, copy_log>("replication"),
+    refuses<log_piece, get_records>("replication"),
+    refuses<metadata_copy, copy_metadata>("replication"),
+    refuses<acting_ended, end_acting>("replication"),
+    refuses<groups_returned, return_groups>("replication"),
+    refuses<popped_messages, pop_messages>("popping"),
+    refuses<popped_settled, settle_popped>("popping"),
+    [=](const frames_received& news) {
+      if (!self->state.calls->take(news, [=](const command& asked) { serve(self, asked); }))
+        self->quit();
+    },
+    [=](look_at_groups look) {
+      rebalance_all(self);
+      self->delayed_send(self, between_looks, look);
+    },
+  };
+}
+
+} // namespace
+
+broker_handle spawn_remote_broker(caf::actor_system& system, remote_broker_parts parts) {
+  return caf::actor_cast<broker_handle>(system.spawn(remote_broker, std::move(parts)));
+}
+
+} // namespace cafmq::remote

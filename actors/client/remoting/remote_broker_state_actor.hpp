@@ -1,0 +1,78 @@
+#pragma once
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "actors/client/remoting/remote_broker_actor.hpp"
+#include "actors/client/remoting/remote_requests.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::remote {
+
+/// A reminder to itself: who is in the groups now?
+struct look_at_groups {};
+
+} // namespace cafmq::remote
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::look_at_groups)
+
+namespace cafmq::remote {
+
+using broker_inbox = extended_handle<broker_handle, void(frames_received), void(look_at_groups)>;
+
+/// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
+/// remote_groups_actor.cpp what members of groups do.
+struct remote_broker_state {
+  static inline const char* name = "remote_broker";
+
+  struct member {
+    join_consumer_group letter;
+    group_member_handle handle;
+    std::int64_t revision = 0;
+    std::vector<local_queue> queues; ///< that it was given
+  };
+
+  std::optional<remote_broker_parts> parts;
+  std::optional<remote_calls> calls;
+  line_handle line;
+  broker_name broker; ///< as the routes call it; empty: not known yet
+  std::map<group_name, member> consumers;
+  std::map<group_name, producer_member_handle> producers;
+  /// Half messages by their offsets: where they lie in the log.
+  std::map<queue_offset, log_position> halves;
+};
+
+using remote_pointer = broker_inbox::stateful_pointer<remote_broker_state>;
+
+void tell(remote_pointer self, call what);
+/// `then` gets the answer.
+void ask(remote_pointer self, call what, remote_calls::reader then);
+
+/// Delivers what `read` makes of the answer, or why there is none.
+template <class Reply, class Read>
+caf::result<Reply> ask_for(remote_pointer self, call what, Read read) {
+  auto promise = self->make_response_promise<Reply>();
+  ask(self, std::move(what), [=](const remoting::command& answer) mutable {
+    caf::expected<Reply> found = read(answer);
+    found ? promise.deliver(std::move(*found)) : promise.deliver(std::move(found.error()));
+  });
+  return promise;
+}
+
+caf::result<group_joined> join(remote_pointer self, const join_consumer_group& letter);
+caf::result<group_joined> join(remote_pointer self, const join_producer_group& letter);
+caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& letter);
+caf::result<group_left> leave(remote_pointer self, const leave_producer_group& letter);
+void release(remote_pointer self, const release_queues& letter);
+/// Shares out the queues of a group anew.
+void rebalance(remote_pointer self, const group_name& group);
+void rebalance_all(remote_pointer self);
+
+} // namespace cafmq::remote

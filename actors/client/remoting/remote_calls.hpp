@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "actors/client/remoting/remote_line.hpp"
+#include "messages/remoting/command.hpp"
+
+namespace cafmq::remote {
+
+/// A request, ready to be sent.
+struct call {
+  remoting::request_code code{};
+  remoting::command_fields fields{};
+  std::string body{};
+};
+
+/// Requests to a server, and who waits for their answers.
+class remote_calls {
+public:
+  using reader = std::function<void(const remoting::command& answer)>;
+
+  explicit remote_calls(credentials who) : who_(std::move(who)) {}
+
+  /// The frame of a request. `then` gets the answer.
+  std::vector<char> ask(call what, reader then);
+  /// Nobody waits for an answer.
+  std::vector<char> tell(call what);
+
+  /// Reads what has come. The server may ask, too: `serve` gets that. False: it cannot be read.
+  bool take(const frames_received& news, const reader& serve);
+
+private:
+  std::vector<char> frame_of(call what, std::int32_t flag);
+
+  credentials who_;
+  remoting::command_reader reader_;
+  std::int32_t last_ = 0;
+  std::map<std::int32_t, reader> open_;
+};
+
+} // namespace cafmq::remote

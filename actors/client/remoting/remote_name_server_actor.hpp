@@ -1,0 +1,14 @@
+#pragma once
+
+#include <caf/actor_system.hpp>
+
+#include "actors/client/remoting/remote_line.hpp"
+
+namespace cafmq::remote {
+
+/// Stands for a name server that speaks RocketMQ's protocol, and ends with its connection. It has
+/// no news of its own: clients ask it for routes now and then.
+name_server_handle spawn_remote_name_server(caf::actor_system& system, const line_maker& line,
+                                            credentials who);
+
+} // namespace cafmq::remote

@@ -1,0 +1,201 @@
+#include "actors/client/remoting/remote_requests.hpp"
+
+#include <algorithm>
+
+#include "messages/codec/big_endian.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/message.hpp"
+#include "messages/remoting/client_bodies.hpp"
+#include "messages/remoting/request_fields.hpp"
+
+namespace cafmq::remote {
+
+using remoting::command;
+using remoting::request_code;
+using remoting::response_code;
+
+namespace {
+
+std::string text(std::int64_t number) { return std::to_string(number); }
+
+/// One of the messages in the body of a batch: size, magic, CRC, flag, body, properties.
+void append_part(std::string& out, const record_view& message) {
+  constexpr std::size_t fixed = 20;
+  const auto size = fixed + message.body.size() + 2 + message.properties.size();
+  std::array<std::uint8_t, fixed> head{};
+  store_big_endian(head.data(), static_cast<std::uint32_t>(size));
+  store_big_endian(head.data() + 12, message.flag);
+  store_big_endian(head.data() + 16, static_cast<std::uint32_t>(message.body.size()));
+  out.append(reinterpret_cast<const char*>(head.data()), head.size());
+  out += message.body;
+  std::array<std::uint8_t, 2> length{};
+  store_big_endian(length.data(), static_cast<std::uint16_t>(message.properties.size()));
+  out.append(reinterpret_cast<const char*>(length.data()), length.size());
+  out += message.properties;
+}
+
+std::string half_properties(std::string_view own, const group_name& group) {
+  std::string result{own};
+  append_property(result, "TRAN_MSG", "true");
+  append_property(result, property::reply_to_group, group.value); // the name is the same
+  return result;
+}
+
+} // namespace
+
+caf::error error_in(const command& answer) {
+  const auto code = static_cast<response_code>(answer.code);
+  if (code == response_code::success) return {};
+  return make_error(remoting::errc_of(code), std::string{answer.remark});
+}
+
+call call_of(const send_batch& batch) {
+  const auto first = check_record(batch.drafts.span()).record;
+  const bool is_batch = batch.count > 1;
+  call result{is_batch ? request_code::send_batch_message : request_code::send_message_v2,
+              {{"a", batch.producer_group.value},
+               {"b", batch.topic.value},
+               {"c", auto_create_topic_key},
+               {"d", "4"},
+               {"e", text(batch.queue.value)},
+               {"f", text(first.sys_flag | (batch.half ? sys_flag::transaction_prepared : 0))},
+               {"g", text(first.born_timestamp)},
+               {"h", text(first.flag)},
+               {"i", batch.half ? half_properties(first.properties, batch.producer_group)
+                                : std::string{is_batch ? "" : first.properties}},
+               {"j", text(first.reconsume_times)},
+               {"k", "false"},
+               {"m", is_batch ? "true" : "false"}}};
+  if (is_batch)
+    for_each_record(batch.drafts.span(),
+                    [&](const record_view& message) { append_part(result.body, message); });
+  else
+    result.body = first.body;
+  return result;
+}
+
+caf::expected<send_receipt> receipt_in(const command& answer) {
+  send_receipt receipt;
+  switch (static_cast<response_code>(answer.code)) {
+    case response_code::success: break;
+    case response_code::flush_disk_timeout: receipt.status = send_status::flush_disk_timeout; break;
+    case response_code::flush_slave_timeout:
+      receipt.status = send_status::flush_slave_timeout;
+      break;
+    case response_code::slave_not_available:
+      receipt.status = send_status::slave_not_available;
+      break;
+    default: return error_in(answer);
+  }
+  remoting::request_fields fields{answer};
+  receipt.first_offset.value = fields.number("queueOffset");
+  receipt.queue.value = fields.small_number("queueId");
+  const auto ids = fields.text("msgId");
+  if (fields.problem()) return fields.problem();
+  if (const auto place = parse_offset_message_id(ids.substr(0, ids.find(','))))
+    receipt.first_position = place->position;
+  return receipt;
+}
+
+call call_of(const pull_messages& pull, const subscription& wanted) {
+  constexpr int may_wait = 2, has_subscription = 4;
+  const bool is_condition = wanted.type == expression_type::sql92;
+  return {request_code::pull_message,
+          {{"consumerGroup", pull.group.value},
+           {"topic", pull.topic.value},
+           {"queueId", text(pull.queue.value)},
+           {"queueOffset", text(pull.from.value)},
+           {"maxMsgNums", text(pull.count_max)},
+           {"sysFlag", text(has_subscription | (pull.suspend.count() > 0 ? may_wait : 0))},
+           {"commitOffset", "0"},
+           {"suspendTimeoutMillis", text(pull.suspend.count())},
+           {"subscription", wanted.expression},
+           {"subVersion", text(wanted.version)},
+           {"expressionType", is_condition ? "SQL92" : "TAG"}}};
+}
+
+caf::expected<pulled_messages> pulled_in(const command& answer) {
+  pulled_messages result;
+  switch (static_cast<response_code>(answer.code)) {
+    case response_code::success: result.status = pull_status::found; break;
+    case response_code::pull_not_found: result.status = pull_status::no_new_message; break;
+    case response_code::pull_retry_immediately:
+      result.status = pull_status::no_matched_message;
+      break;
+    case response_code::pull_offset_moved: result.status = pull_status::offset_illegal; break;
+    default: return error_in(answer);
+  }
+  remoting::request_fields fields{answer};
+  result.next.value = fields.number("nextBeginOffset");
+  result.min.value = fields.number("minOffset");
+  result.max.value = fields.number("maxOffset");
+  if (fields.problem()) return fields.problem();
+  if (result.status != pull_status::found) return result;
+  result.records = byte_block{{answer.body.begin(), answer.body.end()}};
+  for_each_record(result.records.span(), [&](const record_view&) { ++result.count; });
+  return result;
+}
+
+std::vector<call> calls_of(const return_messages& returned) {
+  std::vector<call> result;
+  for_each_record(returned.records.span(), [&](const record_view& message) {
+    result.push_back(
+      {request_code::send_message_back,
+       {{"offset", text(message.position.value)},
+        {"group", returned.group.value},
+        {"delayLevel", text(returned.delay_level)},
+        {"originMsgId", offset_message_id(message.store_host, message.position)},
+        {"originTopic", std::string{message.topic}},
+        {"unitMode", "false"},
+        {"maxReconsumeTimes", text(returned.retries_max >= 0 ? returned.retries_max : 16)}}});
+  });
+  return result;
+}
+
+call heartbeat_of(const client_doings& doings) {
+  return {request_code::heart_beat,
+          {},
+          remoting::heartbeat_body(doings.client, doings.consumers, doings.producers)};
+}
+
+call call_of(const group_name& group, const queue_position& commit) {
+  return {request_code::update_consumer_offset,
+          {{"consumerGroup", group.value},
+           {"topic", commit.queue.topic.value},
+           {"queueId", text(commit.queue.id.value)},
+           {"commitOffset", text(commit.offset.value)}}};
+}
+
+call call_of(const group_name& group, const local_queue& queue) {
+  return {request_code::query_consumer_offset,
+          {{"consumerGroup", group.value},
+           {"topic", queue.topic.value},
+           {"queueId", text(queue.id.value)},
+           {"setZeroIfNotFound", "false"}}};
+}
+
+caf::expected<queue_offset> offset_in(const command& answer) {
+  if (static_cast<response_code>(answer.code) == response_code::query_not_found) return no_offset;
+  if (auto refused = error_in(answer)) return refused;
+  remoting::request_fields fields{answer};
+  const queue_offset result{fields.number("offset")};
+  if (fields.problem()) return fields.problem();
+  return result;
+}
+
+call call_for_locks(request_code code, const group_name& group, const client_id& client,
+                    const std::vector<local_queue>& queues, const broker_name& broker) {
+  return {code, {}, remoting::locks_body(group, client, queues, broker)};
+}
+
+std::vector<local_queue> locks_in(const command& answer) {
+  return remoting::read_locked(answer.body);
+}
+
+std::vector<client_id> members_in(const command& answer) {
+  return remoting::read_members(answer.body);
+}
+
+} // namespace cafmq::remote

@@ -1,0 +1,356 @@
+#include "actors/client/simple_consumer/simple_consumer_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_system.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <list>
+#include <map>
+#include <utility>
+
+#include "actors/client/simple_consumer/receive_course.hpp"
+#include "actors/rules/pop_rules.hpp"
+#include "actors/rules/subscription_expression.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::receiving {
+
+/// Reminders to itself: go on with what waits,
+struct look_again {};
+/// and tell the brokers that this member lives.
+struct beat {};
+
+} // namespace cafmq::receiving
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::receiving::look_again)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::receiving::beat)
+
+namespace cafmq {
+
+namespace receiving {
+
+namespace {
+
+using inbox = extended_handle<simple_consumer_handle, void(look_again), void(beat)>;
+using time_point = receive_course::time_point;
+
+/// While a call waits, deadlines and new brokers are looked at so often.
+constexpr std::chrono::milliseconds look_interval{50};
+
+struct state {
+  static inline const char* name = "simple_consumer";
+
+  /// A call of the program for messages.
+  struct call {
+    receive_messages wanted;
+    caf::typed_response_promise<received_batch> promise;
+    receive_course course;
+  };
+  /// What the program says of messages, until the broker can be reached.
+  struct settling {
+    settle_received what;
+    caf::typed_response_promise<popped_settled> promise;
+    time_point until;
+  };
+
+  simple_consumer_parts parts;
+  std::map<topic_name, subscription_expression> expressions;
+  std::map<topic_name, topic_view> views;
+  std::map<broker_name, broker_handle> links;
+  std::map<broker_name, std::string> refusals; ///< of those that do not take it as a member
+  std::map<std::uint64_t, call> calls;
+  std::uint64_t last_call = 0;
+  std::list<settling> settlings;
+  std::size_t turn = 0;
+  bool is_look_due = false;
+};
+
+using pointer = inbox::stateful_pointer<state>;
+
+void go_on(pointer self);
+
+void look_soon(pointer self) {
+  if (!std::exchange(self->state.is_look_due, true))
+    self->delayed_send(self, look_interval, look_again{});
+}
+
+// -- the group ------------------------------------------------------------------------------------
+
+void join(pointer self, const broker_name& broker, const broker_handle& link) {
+  auto& parts = self->state.parts;
+  join_consumer_group request;
+  request.group.value = parts.config.consumer_group;
+  request.client = parts.id;
+  request.from = parts.config.from;
+  request.orderly = parts.config.orderly;
+  request.subscriptions = parts.subscriptions;
+  request.sharing.strategy = popping_strategy;
+  self->request(link, parts.request_limit, std::move(request))
+    .then([=](const group_joined&) { self->state.refusals.erase(broker); },
+          [=](const caf::error& why) {
+            self->state.refusals[broker] = sentence(why);
+            log::debug("join-failed", sentence(why));
+          });
+}
+
+void show(pointer self, const topic_view& view) {
+  auto& state = self->state;
+  state.views[view.topic] = view;
+  std::map<broker_name, broker_handle> links;
+  for (const auto& [topic, one] : state.views)
+    links.insert(one.readers.begin(), one.readers.end());
+  for (const auto& [broker, link] : links)
+    if (const auto known = state.links.find(broker);
+        known == state.links.end() || known->second != link)
+      join(self, broker, link);
+  state.links = std::move(links);
+  go_on(self);
+}
+
+// -- messages -------------------------------------------------------------------------------------
+
+/// In turn, so that no broker is always the last.
+std::vector<receive_course::source> sources(const state& state) {
+  std::vector<receive_course::source> all;
+  for (const auto& [topic, view] : state.views)
+    for (const auto& [broker, link] : view.readers) {
+      const auto has_queues =
+        std::ranges::any_of(view.read_queues, [&name = broker](const message_queue& queue) {
+          return queue.broker == name;
+        });
+      if (has_queues) all.push_back({broker, topic});
+    }
+  if (!all.empty())
+    std::rotate(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(state.turn % all.size()),
+                all.end());
+  return all;
+}
+
+std::vector<pop_receipt> receipts_of(const popped_messages& content,
+                                     const std::function<bool(const record_view&)>& wanted) {
+  std::vector<pop_receipt> receipts;
+  std::size_t at = 0;
+  for_each_record(content.records.span(), [&](const record_view& record) {
+    const auto delivery = content.deliveries.at(at++);
+    if (wanted(record))
+      receipts.push_back({content.queue, content.history, content.since, record.offset, delivery});
+  });
+  return receipts;
+}
+
+void settle_alone(pointer self, const broker_name& broker, std::vector<pop_receipt> receipts,
+                  pop_outcome outcome) {
+  const auto link = self->state.links.find(broker);
+  if (receipts.empty() || link == self->state.links.end()) return;
+  settle_popped letter{{self->state.parts.config.consumer_group}, std::move(receipts), outcome, {}};
+  self->request(link->second, self->state.parts.request_limit, std::move(letter))
+    .then([](const popped_settled&) {}, [](const caf::error&) {}); // they come again later
+}
+
+/// Brokers compare only hashes of tags: messages with others are settled here.
+void pass(pointer self, state::call& to, const broker_name& broker,
+          const popped_messages& content) {
+  const auto& expression = self->state.expressions.at(content.queue.topic);
+  settle_alone(self, broker,
+               receipts_of(content,
+                           [&](const record_view& record) {
+                             return !expression.accepts(
+                               find_property(record.properties, property::tags));
+                           }),
+               pop_outcome::done);
+  to.promise.deliver(received_batch{broker, content, expression.tags()});
+}
+
+pop_messages request_for(const state& state, const receive_messages& wanted) {
+  pop_messages request;
+  request.group.value = state.parts.config.consumer_group;
+  request.client = state.parts.id;
+  request.count_max = wanted.count_max;
+  request.invisible = wanted.invisible;
+  request.from = state.parts.config.from;
+  if (state.parts.config.orderly) request.order = pop_order::one_by_one;
+  return request;
+}
+
+void ask(pointer self, std::uint64_t number, const receive_course::question& question) {
+  auto& state = self->state;
+  auto request = request_for(state, state.calls.at(number).wanted);
+  request.topic = question.to.topic;
+  request.suspend = question.suspend;
+  request.filter = state.expressions.at(question.to.topic).filter();
+  self
+    ->request(state.links.at(question.to.broker), question.suspend + state.parts.request_limit,
+              std::move(request))
+    .then(
+      [=](const popped_messages& content) {
+        auto& calls = self->state.calls;
+        const auto call = calls.find(number);
+        if (content.count > 0 && call == calls.end()) // another broker was faster
+          return settle_alone(self, question.to.broker,
+                              receipts_of(content, [](const auto&) { return true; }),
+                              pop_outcome::untried);
+        if (call == calls.end()) return;
+        if (content.count > 0) {
+          pass(self, call->second, question.to.broker, content);
+          calls.erase(call);
+          return;
+        }
+        call->second.course.came_empty(question.to);
+        go_on(self);
+      },
+      [=](const caf::error& why) {
+        const auto call = self->state.calls.find(number);
+        if (call == self->state.calls.end()) return;
+        call->second.course.failed(question.to, why, self->clock().now());
+        go_on(self);
+      });
+}
+
+/// Why there is nothing, when something is wrong.
+std::string problem_of(const state& state) {
+  for (const auto& [topic, view] : state.views)
+    if (!view.problem_sentence.empty()) return view.problem_sentence;
+  for (const auto& [broker, why] : state.refusals)
+    return why;
+  return {};
+}
+
+void end(pointer self, state::call& call) {
+  auto why = call.course.problem();
+  if (auto problem = problem_of(self->state); !why && self->state.links.empty() && !problem.empty())
+    why = make_error(errc::broker_not_exist, std::move(problem));
+  if (why)
+    call.promise.deliver(std::move(why));
+  else
+    call.promise.deliver(received_batch{});
+}
+
+void settle(pointer self, state::settling& one) {
+  auto& state = self->state;
+  auto promise = one.promise;
+  self->request(state.links.at(one.what.broker), state.parts.request_limit, one.what.what)
+    .then([=](const popped_settled& answer) mutable { promise.deliver(answer); },
+          [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+}
+
+void go_on(pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, call] : state.calls)
+    numbers.push_back(number);
+  const auto all = sources(state);
+  for (const auto number : numbers) {
+    auto& call = state.calls.at(number);
+    for (const auto& question : call.course.next(all, now))
+      ask(self, number, question);
+    if (!call.course.is_over(now)) continue;
+    end(self, call);
+    state.calls.erase(number);
+  }
+  for (auto i = state.settlings.begin(); i != state.settlings.end();) {
+    const auto is_linked = state.links.contains(i->what.broker);
+    if (!is_linked && now < i->until) {
+      ++i;
+      continue;
+    }
+    if (is_linked)
+      settle(self, *i);
+    else
+      i->promise.deliver(
+        make_error(errc::broker_not_exist, "broker " + i->what.broker.value
+                                             + " cannot be reached; its messages come again"));
+    i = state.settlings.erase(i);
+  }
+  if (!state.calls.empty() || !state.settlings.empty()) look_soon(self);
+}
+
+caf::result<received_batch> receive(pointer self, const receive_messages& wanted) {
+  auto& state = self->state;
+  if (auto refused = check_pop(request_for(state, wanted))) return refused;
+  const auto until = self->clock().now() + std::max(wanted.wait, std::chrono::milliseconds{0});
+  auto promise = self->make_response_promise<received_batch>();
+  state.calls.emplace(++state.last_call, state::call{wanted, promise, receive_course{until}});
+  ++state.turn;
+  go_on(self);
+  return promise;
+}
+
+caf::result<popped_settled> take_settling(pointer self, settle_received request) {
+  auto& state = self->state;
+  request.what.group.value = state.parts.config.consumer_group;
+  auto promise = self->make_response_promise<popped_settled>();
+  state.settlings.push_back(
+    {std::move(request), promise, self->clock().now() + state.parts.request_limit});
+  go_on(self);
+  return promise;
+}
+
+consumer_closed close(pointer self) {
+  auto& state = self->state;
+  for (const auto& [broker, link] : state.links)
+    self
+      ->request(link, state.parts.request_limit,
+                leave_consumer_group{{state.parts.config.consumer_group}, state.parts.id})
+      .then([](const group_left&) {}, [](const caf::error&) {});
+  for (auto& [number, call] : std::exchange(state.calls, {}))
+    call.promise.deliver(make_error(errc::client_closed, "the consumer was closed"));
+  state.parts.client = nullptr;
+  self->quit();
+  return {};
+}
+
+inbox::behavior_type simple_consumer_actor(pointer self, simple_consumer_parts parts,
+                                           std::map<topic_name, subscription_expression> all) {
+  make_safe(self);
+  auto& state = self->state;
+  state.parts = std::move(parts);
+  state.expressions = std::move(all);
+  for (const auto& one : state.parts.subscriptions)
+    self->send(state.parts.client, watch_topic{one.topic, false});
+  self->delayed_send(self, state.parts.heartbeat_interval, beat{});
+  return {
+    [=](const topic_view& view) { show(self, view); },
+    [](const queue_assignment&) {},
+    [](const member_replaced&) {},
+    [](const commit_wanted&) {}, // the group itself knows how far it is
+    [=](const receive_messages& wanted) { return receive(self, wanted); },
+    [=](const settle_received& request) { return take_settling(self, request); },
+    [=](const close_consumer&) { return close(self); },
+    [=](const get_consumer_status&) {
+      return consumer_status{{}, problem_of(self->state)};
+    },
+    [=](look_again) {
+      self->state.is_look_due = false;
+      go_on(self);
+    },
+    [=](const beat& reminder) {
+      for (const auto& [broker, link] : self->state.links)
+        join(self, broker, link);
+      self->delayed_send(self, self->state.parts.heartbeat_interval, reminder);
+    },
+  };
+}
+
+} // namespace
+
+} // namespace receiving
+
+caf::expected<simple_consumer_handle> spawn_simple_consumer(caf::actor_system& system,
+                                                            simple_consumer_parts parts) {
+  std::map<topic_name, subscription_expression> all;
+  for (const auto& one : parts.subscriptions) {
+    auto parsed = subscription_expression::parse(one.expression, one.type);
+    if (!parsed) return parsed.error();
+    all.insert_or_assign(one.topic, std::move(*parsed));
+  }
+  return caf::actor_cast<simple_consumer_handle>(
+    system.spawn(receiving::simple_consumer_actor, std::move(parts), std::move(all)));
+}
+
+} // namespace cafmq

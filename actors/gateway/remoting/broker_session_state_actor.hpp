@@ -1,0 +1,205 @@
+#pragma once
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "actors/gateway/client_queues.hpp"
+#include "actors/gateway/read_ahead.hpp"
+#include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "actors/gateway/remoting/gathered_sends.hpp"
+#include "actors/gateway/remoting/session_output.hpp"
+#include "messages/choosing_members.hpp"
+#include "messages/consuming.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::gateway {
+
+// Reminders to itself.
+struct send_output {}; ///< answers wait
+struct end_pull {      ///< it has waited for its queue
+  std::int32_t opaque = 0;
+};
+struct forget_ahead {}; ///< messages that were read ahead wait too long for their client
+struct ask_for_pulls {  ///< the client has chosen its queues anew, and pulls from those
+  group_name group;
+};
+struct leave_unused { ///< these are for others
+  group_name group;
+};
+struct end_question { ///< the client has not answered
+  std::int32_t opaque = 0;
+};
+
+/// A tool asks a client, whose session passes it on. Answer: `client_reply`. Error:
+/// request_timeout.
+struct client_question {
+  std::int32_t code = 0;
+  std::map<std::string, std::string> fields;
+  std::string body;
+};
+struct client_reply {
+  std::int32_t code = 0;
+  std::string remark;
+  std::map<std::string, std::string> fields;
+  std::string body;
+};
+
+} // namespace cafmq::gateway
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::send_output)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::end_pull)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::forget_ahead)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::ask_for_pulls)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::leave_unused)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::end_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::client_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::client_reply)
+
+namespace cafmq::gateway {
+
+using broker_session_inbox =
+  extended_handle<client_session, void(send_output), void(end_pull), void(forget_ahead),
+                  void(ask_for_pulls), void(leave_unused), void(members_changed), void(group_moved),
+                  void(queue_assignment), void(member_replaced), void(commit_wanted),
+                  void(check_transactions), void(take_reply), void(end_question),
+                  client_reply(client_question)>;
+
+/// The group's actor, as a member addresses it that chooses its queues.
+using choosing_group = typed_handle<queue_claimed(claim_queue), chosen_queues(choose_queues)>;
+
+/// The inside of a session. broker_session_actor.cpp has frames and messages,
+/// session_pulls_actor.cpp pulls and the queues that they come from, session_pops_actor.cpp
+/// messages that are popped, session_groups_actor.cpp what members of groups do, and
+/// session_tools_actor.cpp what tools ask for.
+struct broker_session_state {
+  static inline const char* name = "broker_session";
+
+  struct consumer {
+    message_model model = message_model::clustering;
+    std::map<topic_name, message_filter> filters; ///< as the last heartbeat has it
+    bool has_retry_topic = false;                 ///< it was asked for
+  };
+
+  std::optional<broker_session_parts> parts;
+  session_output output;
+  client_id client; ///< as the last heartbeat says
+  std::map<group_name, consumer> consumers;
+  std::set<group_name> producers;
+  /// Pulls that wait for messages, by the client's number.
+  struct held_pull {
+    group_name group;
+    local_queue queue;
+    queue_offset from;
+    remoting::answer_slip to;
+  };
+  std::map<std::int32_t, held_pull> pulls;
+  /// The groups of `consumers`, as far as they have been heard of.
+  std::map<group_name, choosing_group> groups;
+  client_queues queues;
+  read_ahead ahead;
+  bool is_forgetting = false; ///< `forget_ahead` is under way
+  gathered_sends sends;
+  std::uint32_t next_queue = 0; ///< for messages that may go anywhere
+  /// What the client was asked, by our numbers.
+  std::map<std::int32_t, caf::typed_response_promise<client_reply>> asked;
+};
+
+using session_pointer = broker_session_inbox::stateful_pointer<broker_session_state>;
+
+void answer(session_pointer self, const remoting::answer_slip& to, const remoting::answer& what,
+            std::string_view body = {});
+void refuse(session_pointer self, const remoting::answer_slip& to, const caf::error& why);
+
+/// Asks the broker, and gives its reply to `go_on`; an error goes to the client.
+template <class Reply, class Request, class GoOn>
+void ask_broker(session_pointer self, const remoting::answer_slip& to, Request&& request,
+                GoOn go_on) {
+  self->request(self->state.parts->broker, caf::infinite, std::forward<Request>(request))
+    .then([=](const Reply& reply) mutable { go_on(reply); },
+          [=](const caf::error& why) { refuse(self, to, why); });
+}
+
+// Pulls, and the queues that they come from.
+void take_pull(session_pointer self, const remoting::command& request,
+               const remoting::answer_slip& to);
+/// The group has other members than before.
+void choose_anew(session_pointer self, const group_name& group);
+/// Answers a pull that is held, as if nothing new had come.
+void end_held(session_pointer self, std::int32_t opaque);
+void end_all_held(session_pointer self, const group_name& group);
+void forget_old_messages(session_pointer self);
+void leave_unused_queues(session_pointer self, const group_name& group);
+
+using remoting::answer_slip;
+using remoting::command;
+
+// Clients that pop.
+void take_pop(session_pointer self, const command& request, const answer_slip& to);
+void take_ack(session_pointer self, const command& request, const answer_slip& to);
+void take_batch_ack(session_pointer self, const command& request, const answer_slip& to);
+void choose_for_client(session_pointer self, const command& request, const answer_slip& to);
+void set_request_mode(session_pointer self, const command& request, const answer_slip& to);
+
+// What members of groups ask for.
+void take_heartbeat(session_pointer self, const command& request, const answer_slip& to);
+void take_farewell(session_pointer self, const command& request, const answer_slip& to);
+void list_members(session_pointer self, const command& request, const answer_slip& to);
+void find_committed(session_pointer self, const command& request, const answer_slip& to);
+void take_commit(session_pointer self, const command& request, const answer_slip& to);
+void take_locks(session_pointer self, const command& request, const answer_slip& to);
+void take_unlocks(session_pointer self, const command& request, const answer_slip& to);
+/// An operator has moved the group: clients hear it with the answers to their pulls.
+void take_move(session_pointer self, const group_moved& news);
+/// A consumer has answered a request of the client.
+void pass_reply(session_pointer self, const take_reply& reply);
+void take_decision(session_pointer self, const command& request, const answer_slip& to);
+// What tools change.
+void change_topic(session_pointer self, const command& request, const answer_slip& to);
+void change_topics(session_pointer self, const command& request, const answer_slip& to);
+void remove_topic(session_pointer self, const command& request, const answer_slip& to);
+void move_group(session_pointer self, const command& request, const answer_slip& to);
+void change_group(session_pointer self, const command& request, const answer_slip& to);
+void change_groups(session_pointer self, const command& request, const answer_slip& to);
+void remove_group(session_pointer self, const command& request, const answer_slip& to);
+void copy_offsets(session_pointer self, const command& request, const answer_slip& to);
+
+// What they look at.
+void show_topic(session_pointer self, const command& request, const answer_slip& to);
+void show_all_topics(session_pointer self, const command& request, const answer_slip& to);
+void show_system_topics(session_pointer self, const command& request, const answer_slip& to);
+void show_stats(session_pointer self, const command& request, const answer_slip& to);
+void show_broker(session_pointer self, const command& request, const answer_slip& to);
+void show_settings(session_pointer self, const command& request, const answer_slip& to);
+void show_group(session_pointer self, const command& request, const answer_slip& to);
+void show_all_groups(session_pointer self, const command& request, const answer_slip& to);
+void show_groups_of_topic(session_pointer self, const command& request, const answer_slip& to);
+void show_topics_of_group(session_pointer self, const command& request, const answer_slip& to);
+void show_subscription(session_pointer self, const command& request, const answer_slip& to);
+void show_time_span(session_pointer self, const command& request, const answer_slip& to);
+void show_progress(session_pointer self, const command& request, const answer_slip& to);
+void show_all_progress(session_pointer self, const command& request, const answer_slip& to);
+void show_counts(session_pointer self, const command& request, const answer_slip& to);
+void show_members(session_pointer self, const command& request, const answer_slip& to);
+
+// What they ask other clients.
+void ask_other_client(session_pointer self, const command& request, const answer_slip& to);
+void show_producers(session_pointer self, const command& request, const answer_slip& to);
+void show_all_producers(session_pointer self, const command& request, const answer_slip& to);
+/// Tools find the client by its name, until it has another one.
+void enter_directory(session_pointer self, std::int32_t version);
+void leave_directory(session_pointer self);
+caf::result<client_reply> ask_client(session_pointer self, const client_question& question);
+/// The client has answered something.
+void take_client_reply(session_pointer self, const command& reply);
+void end_client_question(session_pointer self, std::int32_t opaque);
+
+/// The broker asks how transactions have ended.
+void pass_check(session_pointer self, const check_transactions& check);
+
+} // namespace cafmq::gateway

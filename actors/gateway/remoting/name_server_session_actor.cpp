@@ -1,0 +1,155 @@
+#include "actors/gateway/remoting/name_server_session_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <utility>
+
+#include "actors/gateway/remoting/session_input.hpp"
+#include "actors/gateway/remoting/session_output.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/names.hpp"
+#include "messages/remoting/bodies.hpp"
+#include "messages/remoting/request_fields.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::gateway {
+
+/// A reminder to itself: answers wait.
+struct send_routes {};
+
+} // namespace cafmq::gateway
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::send_routes)
+
+namespace cafmq::gateway {
+
+namespace {
+
+using remoting::answer_slip;
+using remoting::command;
+using remoting::request_code;
+using remoting::response_code;
+
+struct route_session_state {
+  static inline const char* name = "name_server_session";
+
+  name_server_session_parts parts;
+  session_output output;
+};
+
+using inbox = extended_handle<client_session, void(send_routes)>;
+using pointer = inbox::stateful_pointer<route_session_state>;
+
+void reply(pointer self, const answer_slip& to, const remoting::answer& what,
+           std::string_view body = {}) {
+  if (self->state.output.answer(to, what, body)) self->send(self, send_routes{});
+}
+
+/// Asks the name server; `body_of` writes its reply.
+template <class Reply, class Request, class BodyOf>
+void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
+  self->request(self->state.parts.name_server, caf::infinite, std::move(request))
+    .then([=](const Reply& found) { reply(self, to, {}, body_of(found)); },
+          [=](const caf::error& why) {
+            reply(self, to, {remoting::code_of(code_of(why)), sentence(why)});
+          });
+}
+
+/// The retry topic of a group is made when its first member comes, which asks for the route before
+/// that. An answer that there is none would hold up what it fails with for half a minute.
+void find_route(pointer self, const answer_slip& to, const get_topic_route& query) {
+  self->request(self->state.parts.name_server, caf::infinite, query)
+    .then([=](const topic_route& found) { reply(self, to, {}, remoting::route_body(found)); },
+          [=](const caf::error& why) {
+            if (cafmq::code_of(why) == errc::topic_not_exist && is_retry_topic(query.topic))
+              return ask<cluster_info>(self, to, get_cluster_info{}, [](const cluster_info& all) {
+                topic_route route;
+                route.brokers = all.brokers;
+                for (const auto& broker : all.brokers)
+                  route.queues.push_back({broker.broker, 1, 1, permission::read_write});
+                return remoting::route_body(route);
+              });
+            reply(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
+          });
+}
+
+/// Both directions of mqadmin's wipeWritePerm and addWritePerm.
+void change_writers(pointer self, const command& request, const answer_slip& to, bool may_write) {
+  remoting::request_fields fields{request};
+  admit_writers wish{{std::string{fields.text("brokerName")}}, may_write};
+  if (fields.problem())
+    return reply(self, to, {response_code::system_error, sentence(fields.problem())});
+  self
+    ->request(caf::actor_cast<name_server_desk>(self->state.parts.name_server), caf::infinite,
+              std::move(wish))
+    .then([=](const writers_admitted& done) {
+      const auto* const name = may_write ? "addTopicCount" : "wipeTopicCount";
+      reply(self, to, {{}, {}, {{name, std::to_string(done.topics)}}});
+    });
+}
+
+void serve(pointer self, const command& request, const answer_slip& to) {
+  switch (static_cast<request_code>(request.code)) {
+    case request_code::get_topic_route: {
+      remoting::request_fields fields{request};
+      get_topic_route query{{std::string{fields.text("topic")}}};
+      if (fields.problem())
+        return reply(self, to, {response_code::system_error, sentence(fields.problem())});
+      return find_route(self, to, query);
+    }
+    case request_code::get_cluster_info:
+      return ask<cluster_info>(self, to, get_cluster_info{}, remoting::cluster_body);
+    case request_code::get_system_names:
+      return ask<cluster_info>(self, to, get_cluster_info{}, remoting::system_names_body);
+    case request_code::close_to_writers: return change_writers(self, request, to, false);
+    case request_code::open_to_writers: return change_writers(self, request, to, true);
+    case request_code::get_all_topics:
+      return ask<topic_overview>(self, to, describe_topics{}, [](const topic_overview& all) {
+        std::vector<topic_name> topics;
+        for (const auto& topic : all.topics)
+          topics.push_back(topic.topic);
+        return remoting::topics_body(topics);
+      });
+    // The broker has told it already.
+    case request_code::delete_topic_in_name_server: return reply(self, to, {});
+    // Tools clean up with these; this name server keeps nothing of that kind.
+    case request_code::delete_kv_config: return reply(self, to, {});
+    case request_code::get_kv_config:
+      return reply(self, to, {response_code::query_not_found, "there is no such key"});
+    default: break;
+  }
+  reply(self, to,
+        {response_code::request_code_not_supported,
+         "request type " + std::to_string(request.code) + " is not supported"});
+}
+
+void take_input(pointer self, const client_input& input) {
+  const bool is_readable = read_requests(
+    input, [=](const command&, const answer_slip& to) { reply(self, to, {}); },
+    [=](const command& request, const answer_slip& to) { serve(self, request, to); });
+  if (!is_readable) self->quit();
+}
+
+inbox::behavior_type name_server_session(pointer self, name_server_session_parts parts) {
+  make_safe(self);
+  self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
+  self->monitor(parts.client);
+  self->state.parts = std::move(parts);
+  return {
+    [=](const client_input& input) { take_input(self, input); },
+    [=](send_routes) { self->send(self->state.parts.client, self->state.output.take()); },
+  };
+}
+
+} // namespace
+
+client_session spawn_name_server_session(caf::actor_system& system,
+                                         name_server_session_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<client_session>(
+    spawn_in(home, system, name_server_session, std::move(parts)));
+}
+
+} // namespace cafmq::gateway

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <caf/actor_system.hpp>
+
+#include "actors/gateway/remoting/client_link.hpp"
+
+namespace cafmq::gateway {
+
+struct name_server_session_parts {
+  client_connection client;
+  name_server_handle name_server;
+  caf::execution_unit* home = nullptr;
+};
+
+/// Serves one RocketMQ client at a name server. It ends with `client`.
+client_session spawn_name_server_session(caf::actor_system& system,
+                                         name_server_session_parts parts);
+
+} // namespace cafmq::gateway

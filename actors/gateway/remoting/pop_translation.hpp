@@ -1,0 +1,42 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/gateway/remoting/send_translation.hpp"
+#include "messages/popping.hpp"
+#include "messages/remoting/command.hpp"
+
+namespace cafmq::gateway {
+
+// Clients of RocketMQ 5 can pop. They name a message that they have by a handle of eight words
+// (RocketMQ: ExtraInfoUtil.java):
+//
+//   start of the answer, time, how long it is theirs, revive queue, kind of topic, broker, queue,
+//   offset
+//
+// A revive queue is a thing of Apache's brokers. Ours say in its place which delivery it is, and of
+// which life of the log.
+
+/// Reads request 200050. Errors: system_error, invalid_parameter, subscription_parse_failed.
+caf::expected<pop_messages> read_pop(const remoting::command& request);
+
+struct popped_answer {
+  remoting::answer header;
+  std::string records; ///< whole ones; those that come again have their handles with them
+};
+popped_answer answer_of(const popped_messages& popped, std::chrono::milliseconds invisible,
+                        const session_facts& facts, wall_time_ms now);
+
+/// Reads requests 200051 and 200053: the client has done with a message, or wants it again later.
+/// Error: system_error.
+caf::expected<settle_popped> read_settling(const remoting::command& request);
+/// Reads the body of request 200151, which tells of many. Error: system_error.
+caf::expected<std::vector<settle_popped>> read_settlings(std::string_view body);
+
+/// The numbers of a new handle, since the client has the message for longer.
+remoting::answer answer_of(const settle_popped& prolonged, wall_time_ms now);
+
+} // namespace cafmq::gateway

@@ -1,0 +1,318 @@
+#include <array>
+#include <caf/typed_event_based_actor.hpp>
+#include <memory>
+#include <utility>
+
+#include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/gateway/remoting/pull_translation.hpp"
+#include "actors/rules/subscription_expression.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/big_endian.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/names.hpp"
+#include "messages/remoting/bodies.hpp"
+#include "messages/remoting/request_fields.hpp"
+
+namespace cafmq::gateway {
+
+using remoting::request_code;
+using remoting::request_fields;
+using remoting::response_code;
+
+namespace {
+
+/// Of each kind, that one client may name in its heartbeats.
+constexpr std::size_t groups_max = 10'000;
+
+/// A heartbeat is answered when all groups have heard of it.
+struct open_heartbeat {
+  answer_slip to;
+  int open = 1; ///< groups that have not answered, and the heartbeat itself until all are asked
+};
+using heartbeat_ptr = std::shared_ptr<open_heartbeat>;
+
+void finish_one(session_pointer self, const heartbeat_ptr& beat) {
+  if (--beat->open == 0) answer(self, beat->to, {});
+}
+
+template <class Reply, class Request>
+void tell_group(session_pointer self, const heartbeat_ptr& beat, Request request) {
+  ++beat->open;
+  const auto group = request.group;
+  self->request(self->state.parts->broker, caf::infinite, std::move(request))
+    .then([=](const Reply&) { finish_one(self, beat); },
+          [=](const caf::error& why) {
+            if (cafmq::code_of(why) == errc::is_slave) return finish_one(self, beat); // usual
+            // Its pulls are refused with the same reason.
+            log::warn("client-not-joined", self->state.client, " is not in group ", group, ": ",
+                      sentence(why));
+            finish_one(self, beat);
+          });
+}
+
+/// Clients look for the retry topic of their group before anything is in it.
+void make_retry_topic(session_pointer self, const heartbeat_ptr& beat, const group_name& group,
+                      const topic_name& topic) {
+  ++beat->open;
+  const auto done = [=] { finish_one(self, beat); };
+  topic_config config;
+  config.topic = topic;
+  config.read_queues = config.write_queues = 1;
+  self->request(self->state.parts->broker, caf::infinite, update_topic{std::move(config), true})
+    .then([=](const topic_changed&) { done(); },
+          [=](const caf::error& why) {
+            const auto member = self->state.consumers.find(group);
+            if (cafmq::code_of(why) != errc::topic_exist_already
+                && member != self->state.consumers.end())
+              member->second.has_retry_topic = false; // the next heartbeat tries again
+            done();
+          });
+}
+
+void join(session_pointer self, const heartbeat_ptr& beat, remoting::heartbeat::consumer& wanted) {
+  auto& session = self->state;
+  auto& member = session.consumers[wanted.group];
+  member.model = wanted.model;
+  member.filters.clear();
+  for (const auto& one : wanted.subscriptions) {
+    if (const auto parsed = subscription_expression::parse(one.expression, one.type))
+      member.filters[one.topic] = parsed->filter();
+    if (is_retry_topic(one.topic) && !std::exchange(member.has_retry_topic, true))
+      make_retry_topic(self, beat, wanted.group, one.topic);
+  }
+  join_consumer_group letter;
+  letter.group = wanted.group;
+  letter.client = session.client;
+  letter.model = wanted.model;
+  letter.from = wanted.from;
+  letter.subscriptions = std::move(wanted.subscriptions);
+  letter.sharing.strategy = choosing_strategy;
+  tell_group<group_joined>(self, beat, std::move(letter));
+}
+
+queue_position position_in(request_fields& fields) {
+  return {{{std::string{fields.text("topic")}}, {fields.small_number("queueId")}}, no_offset};
+}
+
+} // namespace
+
+void take_heartbeat(session_pointer self, const command& request, const answer_slip& to) {
+  auto beat = remoting::read_heartbeat(request.body);
+  if (!beat) return refuse(self, to, beat.error());
+  auto& session = self->state;
+  if (session.consumers.size() + beat->consumers.size() > groups_max
+      || session.producers.size() + beat->producers.size() > groups_max)
+    return refuse(
+      self, to,
+      make_error(errc::system_busy, "client " + beat->client.value + " is in too many groups"));
+  if (session.client != beat->client) leave_directory(self);
+  session.client = beat->client;
+  const auto open = std::make_shared<open_heartbeat>(open_heartbeat{to});
+  for (const auto& group : beat->producers) {
+    session.producers.insert(group);
+    tell_group<group_joined>(self, open, join_producer_group{group, session.client, true});
+  }
+  enter_directory(self, request.version);
+  for (auto& consumer : beat->consumers)
+    join(self, open, consumer);
+  finish_one(self, open);
+}
+
+void take_farewell(session_pointer self, const command& request, const answer_slip& to) {
+  request_fields fields{request};
+  auto& session = self->state;
+  const client_id client{std::string{fields.text("clientID")}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  const auto open = std::make_shared<open_heartbeat>(open_heartbeat{to});
+  const group_name consumer{std::string{fields.text_or("consumerGroup", {})}};
+  const group_name producer{std::string{fields.text_or("producerGroup", {})}};
+  session.groups.erase(consumer);
+  session.queues.forget(consumer);
+  if (session.consumers.erase(consumer) > 0)
+    tell_group<group_left>(self, open, leave_consumer_group{consumer, client});
+  if (session.producers.erase(producer) > 0)
+    tell_group<group_left>(self, open, leave_producer_group{producer, client});
+  finish_one(self, open);
+}
+
+void list_members(session_pointer self, const command& request, const answer_slip& to) {
+  request_fields fields{request};
+  const group_name group{std::string{fields.text("consumerGroup")}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  ask_broker<group_description>(
+    self, to, describe_group{group}, [=](const group_description& found) {
+      std::vector<client_id> members;
+      for (const auto& member : found.members)
+        members.push_back(member.client);
+      if (members.empty())
+        return answer(self, to, {response_code::system_error, "no consumer for this group"});
+      answer(self, to, {}, remoting::members_body(members));
+    });
+}
+
+/// Where nothing is committed, RocketMQ answers 0 for a queue that still has its first message: so
+/// a new group gets what was sent before it came. An error must not look like that: the client
+/// would go on at the end of the queue, and skip messages.
+void find_committed(session_pointer self, const command& request, const answer_slip& to) {
+  request_fields fields{request};
+  const auto queue = position_in(fields).queue;
+  fetch_offsets query{{std::string{fields.text("consumerGroup")}}, {queue}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  const auto found = [=](queue_offset offset) {
+    answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
+  };
+  const auto not_found = [=] {
+    answer(self, to, {response_code::query_not_found, "the group has committed nothing here"});
+  };
+  const bool may_begin_at_0 = fields.text_or("setZeroIfNotFound", "true") != "false";
+  self->request(self->state.parts->broker, caf::infinite, std::move(query))
+    .then(
+      [=](const committed_offsets& known) {
+        if (!known.positions.empty() && known.positions.front().offset.value >= 0)
+          return found(known.positions.front().offset);
+        if (!may_begin_at_0) return not_found();
+        self
+          ->request(self->state.parts->broker, caf::infinite,
+                    get_queue_bounds{queue.topic, queue.id})
+          .then(
+            [=](const queue_bounds& bounds) {
+              bounds.min.value <= 0 && bounds.max.value > 0 ? found({0}) : not_found();
+            },
+            [=](const caf::error& why) {
+              cafmq::code_of(why) == errc::topic_not_exist ? not_found() : refuse(self, to, why);
+            });
+      },
+      [=](const caf::error& why) { refuse(self, to, why); });
+}
+
+void take_commit(session_pointer self, const command& request, const answer_slip& to) {
+  request_fields fields{request};
+  auto position = position_in(fields);
+  position.offset.value = fields.number("commitOffset");
+  commit_offsets letter{
+    {std::string{fields.text("consumerGroup")}}, self->state.client, {position}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  if (!self->state.queues.may_commit(letter.group, position)) return answer(self, to, {});
+  ask_broker<offsets_committed>(self, to, std::move(letter),
+                                [=](const offsets_committed&) { answer(self, to, {}); });
+}
+
+void take_move(session_pointer self, const group_moved& news) {
+  auto& session = self->state;
+  for (const auto& position : news.positions) {
+    session.queues.move(news.group, position);
+    session.queues.forget(news.group, position.queue); // it was taken back for the move
+    for (auto pull = session.pulls.begin(); pull != session.pulls.end();) {
+      const auto held = pull->second;
+      if (held.group != news.group || held.queue != position.queue) {
+        ++pull;
+        continue;
+      }
+      pull = session.pulls.erase(pull);
+      answer(self, held.to, moved_answer(position.offset));
+    }
+  }
+}
+
+void pass_reply(session_pointer self, const take_reply& reply) {
+  auto& session = self->state;
+  const auto found = check_record(reply.record.span());
+  if (found.kind != record_kind::valid) return;
+  const auto& message = found.record;
+  const auto& facts = session.parts->facts;
+  const auto now = std::to_string(session.parts->clock());
+  const auto place = [](std::span<const std::uint8_t> address, std::int32_t port) {
+    return address_text(address) + ":" + std::to_string(port);
+  };
+  std::array<std::uint8_t, 4> broker;
+  store_big_endian(broker.data(), facts.broker_address);
+  const remoting::command_fields fields{
+    {"producerGroup", "CLIENT_INNER_PRODUCER"},
+    {"topic", std::string{message.topic}},
+    {"defaultTopic", auto_create_topic_key},
+    {"defaultTopicQueueNums", "4"},
+    {"queueId", std::to_string(message.queue.value)},
+    {"sysFlag", std::to_string(message.sys_flag)},
+    {"flag", std::to_string(message.flag)},
+    {"bornTimestamp", std::to_string(message.born_timestamp)},
+    {"properties", std::string{message.properties}},
+    {"reconsumeTimes", "0"},
+    {"unitMode", "false"},
+    {"bornHost", place(message.born_host.address, message.born_host.port)},
+    {"storeHost", place(broker, facts.broker_port)},
+    {"storeTimestamp", now}};
+  if (session.output.ask(request_code::push_reply, fields, message.body))
+    self->send(self, send_output{});
+}
+
+void take_locks(session_pointer self, const command& request, const answer_slip& to) {
+  const auto wanted = remoting::read_locks(request.body);
+  if (!wanted) return refuse(self, to, wanted.error());
+  lock_queues letter{wanted->group, wanted->client, {}};
+  for (const auto& queue : wanted->queues)
+    letter.queues.push_back({queue.topic, queue.id});
+  const broker_name broker{self->state.parts->facts.broker};
+  ask_broker<locked_queues>(self, to, std::move(letter), [=](const locked_queues& locked) {
+    std::vector<message_queue> queues;
+    for (const auto& queue : locked.queues)
+      queues.push_back({queue.topic, broker, queue.id});
+    answer(self, to, {}, remoting::locked_body(queues));
+  });
+}
+
+void take_unlocks(session_pointer self, const command& request, const answer_slip& to) {
+  const auto wanted = remoting::read_locks(request.body);
+  if (!wanted) return refuse(self, to, wanted.error());
+  unlock_queues letter{wanted->group, wanted->client, {}};
+  for (const auto& queue : wanted->queues) {
+    letter.queues.push_back({queue.topic, queue.id});
+    self->state.queues.forget(wanted->group, letter.queues.back());
+  }
+  self->send(self->state.parts->broker, std::move(letter));
+  answer(self, to, {});
+}
+
+void take_decision(session_pointer self, const command& request, const answer_slip& to) {
+  constexpr std::int32_t commits = 8, rolls_back = 12;
+  request_fields fields{request};
+  transaction_decision decision;
+  decision.unique_key = fields.text_or("msgId", fields.text_or("transactionId", {}));
+  decision.half.value = fields.number("tranStateTableOffset");
+  const auto state = fields.small_number("commitOrRollback");
+  const group_name group{std::string{fields.text("producerGroup")}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  if (state == commits) decision.state = transaction_state::commit;
+  if (state == rolls_back) decision.state = transaction_state::rollback;
+  ask_broker<transactions_ended>(self, to, end_transactions{group, {decision}},
+                                 [=](const transactions_ended&) { answer(self, to, {}); });
+}
+
+void pass_check(session_pointer self, const check_transactions& check) {
+  auto& session = self->state;
+  const auto& facts = session.parts->facts;
+  bool is_due = false;
+  auto rest = check.records.view();
+  for (const auto half : check.halves) {
+    const auto found =
+      check_record(std::span{reinterpret_cast<const std::uint8_t*>(rest.data()), rest.size()});
+    if (found.kind != record_kind::valid) break;
+    const auto& message = found.record;
+    const std::string key{find_property(message.properties, property::unique_key)};
+    const remoting::command_fields fields{
+      {"commitLogOffset", std::to_string(message.position.value)},
+      {"tranStateTableOffset", std::to_string(half.value)},
+      {"msgId", key},
+      {"transactionId", key},
+      {"offsetMsgId", offset_message_id(facts.broker_address, facts.broker_port, message.position)},
+      {"bname", facts.broker}};
+    const auto size = static_cast<std::size_t>(found.size);
+    is_due |=
+      session.output.ask(request_code::check_transaction_state, fields, rest.substr(0, size));
+    rest.remove_prefix(size);
+  }
+  if (is_due) self->send(self, send_output{});
+}
+
+} // namespace cafmq::gateway

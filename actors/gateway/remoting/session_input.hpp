@@ -1,0 +1,34 @@
+#pragma once
+
+#include <span>
+
+#include "actors/gateway/remoting/client_link.hpp"
+#include "actors/support/log.hpp"
+#include "messages/remoting/command.hpp"
+
+namespace cafmq::gateway {
+
+/// Calls `serve(request, slip)` for each request, and `settle(answer, slip)` for each answer of the
+/// client, which makes room, too. False: a frame cannot be read, and a line of the log says why.
+template <class Settle, class Serve>
+bool read_requests(const client_input& input, Settle settle, Serve serve) {
+  thread_local remoting::command_reader reader; // its buffers would be most of an idle session
+  for (std::span<const char> rest{input.frames}; !rest.empty();) {
+    const auto request = reader.read(rest);
+    if (!request) {
+      log::warn("client-not-understood", "a client is disconnected: ", sentence(request.error()));
+      return false;
+    }
+    const remoting::answer_slip to{request->format, request->opaque,
+                                   request->is_oneway() || request->is_answer(),
+                                   request->frame_bytes + request_overhead};
+    if (request->is_answer())
+      settle(*request, to);
+    else
+      serve(*request, to);
+    rest = rest.subspan(request->frame_bytes);
+  }
+  return true;
+}
+
+} // namespace cafmq::gateway

@@ -1,0 +1,159 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <tuple>
+#include <utility>
+
+#include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/gateway/remoting/pull_translation.hpp"
+
+namespace cafmq::gateway {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// How long a client waits for a queue that another member still works on, before it asks again.
+constexpr auto wait_for_queue = 300ms;
+
+/// The filter that goes with a pull: its own, or what the client subscribes to.
+caf::expected<message_filter> filter_of(const broker_session_state& session,
+                                        const translated_pull& pull) {
+  if (pull.has_filter) return pull.filter;
+  const auto& [group, topic] = std::tie(pull.letter.group, pull.letter.topic);
+  const auto member = session.consumers.find(group);
+  if (member != session.consumers.end())
+    if (const auto wanted = member->second.filters.find(topic);
+        wanted != member->second.filters.end())
+      return wanted->second;
+  return make_error(errc::subscription_not_exist, "group " + group.value
+                                                    + " of this client does not subscribe to topic "
+                                                    + topic.value + "; its next heartbeat says so");
+}
+
+void commit(session_pointer self, const group_name& group, const queue_position& position) {
+  commit_offsets letter{group, self->state.client, {position}};
+  self->request(self->state.parts->broker, caf::infinite, std::move(letter))
+    .then([](const offsets_committed&) {}, [](const caf::error&) {});
+}
+
+void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::part& part) {
+  if (self->state.pulls.erase(to.opaque) > 0) answer(self, to, answer_of(part.from), part.records);
+}
+
+void start_pull(session_pointer self, const pull_messages& letter, const answer_slip& to) {
+  auto& ahead = self->state.ahead;
+  const auto clients =
+    self->state.client.value.empty() ? 0 : self->state.parts->clients->clients.size();
+  if (const auto here = ahead.find(letter, self->clock().now()))
+    return answer_pull(self, to, *here);
+  self->request(self->state.parts->broker, caf::infinite, ahead.widened(letter, clients))
+    .then(
+      [=](const pulled_messages& pulled) {
+        auto& session = self->state;
+        if (!session.pulls.contains(to.opaque)) return;
+        answer_pull(self, to, session.ahead.keep(letter, pulled, self->clock().now()));
+        if (session.ahead.empty() || std::exchange(session.is_forgetting, true)) return;
+        self->delayed_send(self, read_ahead::kept_for, forget_ahead{});
+      },
+      [=](const caf::error& why) {
+        if (self->state.pulls.erase(to.opaque) > 0) refuse(self, to, why);
+      });
+}
+
+/// Pulls when the queue is the client's; else the client is told later that nothing has come.
+void claim_and_pull(session_pointer self, const choosing_group& group, pull_messages letter,
+                    const answer_slip& to) {
+  const local_queue queue{letter.topic, letter.queue};
+  const auto later = [=] { self->delayed_send(self, wait_for_queue, end_pull{to.opaque}); };
+  self->request(group, caf::infinite, claim_queue{self->state.client, queue})
+    .then(
+      [=](const queue_claimed& answer) {
+        if (!answer.is_granted) return later();
+        self->state.queues.granted(letter.group, queue, self->clock().now());
+        start_pull(self, letter, to);
+      },
+      [=](const caf::error&) {
+        later();
+      }); // the group's actor has died; the next heartbeat finds it
+}
+
+} // namespace
+
+void take_pull(session_pointer self, const command& request, const answer_slip& to) {
+  auto& session = self->state;
+  auto pull = read_pull(request);
+  if (!pull) return refuse(self, to, pull.error());
+  auto filter = filter_of(session, *pull);
+  if (!filter) return refuse(self, to, filter.error());
+  auto& letter = pull->letter;
+  letter.client = session.client;
+  letter.filter = std::move(*filter);
+  const auto member = session.consumers.find(letter.group);
+  letter.broadcasting =
+    member != session.consumers.end() && member->second.model == message_model::broadcasting;
+  const local_queue queue{letter.topic, letter.queue};
+  if (const auto next = session.queues.redirect(letter.group, queue, letter.from))
+    return answer(self, to, moved_answer(*next));
+  if (const queue_position position{queue, pull->committed};
+      pull->committed != no_offset
+      && session.queues.may_commit_again(letter.group, position, self->clock().now()))
+    commit(self, letter.group, position);
+  session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
+  const auto group = session.groups.find(letter.group);
+  if (member == session.consumers.end() || letter.broadcasting || group == session.groups.end())
+    return start_pull(self, letter, to);
+  if (session.queues.pull(letter.group, queue, self->clock().now()))
+    return start_pull(self, letter, to);
+  claim_and_pull(self, group->second, std::move(letter), to);
+}
+
+void choose_anew(session_pointer self, const group_name& group) {
+  auto& session = self->state;
+  session.groups[group] = caf::actor_cast<choosing_group>(self->current_sender());
+  session.queues.doubt(group);
+  if (session.output.ask(remoting::request_code::members_changed, {{"consumerGroup", group.value}}))
+    self->send(self, send_output{});
+  self->delayed_send(self, client_queues::time_to_choose, ask_for_pulls{group});
+  self->delayed_send(self, client_queues::time_to_choose + client_queues::time_to_pull,
+                     leave_unused{group});
+}
+
+void end_held(session_pointer self, std::int32_t opaque) {
+  auto& pulls = self->state.pulls;
+  const auto found = pulls.find(opaque);
+  if (found == pulls.end()) return;
+  const auto [group, queue, from, to] = found->second;
+  pulls.erase(found);
+  answer(self, to, answer_of({pull_status::no_new_message, from, from, from, 0, {}}));
+}
+
+void end_all_held(session_pointer self, const group_name& group) {
+  std::vector<std::int32_t> held;
+  for (const auto& [opaque, pull] : self->state.pulls)
+    if (pull.group == group) held.push_back(opaque);
+  for (const auto opaque : held)
+    end_held(self, opaque);
+}
+
+void forget_old_messages(session_pointer self) {
+  auto& session = self->state;
+  session.ahead.forget_old(self->clock().now());
+  session.is_forgetting = !session.ahead.empty();
+  if (session.is_forgetting) self->delayed_send(self, read_ahead::kept_for, forget_ahead{});
+}
+
+void leave_unused_queues(session_pointer self, const group_name& group) {
+  auto& session = self->state;
+  const auto is_waiting = [&](const local_queue& queue) {
+    return std::ranges::any_of(session.pulls, [&](const auto& one) {
+      return one.second.group == group && one.second.queue == queue;
+    });
+  };
+  release_queues letter{group, session.client, {}};
+  for (const auto& queue : session.queues.take_unused(group, self->clock().now(), is_waiting))
+    letter.queues.push_back({queue, no_offset});
+  if (!letter.queues.empty()) self->send(session.parts->broker, std::move(letter));
+}
+
+} // namespace cafmq::gateway

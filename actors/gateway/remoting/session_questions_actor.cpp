@@ -1,0 +1,168 @@
+#include <algorithm>
+#include <array>
+#include <caf/actor_cast.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <utility>
+
+#include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "messages/codec/big_endian.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/remoting/bodies.hpp"
+#include "messages/remoting/request_fields.hpp"
+
+namespace cafmq::gateway {
+
+using remoting::request_code;
+using remoting::request_fields;
+using remoting::response_code;
+
+namespace {
+
+/// How long a client may take.
+constexpr std::chrono::seconds question_limit{10};
+
+using other_session = typed_handle<client_reply(client_question)>;
+
+void pass_on(session_pointer self, const answer_slip& to, const other_session& other,
+             client_question question) {
+  self->request(other, caf::infinite, std::move(question))
+    .then(
+      [=](const client_reply& reply) {
+        remoting::answer result{static_cast<response_code>(reply.code), reply.remark, {}};
+        for (const auto& [name, value] : reply.fields)
+          result.fields.emplace_back(name, value);
+        answer(self, to, result, reply.body);
+      },
+      [=](const caf::error& why) {
+        answer(self, to, {response_code::client_silent, sentence(why)});
+      });
+}
+
+/// A member that speaks our own protocol: the broker knows its queues.
+void show_own_member(session_pointer self, const client_id& client, const group_name& group,
+                     const answer_slip& to) {
+  ask_broker<group_description>(
+    self, to, describe_group{group}, [=](const group_description& found) {
+      const auto member = std::ranges::find(found.members, client, &member_summary::client);
+      if (member == found.members.end())
+        return answer(
+          self, to,
+          {response_code::system_error, "client " + client.value + " is not online here"});
+      answer(self, to, {}, remoting::running_body(*member, {self->state.parts->facts.broker}));
+    });
+}
+
+} // namespace
+
+/// Requests 307 and 309 go to the client as they are; the second brings the message along.
+void ask_other_client(session_pointer self, const command& request, const answer_slip& to) {
+  request_fields fields{request};
+  const client_id client{std::string{fields.text("clientId")}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  const auto& directory = self->state.parts->clients->clients;
+  const auto known = directory.find(client);
+  const auto other =
+    known == directory.end() ? caf::actor{} : caf::actor_cast<caf::actor>(known->second.session);
+  const bool is_look = static_cast<request_code>(request.code) == request_code::get_running_info;
+  if (!other && is_look)
+    return show_own_member(self, client, {std::string{fields.text("consumerGroup")}}, to);
+  if (!other)
+    return answer(
+      self, to,
+      {response_code::system_error, "client " + client.value
+                                      + " cannot be asked: it is not online here, or it is "
+                                        "not one of RocketMQ's clients"});
+  const auto session = caf::actor_cast<other_session>(other);
+  client_question question{request.code, {}, std::string{request.body}};
+  for (const auto& [name, value] : request.fields)
+    question.fields.emplace(name, value);
+  if (is_look) return pass_on(self, to, session, std::move(question));
+  const auto place = parse_offset_message_id(fields.text("msgId"));
+  if (!place) return refuse(self, to, place.error());
+  question.fields["brokerName"] = self->state.parts->facts.broker;
+  ask_broker<found_messages>(self, to, view_message{place->position},
+                             [=](const found_messages& found) mutable {
+                               question.body = found.records.view();
+                               pass_on(self, to, session, std::move(question));
+                             });
+}
+
+void enter_directory(session_pointer self, std::int32_t version) {
+  auto& session = self->state;
+  const auto& facts = session.parts->facts;
+  std::array<std::uint8_t, 4> address;
+  store_big_endian(address.data(), facts.client_address);
+  session.parts->clients->clients[session.client] = {
+    self->address(), address_text(address) + ":" + std::to_string(facts.client_port),
+    session.producers, version};
+}
+
+void leave_directory(session_pointer self) {
+  auto& clients = self->state.parts->clients->clients;
+  const auto known = clients.find(self->state.client);
+  if (known != clients.end() && known->second.session == self->address()) clients.erase(known);
+}
+
+caf::result<client_reply> ask_client(session_pointer self, const client_question& question) {
+  auto& session = self->state;
+  remoting::command_fields fields;
+  for (const auto& [name, value] : question.fields)
+    fields.emplace_back(name, value);
+  if (session.output.ask_back(static_cast<request_code>(question.code), fields, question.body))
+    self->send(self, send_output{});
+  const auto opaque = session.output.last_opaque();
+  auto promise = self->make_response_promise<client_reply>();
+  session.asked.emplace(opaque, promise);
+  self->delayed_send(self, question_limit, end_question{opaque});
+  return promise;
+}
+
+void take_client_reply(session_pointer self, const command& reply) {
+  auto question = self->state.asked.extract(reply.opaque);
+  if (question.empty()) return;
+  client_reply result{reply.code, std::string{reply.remark}, {}, std::string{reply.body}};
+  for (const auto& [name, value] : reply.fields)
+    result.fields.emplace(name, value);
+  question.mapped().deliver(std::move(result));
+}
+
+void end_client_question(session_pointer self, std::int32_t opaque) {
+  auto question = self->state.asked.extract(opaque);
+  if (!question.empty())
+    question.mapped().deliver(make_error(errc::request_timeout, "client " + self->state.client.value
+                                                                  + " has not answered in time"));
+}
+
+namespace {
+
+/// The clients that send as members of `group`; empty: of any.
+std::vector<remoting::producer_client> producers_of(const client_directory& directory,
+                                                    const group_name& group) {
+  std::vector<remoting::producer_client> result;
+  for (const auto& [client, entry] : directory.clients)
+    for (const auto& one : entry.producers)
+      if (group.value.empty() || one == group) result.push_back({one, client, entry.address});
+  return result;
+}
+
+} // namespace
+
+void show_producers(session_pointer self, const command& request, const answer_slip& to) {
+  request_fields fields{request};
+  const group_name group{std::string{fields.text("producerGroup")}};
+  if (fields.problem()) return refuse(self, to, fields.problem());
+  const auto found = producers_of(*self->state.parts->clients, group);
+  if (found.empty())
+    return answer(self, to,
+                  {response_code::system_error,
+                   "producer group " + group.value + " has no clients of RocketMQ here"});
+  answer(self, to, {}, remoting::producers_body(found));
+}
+
+void show_all_producers(session_pointer self, const command&, const answer_slip& to) {
+  answer(self, to, {},
+         remoting::all_producers_body(producers_of(*self->state.parts->clients, {}),
+                                      self->state.parts->clock()));
+}
+
+} // namespace cafmq::gateway

@@ -1,0 +1,262 @@
+#include "runtime/admin/admin.hpp"
+
+#include <algorithm>
+#include <caf/send.hpp>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "messages/type_ids.hpp"
+#include "runtime/admin/cluster_questions.hpp"
+#include "runtime/admin/dead_letter_questions.hpp"
+#include "runtime/admin/group_questions.hpp"
+#include "runtime/admin/life_questions.hpp"
+#include "runtime/admin/message_questions.hpp"
+#include "runtime/admin/replication_questions.hpp"
+#include "runtime/admin/reset_questions.hpp"
+#include "runtime/admin/topic_questions.hpp"
+#include "runtime/admin/transaction_questions.hpp"
+#include "runtime/client/client_core.hpp"
+#include "runtime/client/outbox.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// What `operation` returns, or why it was refused.
+template <class Operation>
+auto result_of(Operation operation) -> result<decltype(operation())> {
+  if (client_scope::is_in(client_scope::kind::selector))
+    return failure{errc::invalid_parameter, "admin functions cannot be called in a queue selector; "
+                                            "call them before, or in another thread"};
+  visit here;
+  try {
+    return operation();
+  } catch (refused& end) {
+    return std::move(end.why);
+  }
+}
+
+/// Each name server remembers missing brokers by itself. Those that do not answer are passed over.
+missing_broker forget_everywhere(const cluster_questions& cluster, const broker_name& name) {
+  std::optional<missing_broker> forgotten;
+  const auto& core = cluster.core();
+  for (const auto& address : core.config().namesrv_addr) {
+    const auto link = cluster.ask<name_server_link>(core.connector(), connect_name_server{address});
+    if (!link) continue;
+    const auto known = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
+    if (!known) continue;
+    for (const auto& broker : known->missing) {
+      if (broker.broker != name) continue;
+      caf::anon_send(link->handle, unregister_broker{broker.cluster, broker.broker,
+                                                     broker.broker_id, broker.address});
+      forgotten = broker;
+    }
+    // Its answer says that it has read the letters before.
+    static_cast<void>(cluster.ask<cluster_info>(link->handle, get_cluster_info{}));
+  }
+  if (!forgotten)
+    refuse(errc::broker_not_exist,
+           "no missing broker is named " + name.value + "; cafmq cluster show lists the brokers");
+  return *forgotten;
+}
+
+} // namespace
+
+void topic_alteration::apply_to(topic_config& topic) const {
+  topic.read_queues = read_queues.value_or(topic.read_queues);
+  topic.write_queues = write_queues.value_or(topic.write_queues);
+  topic.perm = perm.value_or(topic.perm);
+  topic.order = order.value_or(topic.order);
+  if (type == message_type::any)
+    topic.attributes.erase(message_type_attribute);
+  else if (type)
+    topic.attributes[message_type_attribute] = name_of(*type);
+}
+
+bool ensured_topic::is_complete() const {
+  return std::ranges::all_of(brokers, [](const auto& broker) {
+    return broker.second.outcome == topic_outcome::created
+           || broker.second.outcome == topic_outcome::was_there;
+  });
+}
+
+admin::admin(const client& client) : cluster_(std::make_unique<cluster_questions>(client.core())) {}
+admin::~admin() = default;
+admin::admin(admin&&) noexcept = default;
+admin& admin::operator=(admin&&) noexcept = default;
+
+result<std::vector<broker_info>> admin::brokers() {
+  return result_of([&] { return cluster_->brokers(); });
+}
+result<std::vector<missing_broker>> admin::missing_brokers() {
+  return result_of([&] { return cluster_->info().missing; });
+}
+result<missing_broker> admin::forget_broker(const broker_name& broker) {
+  return result_of([&] { return forget_everywhere(*cluster_, broker); });
+}
+result<broker_status> admin::status(const broker_info& broker) {
+  return result_of([&] {
+    auto answer = cluster_->try_broker<broker_status>(broker, get_broker_status{});
+    if (!answer) refuse(answer.error());
+    return std::move(*answer);
+  });
+}
+std::vector<result<broker_status>> admin::statuses(const std::vector<broker_info>& brokers) {
+  std::vector<result<broker_status>> found;
+  for (auto& answer : cluster_->ask_all<broker_status>(brokers, get_broker_status{}))
+    if (answer)
+      found.emplace_back(std::move(*answer));
+    else
+      found.emplace_back(failure_of(answer.error()));
+  return found;
+}
+result<std::map<std::string, broker_traffic>> admin::traffic() {
+  return result_of([&] {
+    const auto brokers = cluster_->brokers();
+    std::map<std::string, broker_traffic> counted;
+    auto answers = cluster_->ask_all<broker_traffic>(brokers, get_traffic{});
+    for (std::size_t i = 0; i < brokers.size(); ++i)
+      if (answers[i]) counted[brokers[i].address] = std::move(*answers[i]);
+    return counted;
+  });
+}
+result<broker_settings> admin::settings(const broker_info& broker) {
+  return result_of([&] { return cluster_->ask_broker<broker_settings>(broker, get_settings{}); });
+}
+result<access_answer> admin::access(const broker_info& broker, const access_request& request) {
+  return result_of([&] { return cluster_->ask_broker<access_answer>(broker, request); });
+}
+result<std::vector<controller_report>>
+admin::controllers(const std::vector<std::string>& addresses) {
+  return result_of([&] { return administration::controllers(*cluster_, addresses); });
+}
+result<promotion> admin::promote(const broker_name& broker, std::int64_t member) {
+  return result_of([&] { return administration::promote(*cluster_, broker, member); });
+}
+
+result<changed_topic> admin::create_topic(const topic_config& topic, const broker_choice& where) {
+  return result_of([&] { return administration::create_topic(*cluster_, topic, where); });
+}
+result<ensured_topic> admin::ensure_topic(const topic_name& topic, const topic_alteration& wanted,
+                                          const broker_choice& where) {
+  return result_of([&] { return administration::ensure_topic(*cluster_, topic, wanted, where); });
+}
+result<changed_topic> admin::update_topic(const topic_name& topic, const topic_alteration& change,
+                                          const broker_choice& where, unread_policy unread) {
+  return result_of(
+    [&] { return administration::update_topic(*cluster_, topic, change, where, unread); });
+}
+result<changed_topic> admin::delete_topic(const topic_name& topic, const broker_choice& where) {
+  return result_of([&] { return administration::delete_topic(*cluster_, topic, where); });
+}
+result<std::vector<topic_name>> admin::topics(bool with_system_topics) {
+  return result_of([&] {
+    std::vector<topic_name> names;
+    for (auto& each : administration::topic_summaries(*cluster_, {}, with_system_topics))
+      names.push_back(std::move(each.topic));
+    return names;
+  });
+}
+result<std::vector<topic_summary>> admin::topic_summaries(const std::string& pattern,
+                                                          bool with_system_topics) {
+  return result_of(
+    [&] { return administration::topic_summaries(*cluster_, pattern, with_system_topics); });
+}
+result<topic_route> admin::route(const topic_name& topic) {
+  return result_of([&] { return cluster_->route(topic); });
+}
+result<std::vector<topic_queue>> admin::topic_queues(const topic_name& topic) {
+  return result_of([&] {
+    auto whole = administration::describe_topic(*cluster_, topic);
+    if (!whole.unreachable.empty()) {
+      const auto& [queues, problem, missing_ms] = whole.unreachable.front();
+      refuse(errc::broker_not_exist, "broker " + queues.broker.value + ": " + problem);
+    }
+    return std::move(whole.queues);
+  });
+}
+result<topic_description> admin::describe_topic(const topic_name& topic) {
+  return result_of([&] { return administration::describe_topic(*cluster_, topic); });
+}
+
+result<group_overview> admin::groups(bool fresh) {
+  return result_of([&] { return administration::groups(*cluster_, fresh); });
+}
+result<consumer_group> admin::describe_group(const group_name& group) {
+  return result_of([&] { return administration::describe_group(*cluster_, group); });
+}
+result<deleted_group> admin::delete_group(const group_name& group) {
+  return result_of([&] { return administration::delete_group(*cluster_, group); });
+}
+
+result<group_move> admin::move_group(const group_name& group, const topic_name& topic,
+                                     const group_target& target, bool only_shows) {
+  return result_of(
+    [&] { return administration::move_group(*cluster_, group, topic, target, only_shows); });
+}
+
+result<group_settings> admin::settings(const group_name& group) {
+  return result_of([&] { return administration::settings_of(*cluster_, group); });
+}
+result<group_settings> admin::update_group(const group_name& group,
+                                           const group_alteration& change) {
+  return result_of([&] { return administration::update_group(*cluster_, group, change); });
+}
+
+result<dead_letter_overview> admin::dead_letter_counts() {
+  return result_of([&] { return administration::dead_letter_counts(*cluster_); });
+}
+result<std::vector<received_message>>
+admin::dead_letters(const group_name& group, std::int64_t count_max, bool with_resent) {
+  return result_of(
+    [&] { return administration::dead_letters(*cluster_, group, count_max, with_resent); });
+}
+result<std::int64_t> admin::resend_dead_letters(const group_name& group, std::int64_t count_max) {
+  return result_of(
+    [&] { return administration::resend_dead_letters(*cluster_, group, count_max); });
+}
+
+result<transaction_overview> admin::open_transactions(std::int32_t count_max) {
+  return result_of([&] { return administration::open_transactions(*cluster_, count_max); });
+}
+result<transaction_overview> admin::parked_transactions(std::int32_t count_max) {
+  return result_of([&] { return administration::parked_transactions(*cluster_, count_max); });
+}
+result<waiting_transaction> admin::describe_transaction(const std::string& id) {
+  return result_of([&] { return administration::describe_transaction(*cluster_, id); });
+}
+result<transaction_end> admin::resolve_transaction(const std::string& id, transaction_state state) {
+  return result_of([&] { return administration::resolve_transaction(*cluster_, id, state); });
+}
+
+result<message_life> admin::life_of(const std::string& id, const topic_name& topic) {
+  return result_of([&] { return administration::life_of(*cluster_, id, topic); });
+}
+result<message_recalled> admin::recall_message(const std::string& id) {
+  return result_of([&] { return administration::recall_message(*cluster_, id); });
+}
+
+result<received_message> admin::view_message(const std::string& id, const topic_name& topic) {
+  return result_of([&] { return administration::view_message(*cluster_, id, topic); });
+}
+result<std::vector<received_message>> admin::query_messages(const topic_name& topic,
+                                                            const std::string& key, int count_max,
+                                                            wall_time_ms begin, wall_time_ms end) {
+  return result_of(
+    [&] { return administration::query_messages(*cluster_, topic, key, count_max, begin, end); });
+}
+result<std::vector<received_message>> admin::messages_between(const topic_name& topic,
+                                                              wall_time_ms begin, wall_time_ms end,
+                                                              int count_max) {
+  return result_of(
+    [&] { return administration::messages_between(*cluster_, topic, begin, end, count_max); });
+}
+result<std::vector<received_message>> admin::messages_at(const message_queue& queue,
+                                                         std::int64_t offset, int count_max) {
+  return result_of(
+    [&] { return administration::messages_at(*cluster_, queue, offset, count_max); });
+}
+
+} // namespace cafmq

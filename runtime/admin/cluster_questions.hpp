@@ -1,0 +1,175 @@
+#pragma once
+
+#include <algorithm>
+#include <caf/expected.hpp>
+#include <caf/scoped_actor.hpp>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "messages/errors.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/admin/admin.hpp"
+#include "runtime/client/client_core.hpp"
+
+namespace cafmq {
+
+/// Ends an operation of `admin` from within, which makes a failure of it.
+struct refused {
+  failure why;
+};
+
+[[noreturn]] void refuse(errc code, std::string sentence);
+[[noreturn]] void refuse(const caf::error& why);
+/// The same, with the broker's name and address.
+[[noreturn]] void refuse(const broker_info& broker, const caf::error& why);
+
+/// Each member of each broker name in the routes.
+std::vector<broker_info> brokers_of(const cluster_info& info);
+
+/// Asks the name server and the brokers of a cluster: what all operations of `admin` are made of.
+/// Each function throws `refused` where there is no answer.
+class cluster_questions {
+public:
+  explicit cluster_questions(std::shared_ptr<client_core> core) : core_(std::move(core)) {}
+
+  client_core& core() const { return *core_; }
+
+  template <class Reply, class Request>
+  Reply ask_name_server(const Request& request) const {
+    auto answer = try_name_server<Reply>(request);
+    if (!answer) refuse(answer.error());
+    return std::move(*answer);
+  }
+
+  /// The same, with the refusal as a value.
+  template <class Reply, class Request>
+  caf::expected<Reply> try_name_server(const Request& request) const {
+    return ask<Reply>(core_->routes(), request);
+  }
+
+  template <class Reply, class Request>
+  Reply ask_broker(const broker_info& broker, const Request& request) const {
+    auto answer = try_broker<Reply>(broker, request);
+    if (!answer) refuse(broker, answer.error());
+    return std::move(*answer);
+  }
+
+  /// The same, with the refusal as a value; also when the broker cannot be reached.
+  template <class Reply, class Request>
+  caf::expected<Reply> try_broker(const broker_info& broker, const Request& request) const {
+    auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
+    if (!link) return link.error();
+    return ask<Reply>(link->handle, request);
+  }
+
+  /// One question to several brokers at once: those that do not answer cost their time together.
+  /// The answers come in the order of the brokers.
+  template <class Reply, class Request>
+  std::vector<caf::expected<Reply>> ask_all(const std::vector<broker_info>& brokers,
+                                            const Request& request) const {
+    const auto limit = core_->config().mq_client_api_timeout + answer_grace;
+    caf::scoped_actor self{core_->system()};
+    const auto dial = [&](const broker_info& broker) {
+      return self->request(core_->routes(), limit, connect_broker{broker.address});
+    };
+    const auto put = [&](const broker_handle& to) { return self->request(to, limit, request); };
+    std::vector<decltype(dial(brokers.front()))> links;
+    for (const auto& broker : brokers)
+      links.push_back(dial(broker));
+    std::vector<caf::expected<Reply>> answers;
+    std::vector<std::pair<std::size_t, decltype(put({}))>> questions;
+    for (std::size_t i = 0; i < links.size(); ++i) {
+      answers.emplace_back(make_error(errc::request_timeout, "no answer came in time"));
+      links[i].receive([&](broker_link& link) { questions.emplace_back(i, put(link.handle)); },
+                       [&](caf::error& why) { answers[i] = std::move(why); });
+    }
+    for (auto& question : questions)
+      question.second.receive([&](Reply& reply) { answers[question.first] = std::move(reply); },
+                              [&](caf::error& why) { answers[question.first] = std::move(why); });
+    return answers;
+  }
+
+  /// Many questions to one broker, which need not wait for each other. The answers come in their
+  /// order.
+  template <class Reply, class Request>
+  std::vector<caf::expected<Reply>> ask_many(const broker_info& broker,
+                                             const std::vector<Request>& requests) const {
+    constexpr std::size_t open_max = 500;
+    std::vector<caf::expected<Reply>> answers;
+    if (requests.empty()) return answers;
+    const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
+    if (!link) {
+      answers.assign(requests.size(), link.error());
+      return answers;
+    }
+    const auto limit = core_->config().mq_client_api_timeout + answer_grace;
+    caf::scoped_actor self{core_->system()};
+    const auto put = [&](const Request& one) { return self->request(link->handle, limit, one); };
+    std::vector<decltype(put(requests.front()))> questions;
+    while (answers.size() < requests.size()) {
+      if (questions.size() < std::min(requests.size(), answers.size() + open_max)) {
+        questions.push_back(put(requests[questions.size()]));
+        continue;
+      }
+      questions[answers.size()].receive(
+        [&](Reply& reply) { answers.emplace_back(std::move(reply)); },
+        [&](caf::error& why) { answers.emplace_back(std::move(why)); });
+      if (!answers.back() && code_of(answers.back().error()) == errc::request_timeout) break;
+    }
+    answers.resize(requests.size(), answers.back()); // a broker that hangs is not asked on
+    return answers;
+  }
+
+  /// Answers within the configured time, or is an error.
+  template <class Reply, class Handle, class Request>
+  caf::expected<Reply> ask(const Handle& handle, const Request& request) const {
+    caf::expected<Reply> answer{make_error(errc::request_timeout, "no answer came in time")};
+    caf::scoped_actor self{core_->system()};
+    self->request(handle, core_->config().mq_client_api_timeout + answer_grace, request)
+      .receive([&](Reply& reply) { answer = std::move(reply); },
+               [&](caf::error& why) { answer = std::move(why); });
+    return answer;
+  }
+
+  cluster_info info() const { return ask_name_server<cluster_info>(get_cluster_info{}); }
+  /// Those in the routes.
+  std::vector<broker_info> brokers() const { return brokers_of(info()); }
+  /// At least one. Error: broker_not_exist; the sentence says whether they are missing.
+  std::vector<broker_info> masters(const broker_choice& where = {}) const;
+  topic_route route(const topic_name& topic) const;
+
+  struct found_masters {
+    std::vector<broker_info> there;
+    std::vector<unreachable_broker> missing;
+  };
+  /// For questions that can do without some of them. At least one of both.
+  found_masters find_masters() const;
+
+  /// Asks one master after the other. `ask` may refuse for a master that does not answer; the next
+  /// ones are asked all the same. Returns those that have not told.
+  template <class Ask>
+  std::vector<unreachable_broker> ask_each_master(Ask ask) const {
+    auto masters = find_masters();
+    for (const auto& broker : masters.there)
+      try {
+        ask(broker);
+      } catch (const refused& end) {
+        if (end.why.code == errc::no_permission) throw;
+        masters.missing.push_back({broker.name, end.why.sentence});
+      }
+    return std::move(masters.missing);
+  }
+
+private:
+  std::shared_ptr<client_core> core_;
+};
+
+/// Whether an operation for these brokers concerns this one.
+bool is_chosen(const broker_choice& where, const cluster_name& cluster, const broker_name& broker);
+
+/// The master of a broker name in a route; broker_not_exist where it has none.
+caf::expected<broker_info> master_of(const topic_route& route, const broker_name& name);
+
+} // namespace cafmq

@@ -1,0 +1,179 @@
+#include "runtime/admin/group_questions.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "messages/names.hpp"
+#include "runtime/admin/topic_questions.hpp"
+
+namespace cafmq::administration {
+
+namespace {
+
+/// What each reachable master answers, and those that do not.
+template <class Reply>
+struct poll {
+  std::vector<std::pair<broker_name, Reply>> answers;
+  std::vector<unreachable_broker> unreachable;
+};
+
+/// Asks all masters. One that does not know the group has answered, with nothing to say.
+template <class Reply, class Request>
+poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request) {
+  auto [masters, missing] = cluster.find_masters();
+  poll<Reply> result{{}, std::move(missing)};
+  auto answers = cluster.ask_all<Reply>(masters, request);
+  for (std::size_t i = 0; i < masters.size(); ++i) {
+    const auto& broker = masters[i];
+    if (answers[i])
+      result.answers.emplace_back(broker.name, std::move(*answers[i]));
+    else if (const auto code = code_of(answers[i].error()); code == errc::no_permission)
+      refuse(broker, answers[i].error());
+    else if (code != errc::group_not_exist)
+      result.unreachable.push_back(
+        {broker.name, "broker " + broker.name.value + " at " + broker.address
+                        + " does not answer: " + sentence(answers[i].error())});
+  }
+  return result;
+}
+
+void add(const std::vector<topic_lag>& from, std::vector<topic_lag>& whole) {
+  for (const auto& lag : from) {
+    auto known = std::ranges::lower_bound(whole, lag.topic, {}, &topic_lag::topic);
+    if (known == whole.end() || known->topic != lag.topic) {
+      whole.insert(known, lag);
+      continue;
+    }
+    known->messages += lag.messages;
+    known->waiting_since = older(known->waiting_since, lag.waiting_since);
+  }
+}
+
+/// Members join every broker, and each broker has queues of its own.
+void add(const group_summary& from, group_summary& whole) {
+  if (from.members > whole.members) {
+    whole.members = from.members;
+    whole.model = from.model;
+    whole.subscriptions = from.subscriptions;
+  }
+  whole.lag += from.lag;
+  whole.stuck_queues += from.stuck_queues;
+  whole.silent_members = std::max(whole.silent_members, from.silent_members);
+  whole.subscription_sets = std::max(whole.subscription_sets, from.subscription_sets);
+  whole.waiting_since = older(whole.waiting_since, from.waiting_since);
+  add(from.topics, whole.topics);
+  std::vector<client_id> clients;
+  std::ranges::set_union(from.clients, whole.clients, std::back_inserter(clients));
+  whole.clients = std::move(clients);
+}
+
+void add(const group_description& from, const broker_name& broker, consumer_group& whole) {
+  for (const auto& member : from.members) {
+    auto [known, is_new] = whole.members.try_emplace(member.client);
+    auto& [silent_ms, subscriptions, queues] = known->second;
+    silent_ms = is_new ? member.silent_ms : std::min(silent_ms, member.silent_ms);
+    subscriptions = member.subscriptions;
+    for (const auto& queue : member.queues)
+      queues.push_back({queue.topic, broker, queue.id});
+  }
+  for (const auto& queue : from.queues)
+    whole.queues.emplace(message_queue{queue.queue.topic, broker, queue.queue.id}, queue);
+}
+
+[[noreturn]] void refuse_unknown(const group_name& group,
+                                 const std::vector<unreachable_broker>& unreachable) {
+  if (unreachable.empty())
+    refuse(errc::group_not_exist, "there is no consumer group " + group.value);
+  refuse(errc::broker_not_exist, "no broker that answers has a consumer group " + group.value
+                                   + ", and " + unreachable.front().problem);
+}
+
+} // namespace
+
+group_overview groups(const cluster_questions& cluster, bool fresh) {
+  auto heard = ask_masters<group_list>(cluster, list_groups{fresh});
+  std::map<std::pair<group_name, bool>, group_summary> known;
+  for (const auto& [broker, list] : heard.answers)
+    for (const auto& summary : list.groups) {
+      if (!summary.consumers && summary.members == 0) continue; // it has ended
+      auto [entry, is_new] = known.try_emplace({summary.group, summary.consumers}, summary);
+      if (!is_new) add(summary, entry->second);
+    }
+  group_overview all{{}, std::move(heard.unreachable)};
+  for (auto& [name, summary] : known)
+    all.groups.push_back(std::move(summary));
+  return all;
+}
+
+consumer_group describe_group(const cluster_questions& cluster, const group_name& group) {
+  auto heard = ask_masters<group_description>(cluster, cafmq::describe_group{group, true});
+  if (heard.answers.empty()) refuse_unknown(group, heard.unreachable);
+  const auto consumes = [](const auto& answer) { return answer.second.summary.consumers; };
+  if (std::ranges::any_of(heard.answers, consumes)) // elsewhere only producers may have the name
+    std::erase_if(heard.answers, [&](const auto& answer) { return !consumes(answer); });
+  consumer_group whole;
+  for (const auto& [broker, part] : heard.answers) {
+    if (whole.summary.group.value.empty())
+      whole.summary = part.summary;
+    else
+      add(part.summary, whole.summary);
+    add(part, broker, whole);
+  }
+  whole.unreachable = std::move(heard.unreachable);
+  return whole;
+}
+
+group_settings settings_of(const cluster_questions& cluster, const group_name& group) {
+  auto heard = ask_masters<group_description>(cluster, cafmq::describe_group{group, false});
+  std::erase_if(heard.answers, [](const auto& one) { return !one.second.summary.consumers; });
+  if (heard.answers.empty()) refuse_unknown(group, heard.unreachable);
+  // A change of nothing. Brokers that do not know the group would make it.
+  const auto broker = cluster.masters({.broker = heard.answers.front().first.value}).front();
+  return cluster.ask_broker<group_updated>(broker, cafmq::update_group{group}).settings;
+}
+
+group_settings update_group(const cluster_questions& cluster, const group_name& group,
+                            const group_alteration& change) {
+  cafmq::update_group request{group};
+  if (change.retries) request.retry_times_max = *change.retries;
+  if (change.may_consume) request.consume_enable = *change.may_consume ? 1 : 0;
+  group_settings settings;
+  for (const auto& broker : cluster.masters())
+    settings = cluster.ask_broker<group_updated>(broker, request).settings;
+  return settings;
+}
+
+/// First looks for members everywhere, so that no part of a living group is deleted.
+deleted_group delete_group(const cluster_questions& cluster, const group_name& group) {
+  const auto known = describe_group(cluster, group);
+  if (!known.summary.consumers)
+    refuse(errc::group_not_exist,
+           "group " + group.value + " is a group of producers, which ends with its last member");
+  if (known.summary.members > 0)
+    refuse(errc::no_permission, "group " + group.value + " has "
+                                  + std::to_string(known.summary.members) + " members, such as "
+                                  + known.members.begin()->first.value
+                                  + "; stop them before you delete it");
+  auto deleted = ask_masters<group_deleted>(cluster, cafmq::delete_group{group});
+  deleted_group result{{}, std::move(deleted.unreachable)};
+  for (const auto& [broker, answer] : deleted.answers)
+    result.brokers.push_back(broker);
+  for (const auto& topic : {retry_topic_of(group), dead_letter_topic_of(group)}) {
+    try {
+      delete_topic(cluster, topic, {});
+    } catch (const refused& end) {
+      if (end.why.code != errc::topic_not_exist) throw;
+    }
+  }
+  return result;
+}
+
+queue_offset committed_offset(const cluster_questions& cluster, const broker_info& broker,
+                              const group_name& group, const local_queue& queue) {
+  const auto known = cluster.ask_broker<committed_offsets>(broker, fetch_offsets{group, {queue}});
+  return known.positions.empty() ? no_offset : known.positions.front().offset;
+}
+
+} // namespace cafmq::administration

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "runtime/admin/cluster_questions.hpp"
+
+namespace cafmq::administration {
+
+// What `admin` says of groups and does to them; see there. Each function throws `refused`.
+
+group_overview groups(const cluster_questions& cluster, bool fresh);
+consumer_group describe_group(const cluster_questions& cluster, const group_name& group);
+group_settings settings_of(const cluster_questions& cluster, const group_name& group);
+group_settings update_group(const cluster_questions& cluster, const group_name& group,
+                            const group_alteration& change);
+deleted_group delete_group(const cluster_questions& cluster, const group_name& group);
+
+/// Where a group goes on in a queue of this broker; no_offset: it has not begun there.
+queue_offset committed_offset(const cluster_questions& cluster, const broker_info& broker,
+                              const group_name& group, const local_queue& queue);
+
+} // namespace cafmq::administration

@@ -1,0 +1,236 @@
+#include "runtime/admin/message_questions.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "actors/rules/name_rules.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/names.hpp"
+#include "runtime/client/outbox.hpp"
+
+namespace cafmq::administration {
+
+namespace {
+
+std::vector<received_message> unpack(const byte_block& records, const broker_name& broker) {
+  std::vector<received_message> messages;
+  const auto name = std::make_shared<const std::string>(broker.value);
+  std::uint32_t at = 0;
+  for_each_record(records.span(), [&](const record_view& record) {
+    messages.emplace_back(records, at, name);
+    at += static_cast<std::uint32_t>(record.size);
+  });
+  return messages;
+}
+
+bool has_key(const received_message& message, std::string_view wanted) {
+  bool has = message.property(property::unique_key) == wanted;
+  for_each_key(message.keys(), [&](std::string_view key) { has |= key == wanted; });
+  return has;
+}
+
+broker_info master_or_refuse(const topic_route& route, const broker_name& name) {
+  auto master = master_of(route, name);
+  if (!master) refuse(master.error());
+  return std::move(*master);
+}
+
+/// Without a group, so that nobody notices.
+caf::expected<pulled_messages> pull(const cluster_questions& cluster, const broker_info& broker,
+                                    const topic_name& topic, queue_id queue, queue_offset from,
+                                    int count_max) {
+  pull_messages question;
+  question.group = {std::string{tools_group}};
+  question.client = {cluster.core().id()};
+  question.topic = topic;
+  question.queue = queue;
+  question.from = from;
+  question.count_max = count_max;
+  return cluster.try_broker<pulled_messages>(broker, question);
+}
+
+/// The first `count_max` messages of a queue that were stored in this time.
+void add_messages_between(const cluster_questions& cluster, const broker_info& broker,
+                          const topic_name& topic, queue_id queue, wall_time_ms begin,
+                          wall_time_ms end, std::size_t count_max,
+                          std::vector<received_message>& found) {
+  auto at =
+    cluster
+      .ask_broker<found_offset>(broker, search_offset{topic, queue, begin, time_boundary::lower})
+      .offset;
+  for (const auto full = found.size() + count_max; found.size() < full;) {
+    auto answer = pull(cluster, broker, topic, queue, at, static_cast<int>(full - found.size()));
+    if (!answer) refuse(broker, answer.error());
+    if (answer->next <= at) return; // the end of the queue
+    at = answer->next;
+    for (auto& message : unpack(answer->records, broker.name)) {
+      if (message.store_timestamp() > end) return;
+      if (message.store_timestamp() >= begin) found.push_back(std::move(message));
+    }
+  }
+}
+
+/// The message at an offset message id, if a broker of the cluster is where the id points.
+std::optional<received_message> at_offset_id(const cluster_questions& cluster,
+                                             const std::string& id) {
+  const auto location = parse_offset_message_id(id);
+  if (!location) return std::nullopt;
+  const auto address = location->host + ":" + std::to_string(location->port);
+  for (const auto& broker : cluster.brokers()) {
+    if (broker.address != address) continue;
+    const auto answer =
+      cluster.try_broker<found_messages>(broker, cafmq::view_message{location->position});
+    if (!answer && code_of(answer.error()) == errc::message_not_found) return std::nullopt;
+    if (!answer) refuse(broker, answer.error());
+    auto messages = unpack(answer->records, broker.name);
+    if (!messages.empty()) return messages.front();
+  }
+  return std::nullopt;
+}
+
+/// Messages with this unique key, the oldest first, in the first of these topics that has any.
+std::vector<received_message> first_with_key(const cluster_questions& cluster,
+                                             const std::vector<broker_info>& masters,
+                                             std::span<const topic_name> topics,
+                                             const std::string& key) {
+  constexpr int count_max = 32;
+  std::vector<cafmq::query_messages> questions;
+  for (const auto& topic : topics)
+    questions.push_back({topic, key, count_max});
+  std::vector<std::vector<received_message>> found(topics.size());
+  for (const auto& broker : masters) {
+    const auto answers = cluster.ask_many<found_messages>(broker, questions);
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      if (!answers[i] && code_of(answers[i].error()) == errc::topic_not_exist) continue;
+      if (!answers[i]) refuse(broker, answers[i].error());
+      for (auto& message : unpack(answers[i]->records, broker.name))
+        if (has_key(message, key)) found[i].push_back(std::move(message)); // it holds hashes
+    }
+  }
+  const auto first = std::ranges::find_if(found, [](const auto& some) { return !some.empty(); });
+  if (first == found.end()) return {};
+  std::ranges::stable_sort(*first, {}, &received_message::store_timestamp);
+  return std::move(*first);
+}
+
+std::vector<topic_name> all_topics(const cluster_questions& cluster) {
+  std::vector<topic_name> topics;
+  for (const auto& each : cluster.ask_name_server<topic_overview>(describe_topics{}).topics)
+    if (!each.queues.empty()) topics.push_back(each.topic);
+  return topics;
+}
+
+/// The topics that may have this key. These are all when a broker finds too many, or takes too
+/// long.
+std::vector<topic_name> topics_to_search(const cluster_questions& cluster,
+                                         const std::vector<broker_info>& masters,
+                                         const std::string& key) {
+  std::set<topic_name> topics;
+  for (const auto& answer :
+       cluster.ask_all<found_messages>(masters, cafmq::query_messages{{}, key})) {
+    if (!answer) return all_topics(cluster);
+    for_each_record(answer->records.span(), [&](const record_view& record) {
+      topics.insert(topic_name{std::string{record.topic}});
+    });
+  }
+  return {topics.begin(), topics.end()};
+}
+
+} // namespace
+
+received_message view_message(const cluster_questions& cluster, const std::string& id,
+                              const topic_name& topic) {
+  if (auto found = at_offset_id(cluster, id)) return std::move(*found);
+  // A unique key looks like an offset id, but its address is that of a client.
+  const auto masters = cluster.masters();
+  auto searched = topic.value.empty() ? topics_to_search(cluster, masters, id) : std::vector{topic};
+  // First where consumers get it: others hold what waits, has failed, or tells of it.
+  std::stable_partition(searched.begin(), searched.end(), [](const topic_name& each) {
+    return !is_retry_topic(each) && !is_dead_letter_topic(each) && is_open_to_clients(each)
+           && each.value != trace_topic;
+  });
+  constexpr std::size_t at_once = 500;
+  for (std::span<const topic_name> rest{searched}; !rest.empty();) {
+    const auto some = rest.first(std::min(at_once, rest.size()));
+    const auto found = first_with_key(cluster, masters, some, id);
+    if (!found.empty()) return found.back(); // the newest, as RocketMQ's clients do
+    rest = rest.subspan(some.size());
+  }
+  if (const auto missing = cluster.info().missing; !missing.empty())
+    refuse(errc::broker_not_exist, "no broker that answers has a message with the id " + id
+                                     + "; broker " + missing.front().broker.value + " is missing");
+  refuse(errc::message_not_found, "there is no message with the id " + id);
+}
+
+message_recalled recall_message(const cluster_questions& cluster, const std::string& id) {
+  for (const auto& broker : cluster.brokers()) {
+    if (broker.id != 0) continue;
+    const auto answer = cluster.try_broker<message_recalled>(broker, cafmq::recall_message{id});
+    if (answer) return *answer;
+    if (code_of(answer.error()) != errc::message_not_found) refuse(broker, answer.error());
+  }
+  refuse(errc::message_not_found,
+         "no message with the id " + id + " waits for a delivery time of its own");
+}
+
+std::vector<received_message> query_messages(const cluster_questions& cluster,
+                                             const topic_name& topic, const std::string& key,
+                                             int count_max, wall_time_ms begin, wall_time_ms end) {
+  std::vector<received_message> found;
+  const auto shown = cluster.route(topic);
+  for (const auto& part : shown.queues) {
+    const auto answer =
+      cluster.ask_broker<found_messages>(master_or_refuse(shown, part.broker),
+                                         cafmq::query_messages{topic, key, count_max, begin, end});
+    for (auto& message : unpack(answer.records, part.broker))
+      if (has_key(message, key)) found.push_back(std::move(message)); // the index holds hashes
+  }
+  std::ranges::stable_sort(found, {}, &received_message::store_timestamp);
+  return found;
+}
+
+std::vector<received_message> messages_between(const cluster_questions& cluster,
+                                               const topic_name& topic, wall_time_ms begin,
+                                               wall_time_ms end, int count_max) {
+  std::vector<received_message> found;
+  const auto limit = static_cast<std::size_t>(std::max(count_max, 0));
+  const auto shown = cluster.route(topic);
+  for (const auto& part : shown.queues) {
+    const auto broker = master_or_refuse(shown, part.broker);
+    for (std::int32_t queue = 0; queue < part.read_queues; ++queue) {
+      add_messages_between(cluster, broker, topic, {queue}, begin, end, limit, found);
+      std::ranges::stable_sort(found, {}, &received_message::store_timestamp);
+      if (found.size() > limit) found.resize(limit); // so that no more than that is kept
+    }
+  }
+  return found;
+}
+
+std::vector<received_message> messages_at(const cluster_questions& cluster,
+                                          const message_queue& queue, std::int64_t offset,
+                                          int count_max) {
+  const auto shown = cluster.route(queue.topic);
+  const bool anywhere = queue.broker.value.empty();
+  std::vector<received_message> found;
+  for (const auto& part : shown.queues) {
+    if (!anywhere && part.broker != queue.broker) continue;
+    const auto broker = master_or_refuse(shown, part.broker);
+    const auto answer = pull(cluster, broker, queue.topic, queue.id, {offset}, count_max);
+    if (!answer && code_of(answer.error()) == errc::invalid_parameter && anywhere)
+      continue; // another broker may have that queue
+    if (!answer) refuse(broker, answer.error());
+    if (answer->status != pull_status::found) continue;
+    for (auto& message : unpack(answer->records, part.broker))
+      if (static_cast<int>(found.size()) < count_max) found.push_back(std::move(message));
+  }
+  return found;
+}
+
+} // namespace cafmq::administration

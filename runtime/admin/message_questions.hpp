@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "runtime/admin/cluster_questions.hpp"
+
+namespace cafmq::administration {
+
+// How `admin` looks for messages; see there. Each function throws `refused`.
+
+received_message view_message(const cluster_questions& cluster, const std::string& id,
+                              const topic_name& topic);
+message_recalled recall_message(const cluster_questions& cluster, const std::string& id);
+
+std::vector<received_message> query_messages(const cluster_questions& cluster,
+                                             const topic_name& topic, const std::string& key,
+                                             int count_max, wall_time_ms begin, wall_time_ms end);
+std::vector<received_message> messages_between(const cluster_questions& cluster,
+                                               const topic_name& topic, wall_time_ms begin,
+                                               wall_time_ms end, int count_max);
+std::vector<received_message> messages_at(const cluster_questions& cluster,
+                                          const message_queue& queue, std::int64_t offset,
+                                          int count_max);
+
+} // namespace cafmq::administration

@@ -1,0 +1,173 @@
+#include "runtime/admin/replication_questions.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <thread>
+#include <utility>
+
+namespace cafmq::administration {
+
+namespace {
+
+using std::chrono::steady_clock;
+
+/// The old master finishes what it has begun, the new one takes what it lacks, and the controllers
+/// agree.
+constexpr std::chrono::seconds promotion_limit{20};
+constexpr std::chrono::milliseconds look_interval{1};
+
+struct member_report {
+  broker_info broker;
+  broker_status status;
+};
+
+/// The members of a broker name that answer; at least one.
+std::vector<member_report> members_of(const cluster_questions& cluster, const broker_name& name) {
+  auto known = cluster.brokers();
+  std::erase_if(known, [&](const broker_info& broker) { return broker.name != name; });
+  if (known.empty())
+    refuse(errc::broker_not_exist, "no broker is named " + name.value
+                                     + " or all its members are missing; cafmq cluster show lists "
+                                       "the brokers");
+  auto answers = cluster.ask_all<broker_status>(known, get_broker_status{});
+  std::vector<member_report> found;
+  for (std::size_t i = 0; i < known.size(); ++i)
+    if (answers[i]) found.push_back({known[i], std::move(*answers[i])});
+  if (found.empty()) refuse(known.front(), answers.front().error());
+  return found;
+}
+
+/// Whether a broker takes messages as the master now.
+bool leads(const cluster_questions& cluster, const broker_handle& broker) {
+  const auto status = cluster.ask<broker_status>(broker, get_broker_status{});
+  return status && status->replication.duty == broker_duty::leading;
+}
+
+struct leading_controller {
+  controller_handle handle;
+  controller_status status;
+};
+
+leading_controller leader_of(const cluster_questions& cluster,
+                             const std::vector<std::string>& addresses) {
+  for (const auto& address : addresses) {
+    const auto link =
+      cluster.ask<controller_link>(cluster.core().connector(), connect_controller{address});
+    if (!link) continue;
+    auto status = cluster.ask<controller_status>(link->handle, get_controller_status{});
+    if (status && status->leader == status->id) return {link->handle, std::move(*status)};
+  }
+  refuse(errc::request_timeout,
+         "no controller leads, so nobody can change the master; more than half of the "
+           + std::to_string(addresses.size())
+           + " controllers must run. cafmq cluster show says which one does not");
+}
+
+/// Follows a change of the master from outside.
+class change_watch {
+public:
+  change_watch(const cluster_questions& cluster, std::optional<broker_handle> before)
+      : cluster_(cluster), before_(std::move(before)) {}
+
+  /// Looks whether the former master still takes messages.
+  void look_at_former() {
+    const auto asked_at = steady_clock::now();
+    if (before_ && leads(cluster_, *before_))
+      led_until_ = asked_at;
+    else
+      before_.reset();
+  }
+
+  /// Waits until `successor` takes messages, and returns for how long nobody did.
+  std::chrono::milliseconds await(const broker_handle& successor) const {
+    const auto deadline = steady_clock::now() + promotion_limit;
+    while (!leads(cluster_, successor)) {
+      if (steady_clock::now() > deadline)
+        refuse(errc::request_timeout, "the controllers have chosen the new master, but it does not "
+                                      "take messages yet; cafmq cluster show says why");
+      std::this_thread::sleep_for(look_interval);
+    }
+    return std::chrono::ceil<std::chrono::milliseconds>(steady_clock::now() - led_until_);
+  }
+
+private:
+  const cluster_questions& cluster_;
+  std::optional<broker_handle> before_;
+  steady_clock::time_point led_until_ = steady_clock::now();
+};
+
+broker_handle link_to(const cluster_questions& cluster, const broker_info& broker) {
+  auto link = cluster.ask<broker_link>(cluster.core().routes(), connect_broker{broker.address});
+  if (!link) refuse(broker, link.error());
+  return link->handle;
+}
+
+/// Asks for the change, and looks at the former master until the controllers have answered.
+reign change_master(const cluster_questions& cluster, const controller_handle& controller,
+                    const promote_member& wanted, change_watch& watch) {
+  caf::expected<reign> answer{make_error(errc::request_timeout, "no answer came in time")};
+  caf::scoped_actor self{cluster.core().system()};
+  auto question = self->request(controller, promotion_limit, wanted);
+  while (!self->has_next_message()) {
+    watch.look_at_former();
+    std::this_thread::sleep_for(look_interval);
+  }
+  question.receive([&](reign& now) { answer = std::move(now); },
+                   [&](caf::error& why) { answer = std::move(why); });
+  if (!answer) refuse(answer.error());
+  return std::move(*answer);
+}
+
+} // namespace
+
+std::vector<controller_report> controllers(const cluster_questions& cluster,
+                                           const std::vector<std::string>& addresses) {
+  std::vector<controller_report> found;
+  for (const auto& address : addresses) {
+    auto status = [&]() -> caf::expected<controller_status> {
+      const auto link =
+        cluster.ask<controller_link>(cluster.core().connector(), connect_controller{address});
+      if (!link) return link.error();
+      return cluster.ask<controller_status>(link->handle, get_controller_status{});
+    }();
+    if (status)
+      found.push_back({address, std::move(*status)});
+    else
+      found.push_back({address, failure{code_of(status.error()), sentence(status.error())}});
+  }
+  return found;
+}
+
+promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member) {
+  const auto members = members_of(cluster, name);
+  const auto& addresses = members.front().status.controllers;
+  if (addresses.empty())
+    refuse(errc::invalid_parameter,
+           "broker " + name.value
+             + " has no controllers, so the member with brokerId 0 is always its master. To change "
+               "masters, give all members broker.controllerAddr; config/defaults/auto-failover "
+               "shows how");
+  const auto successor = std::ranges::find(
+    members, member, [](const auto& one) { return one.status.replication.member; });
+  if (successor == members.end())
+    refuse(errc::broker_not_exist, "broker " + name.value + " has no member "
+                                     + std::to_string(member)
+                                     + " that answers; cafmq cluster show lists the members");
+  const auto controller = leader_of(cluster, addresses);
+  const auto former = std::ranges::find(
+    members, broker_duty::leading, [](const auto& one) { return one.status.replication.duty; });
+  const auto& reigns = controller.status.reigns;
+  const auto current = std::ranges::find(reigns, name, &reign::broker);
+  if (former == successor && current != reigns.end() && current->master == member)
+    return {*current, {}, true};
+  const auto to = link_to(cluster, successor->broker);
+  change_watch watch{cluster, former == members.end()
+                                ? std::nullopt
+                                : std::optional{link_to(cluster, former->broker)}};
+  auto now = change_master(cluster, controller.handle, {name, member}, watch);
+  const auto pause = watch.await(to);
+  return {std::move(now), pause, false};
+}
+
+} // namespace cafmq::administration

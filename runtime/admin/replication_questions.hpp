@@ -1,0 +1,16 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "runtime/admin/cluster_questions.hpp"
+
+namespace cafmq::administration {
+
+/// As `admin` declares them; these throw `refused`.
+std::vector<controller_report> controllers(const cluster_questions& cluster,
+                                           const std::vector<std::string>& addresses);
+promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member);
+
+} // namespace cafmq::administration

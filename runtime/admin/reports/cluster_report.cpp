@@ -1,0 +1,269 @@
+#include "runtime/admin/reports/cluster_report.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "messages/duration_text.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/format/time_text.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// A member of a broker name as the drawing shows it.
+struct drawn_member {
+  bool is_master = false;
+  std::int64_t id = 0;
+  std::string address;
+  std::string state;
+
+  auto order() const { return std::tuple{!is_master, id, address}; }
+};
+
+const reign* reign_of(const cluster_report& report, const broker_name& name) {
+  for (const auto& controller : report.controllers) {
+    if (!controller.status || controller.status->leader != controller.status->id) continue;
+    const auto& reigns = controller.status->reigns;
+    if (auto found = std::ranges::find(reigns, name, &reign::broker); found != reigns.end())
+      return &*found;
+  }
+  return nullptr;
+}
+
+bool is_master(const broker_report& report) {
+  if (!report.status) return report.broker.id == 0;
+  const auto duty = report.status->replication.duty;
+  if (duty == broker_duty::joining)
+    return report.broker.id == 0 && report.status->controllers.empty();
+  return duty == broker_duty::leading || duty == broker_duty::pausing;
+}
+
+std::string distance_text(std::int64_t behind_bytes) {
+  if (behind_bytes < 0) return "connects to its master";
+  return behind_bytes == 0 ? "in step" : readable_bytes(behind_bytes) + " behind";
+}
+
+std::string state_of(const broker_report& report, const reign* current) {
+  if (!report.status) return "does not answer";
+  const auto& how = report.status->replication;
+  switch (how.duty) {
+    case broker_duty::joining: return "starts";
+    case broker_duty::leading:
+      return report.status->store.accepts_messages ? "takes messages" : "takes no messages";
+    case broker_duty::pausing: return "hands over to a slave";
+    case broker_duty::acting: return "stands in for the master: consumers go on here";
+    case broker_duty::following: break;
+  }
+  const bool can_lead =
+    current == nullptr || std::ranges::find(current->in_sync, how.member) != current->in_sync.end();
+  return distance_text(how.behind_bytes) + (can_lead ? "" : ", cannot become the master yet");
+}
+
+using members_by_name = std::map<broker_name, std::vector<drawn_member>>;
+
+/// Slaves that only their master remembers: no name server knows them any more.
+void add_forgotten_slaves(const broker_report& master, std::vector<drawn_member>& to) {
+  for (const auto& copy : master.status->replication.copies)
+    if (std::ranges::find(to, copy.address, &drawn_member::address) == to.end())
+      to.push_back({false, copy.member, copy.address,
+                    "missing, unheard for " + duration_text(copy.silent_ms)});
+}
+
+members_by_name members_of(const cluster_report& report, wall_time_ms now) {
+  members_by_name names;
+  for (const auto& one : report.brokers) {
+    const auto id = one.status ? one.status->replication.member : one.broker.id;
+    names[one.broker.name].push_back(
+      {is_master(one), id, one.broker.address, state_of(one, reign_of(report, one.broker.name))});
+  }
+  for (const auto& one : report.missing) {
+    // Name servers know a master as 0, controllers by its own id.
+    const auto* current = reign_of(report, one.broker);
+    const bool is_known = current != nullptr && current->address == one.address;
+    names[one.broker].push_back({one.broker_id == 0, is_known ? current->master : one.broker_id,
+                                 one.address, "missing " + since_text(one.missing_ms, now)});
+  }
+  for (const auto& one : report.brokers)
+    if (one.status) add_forgotten_slaves(one, names[one.broker.name]);
+  for (auto& [name, members] : names)
+    std::ranges::sort(members, {}, &drawn_member::order);
+  return names;
+}
+
+/// Rows whose cells stand below each other, all to the left.
+std::string aligned(const std::vector<std::vector<std::string>>& rows) {
+  std::vector<std::size_t> widths;
+  for (const auto& row : rows) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (std::size_t i = 0; i < row.size(); ++i)
+      widths[i] = std::max(widths[i], display_width(row[i]));
+  }
+  std::string text;
+  for (const auto& row : rows) {
+    std::string line;
+    for (std::size_t i = 0; i < row.size(); ++i)
+      line += row[i] + std::string(widths[i] - display_width(row[i]) + 2, ' ');
+    text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
+  }
+  return text;
+}
+
+const char* branch(bool is_last) { return is_last ? "└─ " : "├─ "; }
+
+void draw_controllers(const cluster_report& report, std::vector<std::vector<std::string>>& rows) {
+  for (const auto& [address, status] : report.controllers) {
+    const bool is_first = &address == &report.controllers.front().address;
+    const bool leads = status && status->leader == status->id;
+    rows.push_back({is_first ? "controllers" : "",
+                    "controller" + (status ? " " + std::to_string(status->id) : ""), address,
+                    !status ? "does not answer"
+                    : leads ? "leads"
+                            : "follows"});
+  }
+}
+
+bool has_copies(const cluster_report& report) {
+  std::set<broker_name> seen;
+  const auto is_second = [&](const broker_name& name) { return !seen.insert(name).second; };
+  return std::ranges::any_of(report.brokers,
+                             [&](const broker_report& one) {
+                               return one.broker.id != 0 || is_second(one.broker.name)
+                                      || (one.status
+                                          && (!one.status->controllers.empty()
+                                              || !one.status->replication.copies.empty()));
+                             })
+         || std::ranges::any_of(report.missing, [&](const missing_broker& one) {
+              return one.broker_id != 0 || is_second(one.broker);
+            });
+}
+
+/// Names with living members, and whether one of these is the master.
+std::map<broker_name, bool> names_with_master(const cluster_report& report) {
+  std::map<broker_name, bool> names;
+  for (const auto& one : report.brokers)
+    names[one.broker.name] |= is_master(one);
+  return names;
+}
+
+std::string lack_of_master(const cluster_report& report, const broker_name& name) {
+  std::string text = name.value + " has no master, so it takes no messages";
+  for (const auto& one : report.brokers) {
+    if (one.broker.name != name || !one.status) continue;
+    if (!one.status->controllers.empty())
+      return text + ". The controllers choose one as soon as a member with all messages runs.";
+    if (one.status->replication.duty == broker_duty::acting)
+      text += "; consumers go on at " + one.broker.address;
+  }
+  return text + ". Start its master again.";
+}
+
+void add_controller_problems(const cluster_report& report, std::vector<std::string>& to) {
+  const auto& all = report.controllers;
+  const bool is_led = std::ranges::any_of(all, [](const controller_report& one) {
+    return one.status && one.status->leader == one.status->id;
+  });
+  if (!all.empty() && !is_led)
+    to.push_back("No controller leads, so no master can be replaced. More than half of the "
+                 + std::to_string(all.size()) + " controllers must run.");
+  for (const auto& [address, status] : all) {
+    if (!status)
+      to.push_back("The controller at " + address + " does not answer. Start it again.");
+    else
+      for (const auto& problem : status->problems)
+        to.push_back("controller " + std::to_string(status->id) + ": " + problem);
+  }
+}
+
+} // namespace
+
+result<cluster_report> look_at(admin& cluster) {
+  cluster_report report;
+  const auto brokers = cluster.brokers();
+  if (!brokers) return brokers.error();
+  report.asked = system_wall_clock()();
+  auto answers = cluster.statuses(*brokers);
+  report.answered = system_wall_clock()();
+  std::set<std::string> controllers;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i])
+      controllers.insert(answers[i]->controllers.begin(), answers[i]->controllers.end());
+    report.brokers.push_back({(*brokers)[i], std::move(answers[i])});
+  }
+  auto missing = cluster.missing_brokers();
+  if (!missing) return missing.error();
+  report.missing = *std::move(missing);
+  if (controllers.empty()) return report;
+  auto asked = cluster.controllers({controllers.begin(), controllers.end()});
+  if (!asked) return asked.error();
+  report.controllers = *std::move(asked);
+  return report;
+}
+
+bool is_well(const cluster_report& report) {
+  const auto leads = [](const controller_report& one) {
+    return one.status && one.status->leader == one.status->id;
+  };
+  return !report.brokers.empty() && report.missing.empty()
+         && std::ranges::all_of(report.brokers,
+                                [](const broker_report& one) {
+                                  return one.status && one.status->replication.problems.empty();
+                                })
+         && std::ranges::all_of(names_with_master(report),
+                                [](const auto& one) { return one.second; })
+         && std::ranges::all_of(report.controllers,
+                                [](const auto& one) { return one.status.has_value(); })
+         && (report.controllers.empty() || std::ranges::any_of(report.controllers, leads));
+}
+
+std::string replication_drawing(const cluster_report& report, wall_time_ms now) {
+  if (!has_copies(report)) return {};
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [name, members] : members_of(report, now)) {
+    if (!members.front().is_master)
+      rows.push_back({name.value, "no master", "", "takes no messages"});
+    for (const auto& member : members) {
+      const bool is_last = &member == &members.back();
+      const auto id = std::to_string(member.id);
+      if (member.is_master)
+        rows.push_back({&member == &members.front() ? name.value : "", "master " + id,
+                        member.address, member.state});
+      else
+        rows.push_back({"", branch(is_last) + ("slave " + id), member.address, member.state});
+    }
+  }
+  draw_controllers(report, rows);
+  return aligned(rows);
+}
+
+std::string way_back_of(const missing_broker& broker, const cluster_report& report) {
+  const auto who =
+    has_copies(report)
+      ? (broker.broker_id == 0 ? "" : "slave " + std::to_string(broker.broker_id) + " of ")
+          + broker.broker.value + " at " + broker.address
+      : broker.broker.value;
+  return "Start " + who + " again. If it will not come back: cafmq cluster forget "
+         + broker.broker.value;
+}
+
+std::vector<std::string> problems_of(const cluster_report& report) {
+  std::vector<std::string> found;
+  const bool with_copies = has_copies(report);
+  for (const auto& [broker, status] : report.brokers) {
+    if (!status) continue;
+    const auto who = broker.name.value + (with_copies ? " at " + broker.address : "") + ": ";
+    for (const auto& problem : status->store.problems)
+      found.push_back(who + problem);
+    for (const auto& problem : status->replication.problems)
+      found.push_back(who + problem);
+  }
+  for (const auto& [name, has_master] : names_with_master(report))
+    if (!has_master) found.push_back(lack_of_master(report, name));
+  add_controller_problems(report, found);
+  return found;
+}
+
+} // namespace cafmq

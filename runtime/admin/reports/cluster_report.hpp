@@ -1,0 +1,45 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "runtime/admin/admin.hpp"
+
+namespace cafmq {
+
+/// A broker in the routes, and how it is or why it does not say so.
+struct broker_report {
+  broker_info broker;
+  result<broker_status> status;
+};
+
+/// What is known of a cluster at a moment.
+struct cluster_report {
+  std::vector<broker_report> brokers;
+  std::vector<missing_broker> missing;
+  std::vector<controller_report> controllers{}; ///< none: the masters are fixed
+  wall_time_ms asked = 0;                       ///< brokers have answered between these
+  wall_time_ms answered = 0;
+};
+
+/// Asks all that belong to it. Fails when no name server answers.
+result<cluster_report> look_at(admin& cluster);
+
+/// Whether every broker answers, every broker name has a master, and nobody is missing.
+bool is_well(const cluster_report& report);
+
+/// For each broker name who is the master, who follows and how far behind; then the controllers.
+/// Empty when no broker has a copy or can have one. `now`: wall time.
+///
+///     broker-a  master 0     127.0.0.1:10911  takes messages
+///               ├─ slave 1   127.0.0.1:10931  in step
+///               └─ slave 2   127.0.0.1:10951  1.2 MiB behind
+std::string replication_drawing(const cluster_report& report, wall_time_ms now);
+
+/// How a missing broker comes back, or is forgotten.
+std::string way_back_of(const missing_broker& broker, const cluster_report& report);
+
+/// What else needs an operator, one sentence each, with the way out.
+std::vector<std::string> problems_of(const cluster_report& report);
+
+} // namespace cafmq

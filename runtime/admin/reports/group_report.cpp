@@ -1,0 +1,172 @@
+#include "runtime/admin/reports/group_report.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "messages/duration_text.hpp"
+#include "runtime/format/table.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// Messages that wait for longer than this are late, even if the group is at work.
+constexpr std::int64_t late_after_ms = 60'000;
+constexpr std::size_t chart_width = 60;
+
+/// "1 queue is", "2 queues are".
+std::string counted(std::int64_t count, const std::string& noun, const char* one,
+                    const char* many) {
+  return grouped(count) + " " + noun + (count == 1 ? one : many);
+}
+
+std::int64_t age_of(wall_time_ms since, wall_time_ms now) {
+  return std::max<std::int64_t>(now - since, 0);
+}
+
+/// How long a message waits; nothing waits without a lag.
+std::string waiting_text(std::int64_t lag, wall_time_ms since, wall_time_ms now) {
+  if (lag == 0) return "-";
+  return since == 0 ? "?" : duration_text(age_of(since, now));
+}
+
+const char* kind_of(const group_summary& group) {
+  if (!group.consumers) return "producers";
+  return group.model == message_model::broadcasting ? "broadcasting" : "consumers";
+}
+
+bool has_lag(const group_summary& group) {
+  return group.consumers && group.model == message_model::clustering;
+}
+
+std::string state_text(const group_summary& group, wall_time_ms now) {
+  std::string text;
+  for (const auto& trouble : troubles_of(group, now))
+    text += (text.empty() ? "" : ", ") + trouble.words;
+  if (!text.empty()) return text;
+  return group.members == 0 ? "unused" : "ok";
+}
+
+std::string heading(const consumer_group& group, wall_time_ms now) {
+  const auto& summary = group.summary;
+  std::string text = "group " + summary.group.value + ", " + kind_of(summary);
+  const auto subscriptions = subscriptions_text(summary);
+  if (!subscriptions.empty()) text += ", subscribed to " + subscriptions;
+  if (has_lag(summary))
+    text += ", lag " + grouped(summary.lag);
+  else if (summary.consumers)
+    text += ", lag unknown: each member keeps its own offsets";
+  if (summary.waiting_since != 0)
+    text += ", the oldest message waits for " + duration_text(age_of(summary.waiting_since, now));
+  text += "\n";
+  for (const auto& trouble : troubles_of(summary, now))
+    text += "! " + trouble.sentence + "\n";
+  return text;
+}
+
+std::string member_table(const consumer_group& group) {
+  if (group.members.empty()) return "no members\n";
+  const bool differ = group.summary.subscription_sets > 1;
+  text_table table{{"member", "heard", "queues", differ ? "subscribes to" : ""}};
+  for (const auto& [client, member] : group.members)
+    table.add({client.value, duration_text(member.silent_ms) + " ago",
+               std::to_string(member.queues.size()), differ ? member.subscriptions : ""});
+  return table.render();
+}
+
+std::string queue_table(const consumer_group& group, wall_time_ms now) {
+  text_table table{
+    {"topic", "broker", "queue", "owner", "committed", "max", "lag", "oldest waits", "state"}};
+  for (const auto& [queue, known] : group.queues) {
+    const bool is_stuck = known.unmoved_ms >= late_after_ms;
+    table.add({queue.topic.value, queue.broker.value, std::to_string(queue.id.value),
+               known.owner.value.empty() ? "-" : known.owner.value,
+               known.committed == no_offset ? "-" : grouped(known.committed.value),
+               grouped(known.max.value), grouped(known.lag()),
+               waiting_text(known.lag(), known.waiting_since, now),
+               is_stuck ? "stuck for " + duration_text(known.unmoved_ms) : "ok"});
+  }
+  return table.empty() ? "" : "\n" + table.render();
+}
+
+} // namespace
+
+std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now) {
+  std::vector<group_trouble> found;
+  if (group.subscription_sets > 1)
+    found.push_back({"subscriptions differ",
+                     "members subscribe to different messages, so messages are lost; give all "
+                     "members the same subscriptions"});
+  if (group.silent_members > 0)
+    found.push_back({counted(group.silent_members, "member", " silent", "s silent"),
+                     counted(group.silent_members, "member", " does", "s do")
+                       + " not answer; look whether the process is frozen or its network is down"});
+  if (group.members == 0 && group.lag > 0)
+    found.push_back({"no members", "messages wait, and the group has no members; start a consumer, "
+                                   "or delete the group with cafmq group delete"});
+  else if (group.stuck_queues > 0)
+    found.push_back({counted(group.stuck_queues, "queue", " stuck", "s stuck"),
+                     counted(group.stuck_queues, "queue", " is", "s are")
+                       + " stuck: messages wait, and none was consumed for a minute; look at the "
+                         "log of the owner"});
+  else if (group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms)
+    found.push_back({"late", "the group consumes, but messages wait for more than a minute; add "
+                             "members, or make them faster"});
+  return found;
+}
+
+void sort_by_trouble(std::vector<group_summary>& groups, wall_time_ms now) {
+  const auto rank = [now](const group_summary& group) {
+    int urgency = group.consumers ? 2 : 3;
+    if (!troubles_of(group, now).empty()) urgency = group.members == 0 ? 1 : 0;
+    return std::pair{urgency, group.group.value};
+  };
+  std::ranges::stable_sort(groups, {}, rank);
+}
+
+std::string subscriptions_text(const group_summary& group) {
+  std::string text;
+  for (const auto& [topic, expression, version, type] : group.subscriptions)
+    text +=
+      (text.empty() ? "" : ", ") + topic.value + (expression == "*" ? "" : " (" + expression + ")");
+  return text;
+}
+
+std::string group_table(const std::vector<group_summary>& groups, wall_time_ms now) {
+  text_table table{{"group", "state", "lag", "oldest waits", "members", "kind", "subscriptions"}};
+  for (const auto& group : groups)
+    table.add({group.group.value, state_text(group, now), has_lag(group) ? grouped(group.lag) : "-",
+               waiting_text(group.lag, group.waiting_since, now), std::to_string(group.members),
+               kind_of(group), subscriptions_text(group)});
+  return table.render();
+}
+
+std::string group_report(const consumer_group& group, wall_time_ms now) {
+  return heading(group, now) + "\n" + member_table(group) + queue_table(group, now);
+}
+
+void group_rates::add(const consumer_group& group, rate_history::time_point now) {
+  for (const auto& [queue, known] : group.queues) {
+    const place here{known.first_waiting(), known.max};
+    auto [before, is_new] = places_.try_emplace(queue, here);
+    consumed_ += std::max<std::int64_t>(here.consumed - before->second.consumed, 0);
+    stored_ += std::max<std::int64_t>(here.end - before->second.end, 0);
+    before->second = here;
+  }
+  consuming_.add(consumed_, now);
+  storing_.add(stored_, now);
+  lags_.push_back(group.summary.lag);
+  if (lags_.size() > chart_width) lags_.erase(lags_.begin());
+}
+
+std::string group_rates::render() const {
+  text_table table{{"", "now", ""}};
+  table.add(
+    {"messages in", grouped(storing_.latest()) + "/s", sparkline(storing_.rates(), chart_width)});
+  table.add(
+    {"consumed", grouped(consuming_.latest()) + "/s", sparkline(consuming_.rates(), chart_width)});
+  table.add({"lag", lags_.empty() ? "-" : grouped(lags_.back()), sparkline(lags_, chart_width)});
+  return table.render();
+}
+
+} // namespace cafmq

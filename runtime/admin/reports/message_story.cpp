@@ -1,0 +1,73 @@
+#include "runtime/admin/reports/message_story.hpp"
+
+#include <algorithm>
+
+namespace cafmq {
+
+namespace {
+
+std::string times(std::int32_t count) {
+  return count == 1 ? "once" : std::to_string(count) + " times";
+}
+
+std::string took(const trace_record& record) {
+  return record.cost_ms > 0 ? " in " + std::to_string(record.cost_ms) + " ms" : "";
+}
+
+std::string text_of(const trace_record& record) {
+  const std::string retry = record.retries > 0 ? ", which had failed " + times(record.retries) : "";
+  switch (record.kind) {
+    case trace_kind::sent:
+      return record.is_success ? "sent it to " + record.topic + took(record)
+                               : "could not send it" + took(record);
+    case trace_kind::begun: return "began to consume it" + retry;
+    case trace_kind::consumed:
+      return (record.is_success ? "has consumed it" : "has failed") + took(record);
+    case trace_kind::transaction_ended:
+      return record.state == "COMMIT_MESSAGE"     ? "committed its transaction"
+             : record.state == "ROLLBACK_MESSAGE" ? "rolled its transaction back"
+                                                  : "did not know how its transaction ended";
+  }
+  return {};
+}
+
+} // namespace
+
+const char* name_of(message_state state) {
+  switch (state) {
+    case message_state::waits: return "WAITS";
+    case message_state::consumed: return "CONSUMED";
+    case message_state::comes_again: return "COMES_AGAIN";
+    case message_state::given_up: return "GIVEN_UP";
+  }
+  return "";
+}
+
+std::string text_of(const message_mark& mark) {
+  switch (mark.state) {
+    case message_state::waits: return "has not consumed it yet";
+    case message_state::consumed:
+      return "has consumed it"
+             + (mark.failures > 0 ? ", after it had failed " + times(mark.failures) : "");
+    case message_state::comes_again:
+      return "has failed " + times(mark.failures) + "; it comes again";
+    case message_state::given_up:
+      return "has given it up: cafmq dead-letter show " + mark.group.value;
+  }
+  return {};
+}
+
+std::vector<moment> moments_of(const message_life& life) {
+  const auto& message = life.message;
+  const auto place = message.broker() + "/" + std::to_string(message.queue_id());
+  std::vector<moment> moments{{message.born_timestamp(), message.born_host(), "made the message"},
+                              {message.store_timestamp(), message.broker(),
+                               "stored it in " + std::string{message.queue_topic()} + ", queue "
+                                 + place + " at offset " + std::to_string(message.queue_offset())}};
+  for (const auto& [record, host] : life.trace)
+    moments.push_back({record.at, record.group + " at " + host, text_of(record)});
+  std::ranges::stable_sort(moments, {}, &moment::at);
+  return moments;
+}
+
+} // namespace cafmq

@@ -1,0 +1,265 @@
+#include "runtime/admin/topic_questions.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "actors/rules/name_rules.hpp"
+#include "messages/duration_text.hpp"
+#include "runtime/admin/unread_queues.hpp"
+
+namespace cafmq::administration {
+
+namespace {
+
+/// How long a change may take to reach the name server before a call ends without it.
+constexpr std::chrono::seconds route_limit{3};
+constexpr std::chrono::milliseconds route_poll_interval{2};
+
+/// Those that clients and brokers make for themselves.
+bool is_system_topic(const topic_name& topic, const cluster_info& known) {
+  const auto belongs_to = [&](const auto& broker) {
+    return cafmq::is_system_topic(topic, broker.cluster, broker.broker);
+  };
+  return is_retry_topic(topic) || is_dead_letter_topic(topic)
+         || std::ranges::any_of(known.brokers, belongs_to)
+         || std::ranges::any_of(known.missing, belongs_to);
+}
+
+const queue_route* on_broker(const topic_route& route, const broker_name& name) {
+  auto found = std::ranges::find(route.queues, name, &queue_route::broker);
+  return found == route.queues.end() ? nullptr : &*found;
+}
+
+bool shows(const topic_route& route, const broker_name& broker, const topic_config& config) {
+  const auto* queues = on_broker(route, broker);
+  return queues != nullptr && queues->read_queues == config.read_queues
+         && queues->write_queues == config.write_queues && queues->perm == config.perm;
+}
+
+/// Waits until the name server shows what the brokers were told, so that who asks next sees it.
+bool await_route(const cluster_questions& cluster, const topic_name& topic,
+                 const std::function<bool(const topic_route&)>& is_there) {
+  const auto deadline = std::chrono::steady_clock::now() + route_limit;
+  while (std::chrono::steady_clock::now() < deadline) {
+    auto shown = cluster.try_name_server<topic_route>(get_topic_route{topic});
+    if (!shown && code_of(shown.error()) != errc::topic_not_exist) refuse(shown.error());
+    if (is_there(shown ? *shown : topic_route{})) return true; // no route is an empty one
+    std::this_thread::sleep_for(route_poll_interval);
+  }
+  return false;
+}
+
+bool await_change(const cluster_questions& cluster, const topic_name& topic,
+                  const std::map<broker_name, topic_config>& wanted) {
+  return await_route(cluster, topic, [&](const topic_route& shown) {
+    return std::ranges::all_of(
+      wanted, [&](const auto& broker) { return shows(shown, broker.first, broker.second); });
+  });
+}
+
+/// The topic as this broker has it, if it has.
+std::optional<topic_config> config_on(const cluster_questions& cluster, const broker_info& broker,
+                                      const topic_name& topic) {
+  auto known = cluster.try_broker<topic_configs>(broker, get_topic_configs{topic});
+  if (!known && code_of(known.error()) == errc::topic_not_exist) return std::nullopt;
+  if (!known) refuse(broker, known.error());
+  if (known->topics.empty()) return std::nullopt;
+  return std::move(known->topics.front());
+}
+
+topic_config set_on(const cluster_questions& cluster, const broker_info& broker,
+                    const topic_config& config) {
+  return cluster.ask_broker<topic_changed>(broker, cafmq::update_topic{config, false}).config;
+}
+
+/// No live broker has the topic. The name server knows whether a missing one has.
+[[noreturn]] void refuse_unknown(const cluster_questions& cluster, const topic_name& topic) {
+  cluster.route(topic);
+  refuse(errc::topic_not_exist, "topic " + topic.value + " is not on the chosen brokers");
+}
+
+/// A topic that is made on all masters belongs to those that join later, too.
+void mark_for(const broker_choice& where, topic_config& topic) {
+  if (where.broker.empty()) topic.attributes[whole_cluster_attribute] = "true";
+}
+
+ensured_topic::on_broker ensure_on(const cluster_questions& cluster, const broker_info& broker,
+                                   const topic_name& topic, const topic_alteration& wanted,
+                                   const broker_choice& where) {
+  const auto known = config_on(cluster, broker, topic);
+  if (!known) {
+    topic_config made;
+    made.topic = topic;
+    wanted.apply_to(made);
+    mark_for(where, made);
+    const auto answer = cluster.try_broker<topic_changed>(broker, cafmq::update_topic{made, true});
+    if (answer) return {topic_outcome::created, answer->config};
+    if (code_of(answer.error()) != errc::topic_exist_already) refuse(broker, answer.error());
+    return ensure_on(cluster, broker, topic, wanted, where); // somebody was faster
+  }
+  auto config = *known;
+  wanted.apply_to(config);
+  if (config != *known) return {topic_outcome::differs, *known};
+  mark_for(where, config);
+  if (config != *known) config = set_on(cluster, broker, config);
+  return {topic_outcome::was_there, config};
+}
+
+/// A broker of a topic that loses queues.
+struct shrinking_broker {
+  broker_info broker;
+  topic_config now;
+  topic_config wanted;
+  bool was_written; ///< clients may still send to the queues that go
+};
+
+/// The last step: nobody reads the queues any more, unless somebody has messages to read there.
+void stop_reading(const cluster_questions& cluster, const shrinking_broker& one,
+                  changed_topic& changed) {
+  const queue_range going{one.wanted.read_queues, one.now.read_queues};
+  auto unread = unread_in(cluster, one.broker, one.now.topic, going);
+  if (unread.empty()) {
+    changed.brokers[one.broker.name] = set_on(cluster, one.broker, one.wanted);
+    // From now on the broker refuses messages for them. One may have come just before.
+    unread = unread_in(cluster, one.broker, one.now.topic, going);
+    if (unread.empty()) return;
+    changed.brokers[one.broker.name] = set_on(cluster, one.broker, one.now);
+  }
+  changed.is_complete = false;
+  changed.unread.insert(changed.unread.end(), unread.begin(), unread.end());
+}
+
+/// Changes all but the reading of queues that go, if their messages are to be kept.
+void change_on(const cluster_questions& cluster, const broker_info& broker,
+               const topic_config& known, const topic_alteration& change, unread_policy unread,
+               changed_topic& changed, std::vector<shrinking_broker>& shrinking) {
+  auto wanted = known;
+  change.apply_to(wanted);
+  auto first = wanted;
+  const bool loses_queues = wanted.read_queues < known.read_queues;
+  if (loses_queues && unread == unread_policy::keep) {
+    if (wanted.write_queues > wanted.read_queues)
+      refuse(errc::invalid_parameter,
+             "topic " + known.topic.value + " would take messages in "
+               + std::to_string(wanted.write_queues) + " queues and give them from "
+               + std::to_string(wanted.read_queues) + " only; lower the write queues, too");
+    first.read_queues = known.read_queues;
+    shrinking.push_back({broker, first, wanted, known.write_queues > wanted.read_queues});
+  }
+  changed.brokers[broker.name] = first == known ? known : set_on(cluster, broker, first);
+}
+
+} // namespace
+
+changed_topic create_topic(const cluster_questions& cluster, topic_config topic,
+                           const broker_choice& where) {
+  changed_topic changed;
+  mark_for(where, topic);
+  for (const auto& broker : cluster.masters(where))
+    changed.brokers[broker.name] =
+      cluster.ask_broker<topic_changed>(broker, cafmq::update_topic{topic, true}).config;
+  changed.routed = await_change(cluster, topic.topic, changed.brokers);
+  return changed;
+}
+
+ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& topic,
+                           const topic_alteration& wanted, const broker_choice& where) {
+  if (const auto named = check_name(topic); !named) refuse(named.error());
+  ensured_topic ensured;
+  std::map<broker_name, topic_config> there;
+  for (const auto& broker : cluster.masters(where)) {
+    auto& part = ensured.brokers[broker.name];
+    try {
+      part = ensure_on(cluster, broker, topic, wanted, where);
+      there[broker.name] = part.config;
+    } catch (const refused& end) {
+      part.problem = end.why.sentence;
+    }
+  }
+  for (const auto& broker : cluster.info().missing)
+    if (broker.broker_id == 0 && is_chosen(where, broker.cluster, broker.broker))
+      ensured.brokers[broker.broker] = {topic_outcome::failed,
+                                        {},
+                                        "the broker has been missing for "
+                                          + duration_text(broker.missing_ms),
+                                        broker.missing_ms};
+  ensured.routed = await_change(cluster, topic, there);
+  return ensured;
+}
+
+changed_topic update_topic(const cluster_questions& cluster, const topic_name& topic,
+                           const topic_alteration& change, const broker_choice& where,
+                           unread_policy unread) {
+  changed_topic changed;
+  std::vector<shrinking_broker> shrinking;
+  for (const auto& broker : cluster.masters(where))
+    if (const auto known = config_on(cluster, broker, topic))
+      change_on(cluster, broker, *known, change, unread, changed, shrinking);
+  if (changed.brokers.empty()) refuse_unknown(cluster, topic);
+  changed.routed = await_change(cluster, topic, changed.brokers);
+  for (const auto& one : shrinking)
+    if (one.was_written)
+      changed.is_complete = false; // until all clients have heard of it
+    else
+      stop_reading(cluster, one, changed);
+  if (!shrinking.empty() && changed.is_complete)
+    changed.routed = await_change(cluster, topic, changed.brokers);
+  return changed;
+}
+
+changed_topic delete_topic(const cluster_questions& cluster, const topic_name& topic,
+                           const broker_choice& where) {
+  changed_topic deleted;
+  for (const auto& broker : cluster.masters(where)) {
+    auto known = config_on(cluster, broker, topic);
+    if (!known) continue;
+    cluster.ask_broker<topic_deleted>(broker, cafmq::delete_topic{topic});
+    deleted.brokers[broker.name] = std::move(*known);
+  }
+  if (deleted.brokers.empty()) refuse_unknown(cluster, topic);
+  deleted.routed = await_route(cluster, topic, [&](const topic_route& shown) {
+    return std::ranges::none_of(deleted.brokers,
+                                [&](const auto& broker) { return on_broker(shown, broker.first); });
+  });
+  return deleted;
+}
+
+std::vector<topic_summary> topic_summaries(const cluster_questions& cluster,
+                                           const std::string& pattern, bool with_system_topics) {
+  auto found = cluster.ask_name_server<topic_overview>(describe_topics{pattern}).topics;
+  if (with_system_topics) return found;
+  const auto known = cluster.info();
+  std::erase_if(found, [&](const auto& each) { return is_system_topic(each.topic, known); });
+  return found;
+}
+
+topic_description describe_topic(const cluster_questions& cluster, const topic_name& topic) {
+  const auto found = cluster.ask_name_server<topic_overview>(describe_topics{topic.value}).topics;
+  if (found.empty()) refuse_unknown(cluster, topic);
+  const auto known = cluster.info();
+  topic_description description;
+  for (const auto& part : found.front().queues) {
+    const auto broker = master_of({topic, {}, known.brokers}, part.broker);
+    const auto answer = broker ? cluster.try_broker<topic_stats>(*broker, get_topic_stats{topic})
+                               : caf::expected<topic_stats>{broker.error()};
+    if (!answer) {
+      description.unreachable.push_back({part, sentence(answer.error())});
+      continue;
+    }
+    for (const auto& queue : answer->queues)
+      description.queues.push_back({{topic, part.broker, queue.queue}, queue.bounds, part.perm});
+  }
+  for (const auto& part : found.front().missing)
+    for (const auto& broker : known.missing)
+      if (broker.broker == part.broker && broker.broker_id == 0)
+        description.unreachable.push_back(
+          {part, "the broker has been missing for " + duration_text(broker.missing_ms),
+           broker.missing_ms});
+  return description;
+}
+
+} // namespace cafmq::administration

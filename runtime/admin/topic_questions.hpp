@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "runtime/admin/cluster_questions.hpp"
+
+namespace cafmq::administration {
+
+// What `admin` says of topics and does to them; see there. Each function throws `refused`.
+
+changed_topic create_topic(const cluster_questions& cluster, topic_config topic,
+                           const broker_choice& where);
+ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& topic,
+                           const topic_alteration& wanted, const broker_choice& where);
+changed_topic update_topic(const cluster_questions& cluster, const topic_name& topic,
+                           const topic_alteration& change, const broker_choice& where,
+                           unread_policy unread);
+changed_topic delete_topic(const cluster_questions& cluster, const topic_name& topic,
+                           const broker_choice& where);
+
+std::vector<topic_summary> topic_summaries(const cluster_questions& cluster,
+                                           const std::string& pattern, bool with_system_topics);
+topic_description describe_topic(const cluster_questions& cluster, const topic_name& topic);
+
+} // namespace cafmq::administration

@@ -1,0 +1,84 @@
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "runtime/cli/command.hpp"
+#include "runtime/format/json_line.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct broker_options : client_options {
+  std::string broker;
+  std::int64_t member = 0; ///< the one to promote
+};
+
+exit_code forget_broker(const broker_options& options) {
+  const auto forgotten = value_or_fail(open_admin(options).forget_broker({options.broker}));
+  if (options.json)
+    print(json_line{}
+            .text("cluster", forgotten.cluster.value)
+            .text("brokerName", forgotten.broker.value)
+            .number("brokerId", forgotten.broker_id)
+            .text("address", forgotten.address)
+            .text("problem", missing_text(forgotten.missing_ms))
+            .number("missingMs", forgotten.missing_ms)
+            .str()
+          + "\n");
+  else
+    print("forgot " + options.broker + " at " + forgotten.address
+          + "; if it starts again, it is back with all its messages\n");
+  return exit_code::ok;
+}
+
+exit_code promote(const broker_options& options) {
+  const auto done = value_or_fail(open_admin(options).promote({options.broker}, options.member));
+  if (options.json) {
+    print(json_line{}
+            .text("brokerName", done.now.broker.value)
+            .number("master", done.now.master)
+            .text("address", done.now.address)
+            .number("epoch", done.now.epoch)
+            .number("pauseMs", done.pause.count())
+            .flag("wasMaster", done.was_master)
+            .str()
+          + "\n");
+    return exit_code::ok;
+  }
+  const auto who = "member " + std::to_string(done.now.master) + " at " + done.now.address;
+  print(done.was_master
+          ? who + " is the master of " + options.broker + " already\n"
+          : who + " is the master of " + options.broker + " now; for "
+              + std::to_string(done.pause.count()) + " ms at most, no message was taken\n");
+  return exit_code::ok;
+}
+
+} // namespace
+
+void add_cluster_commands(CLI::App& app, action& chosen) {
+  auto* cluster = app.add_subcommand("cluster", "Look at a cluster, or run one on this machine");
+  cluster->require_subcommand(1);
+  add_cluster_show_command(*cluster, chosen);
+  auto options = std::make_shared<broker_options>();
+
+  auto* forget =
+    cluster->add_subcommand("forget", "Forget a missing broker that will not come back");
+  forget->add_option("BROKER", options->broker, "Its name")->required();
+  add_client_options(*forget, *options);
+  forget->callback([&chosen, options] { chosen = [options] { return forget_broker(*options); }; });
+
+  auto* change =
+    cluster->add_subcommand("promote", "Make a slave the master, without losing a message");
+  change->add_option("BROKER-NAME", options->broker, "The name of master and slaves")->required();
+  change->add_option("ID", options->member, "The brokerId of the slave, as cluster show lists it")
+    ->required();
+  add_client_options(*change, *options);
+  change->footer(
+    "Needs controllers (broker.controllerAddr), and a slave that is in step. Producers "
+    "and consumers go over by themselves.");
+  change->callback([&chosen, options] { chosen = [options] { return promote(*options); }; });
+
+  add_local_cluster_commands(*cluster, chosen);
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,150 @@
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "runtime/admin/reports/cluster_report.hpp"
+#include "runtime/admin/reports/json_views.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/cli/watch.hpp"
+#include "runtime/format/sparkline.hpp"
+#include "runtime/format/table.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct show_options : client_options {
+  bool watch = false;
+};
+
+wall_time_ms wall_time() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::string table_of(const cluster_report& report) {
+  constexpr std::size_t columns = 14;
+  text_table table{{"cluster", "broker", "id", "address", "version", "topics", "queues", "groups",
+                    "in", "out", "delayed", "transactions", "log", "state"}};
+  for (const auto& [broker, status] : report.brokers) {
+    std::vector<std::string> row{broker.cluster.value, broker.name.value, std::to_string(broker.id),
+                                 broker.address};
+    if (status)
+      row.insert(row.end(), {status->version, grouped(status->topics), grouped(status->queues),
+                             grouped(status->groups), grouped(status->messages_in.total),
+                             grouped(status->messages_out.total), grouped(status->delayed),
+                             grouped(status->transactions),
+                             readable_bytes(status->store.log_max - status->store.log_min)});
+    row.resize(columns - 1);
+    row.push_back(!status                          ? status.sentence()
+                  : status->store.accepts_messages ? "serving"
+                                                   : status->store.refusal);
+    table.add(std::move(row));
+  }
+  for (const auto& broker : report.missing) {
+    std::vector<std::string> row{broker.cluster.value, broker.broker.value,
+                                 std::to_string(broker.broker_id), broker.address};
+    row.resize(columns - 1);
+    row.push_back(missing_text(broker.missing_ms));
+    table.add(std::move(row));
+  }
+  return table.render();
+}
+
+/// What an operator has to do; empty: nothing.
+std::string advice_for(const cluster_report& report) {
+  std::string text;
+  for (const auto& broker : report.missing)
+    text += way_back_of(broker, report) + "\n";
+  for (const auto& problem : problems_of(report))
+    text += problem + "\n";
+  return text;
+}
+
+std::string text_of(const cluster_report& report) {
+  if (report.brokers.empty() && report.missing.empty())
+    return "no broker is registered; start one\n";
+  auto text = replication_drawing(report, wall_time());
+  if (!text.empty()) text += "\n";
+  return text + table_of(report) + advice_for(report);
+}
+
+exit_code show_cluster(const show_options& options) {
+  auto cluster = open_admin(options);
+  const auto report = value_or_fail(look_at(cluster));
+  const auto print_all = [](const auto& parts) {
+    for (const auto& part : parts)
+      print(json_of(part) + "\n");
+  };
+  if (options.json) {
+    print_all(report.brokers);
+    print_all(report.missing);
+    print_all(report.controllers);
+  } else {
+    print(text_of(report));
+  }
+  return is_well(report) ? exit_code::ok : exit_code::failed;
+}
+
+/// How fast messages come to a broker and leave it.
+struct traffic {
+  rate_history in;
+  rate_history out;
+};
+
+std::string text_of(const cluster_report& report, std::map<std::string, traffic>& known) {
+  constexpr std::size_t chart_columns = 20;
+  text_table table{{"broker", "address", "in/s", "", "out/s", "", "state"}};
+  const auto now = std::chrono::steady_clock::now();
+  for (const auto& [broker, status] : report.brokers) {
+    auto& [in, out] = known[broker.address];
+    if (status) {
+      in.add(status->messages_in.total, now);
+      out.add(status->messages_out.total, now);
+    }
+    const std::string state = !status                          ? "does not answer"
+                              : status->store.accepts_messages ? "serving"
+                                                               : status->store.refusal;
+    table.add({broker.name.value, broker.address, status ? grouped(in.latest()) : "-",
+               sparkline(in.rates(), chart_columns), status ? grouped(out.latest()) : "-",
+               sparkline(out.rates(), chart_columns), state});
+  }
+  for (const auto& broker : report.missing)
+    table.add(
+      {broker.broker.value, broker.address, "-", "", "-", "", missing_text(broker.missing_ms)});
+  auto drawing = replication_drawing(report, wall_time());
+  if (!drawing.empty()) drawing += "\n";
+  return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render())
+         + advice_for(report) + "\nmessages a second; Ctrl-C ends\n";
+}
+
+exit_code watch_cluster(const show_options& options) {
+  stop_signal stop;
+  auto cluster = open_admin(options);
+  std::map<std::string, traffic> known; // by address
+  return watch(stop, [&] { return text_of(value_or_fail(look_at(cluster)), known); });
+}
+
+} // namespace
+
+void add_cluster_show_command(CLI::App& cluster, action& chosen) {
+  auto options = std::make_shared<show_options>();
+  auto* show = cluster.add_subcommand(
+    "show", "All brokers: where they are, who is the master, how far behind its slaves are");
+  add_client_options(*show, *options);
+  show
+    ->add_flag("--watch", options->watch, "Show copies and traffic, and refresh them every second")
+    ->excludes("--json");
+  show->footer("Ends with 1 when there is no broker, when one is missing or does not answer, and "
+               "when a broker name has no master.");
+  show->callback([&chosen, options] {
+    chosen = [options] {
+      return options->watch ? watch_cluster(*options) : show_cluster(*options);
+    };
+  });
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,139 @@
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <optional>
+
+#include "runtime/admin/reports/json_views.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/format/message_text.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/format/time_text.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct letter_options : client_options {
+  std::string group;
+  std::string id;
+  std::optional<std::int64_t> count;
+  bool all = false;
+};
+
+exit_code list_groups(const letter_options& options) {
+  const auto found = value_or_fail(open_admin(options).dead_letter_counts());
+  text_table table{{"group", "dead letters", "sent again"}};
+  for (const auto& count : found.groups) {
+    if (options.json) print(json_of(count) + "\n");
+    table.add({count.group.value, grouped(count.waiting), grouped(count.all - count.waiting)});
+  }
+  if (!options.json && !found.groups.empty())
+    print(table.render());
+  else if (!options.json && found.unreachable.empty())
+    print("no group has dead letters\n");
+  return end_with(found.unreachable, "dead letters there are not counted");
+}
+
+std::vector<received_message> letters_of(const letter_options& options, std::int64_t count_max) {
+  return value_or_fail(open_admin(options).dead_letters(
+    {options.group}, options.count.value_or(count_max), options.all));
+}
+
+std::string origin_of(const received_message& letter) {
+  return std::string{letter.property(property::retry_topic)};
+}
+
+exit_code export_letters(const letter_options& options) {
+  for (const auto& letter : letters_of(options, INT64_MAX))
+    print(message_line(letter) + "\n");
+  return exit_code::ok;
+}
+
+exit_code list_letters(const letter_options& options) {
+  if (options.group.empty()) return list_groups(options);
+  if (options.json) return export_letters(options);
+  constexpr std::int64_t listed_max = 32;
+  constexpr std::size_t body_columns = 40;
+  const auto letters = letters_of(options, listed_max + 1);
+  text_table table{{"topic", "message id", "keys", "tags", "deliveries", "given up", "body"}};
+  std::int64_t listed = 0;
+  for (const auto& letter : letters) {
+    if (!options.count && listed == listed_max) break;
+    ++listed;
+    table.add({origin_of(letter), letter.msg_id(), std::string{letter.keys()},
+               std::string{letter.tags()}, std::to_string(letter.reconsume_times()),
+               readable_time(letter.store_timestamp()),
+               shortened(is_utf8(letter.body()) ? letter.body() : "(bytes)", body_columns)});
+  }
+  if (letters.empty())
+    print("group " + options.group + " has no dead letters"
+          + (options.all ? "" : " that were not sent again") + "\n");
+  else
+    print(table.render());
+  if (std::ssize(letters) > listed)
+    print("there are more; choose how many with --count, or have all with --json\n");
+  return exit_code::ok;
+}
+
+exit_code show_letter(const letter_options& options) {
+  for (const auto& letter : letters_of(options, INT64_MAX)) {
+    if (letter.msg_id() != options.id && letter.offset_msg_id() != options.id) continue;
+    print(options.json ? message_line(letter) + "\n" : message_text(letter));
+    return exit_code::ok;
+  }
+  throw command_failed(exit_code::not_found,
+                       "group " + options.group + " has no dead letter " + options.id);
+}
+
+exit_code resend_letters(const letter_options& options) {
+  const auto sent = value_or_fail(
+    open_admin(options).resend_dead_letters({options.group}, options.count.value_or(INT64_MAX)));
+  if (options.json)
+    print(json_line{}.text("group", options.group).number("resent", sent).str() + "\n");
+  else
+    print(grouped(sent) + (sent == 1 ? " message was" : " messages were") + " sent to group "
+          + options.group + " again\n");
+  return exit_code::ok;
+}
+
+} // namespace
+
+void add_dead_letter_commands(CLI::App& app, action& chosen) {
+  auto* letters = app.add_subcommand(
+    "dead-letter", "Messages that a group has given up: see them, send them again");
+  letters->require_subcommand(1);
+  auto options = std::make_shared<letter_options>();
+  const auto add = [&](const char* name, const char* about,
+                       exit_code (*run)(const letter_options&)) {
+    auto* command = letters->add_subcommand(name, about);
+    auto* group = command->add_option("GROUP", options->group, "The consumer group");
+    if (run != list_letters) group->required();
+    add_client_options(*command, *options);
+    command->callback(
+      [&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
+    return command;
+  };
+  const auto add_all = [&](CLI::App* command) {
+    command->add_flag("--all", options->all, "Also those that were sent again");
+  };
+  const auto add_count = [&](CLI::App* command) {
+    command->add_option("--count", options->count, "This many at most, the oldest first")
+      ->check(above_zero);
+  };
+  auto* list =
+    add("list", "Dead letters of a group; without a group, how many each has", list_letters);
+  add_all(list);
+  add_count(list);
+  auto* show = add("show", "One of them, whole", show_letter);
+  show->add_option("ID", options->id, "Its message id")->required();
+  add_all(show);
+  auto* all = add("export", "All of them, a JSON object each, as consume --json prints messages",
+                  export_letters);
+  add_all(all);
+  add_count(all);
+  auto* resend = add("resend", "Give them to the group again, and to no other", resend_letters);
+  add_count(resend);
+  resend->footer("They come within seconds, and may fail as often as new messages. Those that were "
+                 "sent again are not sent once more.");
+}
+
+} // namespace cafmq::program

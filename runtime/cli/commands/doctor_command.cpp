@@ -1,0 +1,211 @@
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <fcntl.h>
+#include <filesystem>
+#include <memory>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "config/config_check.hpp"
+#include "config/config_reader.hpp"
+#include "messages/duration_text.hpp"
+#include "runtime/admin/reports/checkup.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/net/dial.hpp"
+#include "runtime/net/tls_session.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+using weight = symptom::weight;
+
+struct doctor_options : client_options {
+  std::string node_file;
+};
+
+/// How long the disk below `directory` takes to keep a small piece; nothing: it cannot be written.
+std::optional<std::chrono::milliseconds> time_of_sync(const std::filesystem::path& directory) {
+  constexpr int tries = 5;
+  constexpr std::array<char, 4096> piece{};
+  const auto file = directory / (".cafmq-doctor-" + std::to_string(::getpid()));
+  const int opened = ::open(file.c_str(), O_CREAT | O_WRONLY | O_TRUNC | O_CLOEXEC, 0600);
+  if (opened < 0) return std::nullopt;
+  std::array<std::chrono::steady_clock::duration, tries> took{};
+  bool is_written = true;
+  for (auto& one : took) {
+    const auto begin = std::chrono::steady_clock::now();
+    is_written = ::write(opened, piece.data(), piece.size()) == std::ssize(piece)
+                 && ::fdatasync(opened) == 0 && is_written;
+    one = std::chrono::steady_clock::now() - begin;
+  }
+  ::close(opened);
+  ::unlink(file.c_str());
+  if (!is_written) return std::nullopt;
+  std::ranges::sort(took);
+  return std::chrono::ceil<std::chrono::milliseconds>(took[tries / 2]);
+}
+
+void look_at_disk(const broker_config& broker, std::vector<symptom>& found) {
+  constexpr std::chrono::milliseconds slow{20};
+  const auto& store = broker.store;
+  const std::filesystem::path root = store.store_path_root_dir;
+  if (root.empty()) {
+    found.push_back({weight::risk, "the store is in memory, so a restart loses all messages",
+                     "Set store.storePathRootDir."});
+    return;
+  }
+  auto existing = std::filesystem::absolute(root);
+  while (!std::filesystem::exists(existing))
+    existing = existing.parent_path();
+  const auto synced = time_of_sync(existing);
+  if (!synced) {
+    found.push_back({weight::trouble, existing.string() + " cannot be written by this user",
+                     "Run the node as the owner of its store."});
+    return;
+  }
+  if (*synced > slow)
+    found.push_back({store.flush_disk == flush_disk_type::sync_flush ? weight::risk : weight::note,
+                     "the disk of " + existing.string() + " takes "
+                       + std::to_string(synced->count()) + " ms to keep a message",
+                     "With SYNC_FLUSH each send waits for that. Use a disk of its own, or a faster "
+                     "one."});
+  const auto space = std::filesystem::space(existing);
+  const auto taken = space.capacity - space.free;
+  const auto used =
+    static_cast<int>(taken * 100 / std::max<std::uintmax_t>(taken + space.available, 1));
+  if (used >= store.disk_max_used_space_ratio)
+    found.push_back({used >= store.disk_space_warning_level_ratio ? weight::trouble : weight::risk,
+                     "the disk of " + existing.string() + " is " + std::to_string(used) + " % full",
+                     "From store.diskMaxUsedSpaceRatio on the oldest messages are deleted."});
+}
+
+void look_at_limits(std::vector<symptom>& found) {
+  constexpr rlim_t files_wanted = 10'000;
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < files_wanted)
+    found.push_back({weight::risk,
+                     "a process may open " + grouped(static_cast<std::int64_t>(files.rlim_max))
+                       + " files only, and each connection takes one",
+                     "Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -Hn."});
+}
+
+void look_at_port(const std::string& role, const std::string& bind_address, std::uint16_t port,
+                  std::vector<symptom>& found) {
+  constexpr std::chrono::seconds limit{1};
+  if (port == 0) return;
+  const auto host = bind_address == "0.0.0.0" ? std::string{"127.0.0.1"} : bind_address;
+  const auto reached = dial({host, port}, limit);
+  if (reached) {
+    ::close(*reached);
+    return;
+  }
+  found.push_back(
+    {weight::note,
+     "the " + role + " does not run: nobody listens at " + host + ":" + std::to_string(port),
+     "Start the node: cafmq node --config FILE"});
+}
+
+void look_at_console(const console_config& console, std::vector<symptom>& found) {
+  look_at_port("console", console.bind_address, console.listen_port, found);
+  if (is_loopback(console.bind_address)) return;
+  if (console.users_file.empty())
+    found.push_back({weight::note, "the console has no users, so it shows its pages to nobody",
+                     "Set console.usersFile: docs/console.md"});
+  else if (!console.use_tls)
+    found.push_back({weight::risk, "the console gets passwords over the network unencrypted",
+                     "Set console.useTLS, unless a proxy encrypts."});
+}
+
+void look_at_certificate(const node_config& node, wall_time_ms now, std::vector<symptom>& found) {
+  constexpr std::int64_t soon_ms = std::int64_t{30} * 24 * 3'600'000;
+  const auto terms = tls_terms::make(node);
+  if (!terms) {
+    found.push_back({weight::trouble, sentence(terms.error())});
+    return;
+  }
+  const auto ends = (*terms)->certificate_ends();
+  if (ends != 0 && ends - now < soon_ms)
+    found.push_back({ends < now ? weight::trouble : weight::risk,
+                     ends < now
+                       ? "the certificate of the node is no longer valid"
+                       : "the certificate of the node ends in " + duration_text(ends - now),
+                     "Replace the files and start the node again."});
+}
+
+/// What this machine has for the node of a configuration file.
+std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
+  std::vector<symptom> found;
+  const auto read = read_settings(read_file(file), file, {});
+  for (const auto& fault : read.faults)
+    found.push_back({weight::trouble, to_lines({fault})});
+  if (!found.empty()) return found;
+  const auto& values = read.values;
+  look_at_limits(found);
+  look_at_certificate(values.node, now, found);
+  if (values.has("namesrv"))
+    look_at_port("name server", values.name_server.bind_address, values.name_server.listen_port,
+                 found);
+  if (values.has("controller"))
+    look_at_port("controller", values.controller.bind_address, values.controller.listen_port,
+                 found);
+  if (values.has("console")) look_at_console(values.console, found);
+  if (values.has("broker")) {
+    look_at_disk(values.broker, found);
+    look_at_port("broker", values.broker.bind_address, values.broker.listen_port, found);
+  }
+  return found;
+}
+
+std::vector<symptom> look_at_cluster(admin cluster) {
+  checked_cluster seen;
+  seen.report = value_or_fail(look_at(cluster));
+  seen.groups = value_or_fail(cluster.groups());
+  if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
+  return examine(seen);
+}
+
+exit_code examine_all(const doctor_options& options) {
+  auto found = options.node_file.empty() ? look_at_cluster(open_admin(options))
+                                         : look_at_node(options.node_file, system_wall_clock()());
+  std::ranges::stable_sort(found, {}, &symptom::how_bad);
+  for (const auto& one : found)
+    if (options.json)
+      print(json_line{}
+              .text("weight", name_of(one.how_bad))
+              .text("what", one.what)
+              .text("wayOut", one.way_out)
+              .str()
+            + "\n");
+    else
+      print(std::string{name_of(one.how_bad)} + ": " + one.what + "\n"
+            + (one.way_out.empty() ? "" : "    " + one.way_out + "\n"));
+  const auto is_well =
+    std::ranges::none_of(found, [](const auto& one) { return one.how_bad != weight::note; });
+  if (!options.json && is_well)
+    print(found.empty() ? "all is well\n" : "all is well, apart from these notes\n");
+  return is_well ? exit_code::ok : exit_code::failed;
+}
+
+} // namespace
+
+void add_doctor_command(CLI::App& app, action& chosen) {
+  auto options = std::make_shared<doctor_options>();
+  auto* doctor = app.add_subcommand(
+    "doctor", "Say what is wrong or risky in a cluster, the worst first, and what to do");
+  doctor
+    ->add_option("--node", options->node_file,
+                 "Look at this machine instead, for the node of a configuration file: its disk, "
+                 "limits, ports and certificate")
+    ->type_name("FILE");
+  add_client_options(*doctor, *options);
+  doctor->footer("Ends with 1 when there is more than notes.");
+  doctor->callback([&chosen, options] { chosen = [options] { return examine_all(*options); }; });
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,231 @@
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <optional>
+
+#include "runtime/admin/reports/group_report.hpp"
+#include "runtime/admin/reports/json_views.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/cli/spoken_log.hpp"
+#include "runtime/cli/stop_signal.hpp"
+#include "runtime/cli/watch.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/format/time_text.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct group_options : client_options {
+  std::string group;
+  bool watch = false;
+  std::string topic;
+  std::string to;
+  std::string like;
+  std::optional<std::int32_t> queue;
+  std::string broker;
+  bool dry_run = false;
+  std::optional<std::int32_t> retries;
+  std::string consuming;
+};
+
+wall_time_ms wall_now() { return system_wall_clock()(); }
+
+/// What both commands tell of a group as a whole.
+constexpr const char* not_listed = "its groups, and the lag there, are not listed";
+constexpr const char* not_shown = "the group's queues there, and their lag, are not shown";
+
+exit_code show_groups(const group_options& options) {
+  auto all = value_or_fail(open_admin(options).groups());
+  const auto now = wall_now();
+  sort_by_trouble(all.groups, now);
+  if (options.json)
+    for (const auto& group : all.groups)
+      print(json_of(group, now) + "\n");
+  else if (!all.groups.empty())
+    print(group_table(all.groups, now));
+  else if (all.unreachable.empty())
+    print("no groups yet\n");
+  return end_with(all.unreachable, not_listed);
+}
+
+exit_code watch_group(const group_options& options) {
+  stop_signal stop;
+  auto cluster = open_admin(options);
+  group_rates rates;
+  return watch(stop, [&] {
+    const auto group = value_or_fail(cluster.describe_group({options.group}));
+    rates.add(group, std::chrono::steady_clock::now());
+    return gaps_text(group.unreachable, not_shown) + rates.render() + "\n"
+           + group_report(group, wall_now()) + "\nCtrl-C ends\n";
+  });
+}
+
+exit_code show_group(const group_options& options) {
+  if (options.watch) return watch_group(options);
+  const auto group = value_or_fail(open_admin(options).describe_group({options.group}));
+  if (options.json)
+    print(json_of(group, wall_now()) + "\n");
+  else
+    print(group_report(group, wall_now()));
+  return end_with(group.unreachable, not_shown);
+}
+
+group_target target_of(const group_options& options) {
+  group_target target;
+  if (options.queue) target.queue = queue_id{*options.queue};
+  if (!options.broker.empty()) target.broker = broker_name{options.broker};
+  if (!options.like.empty()) {
+    target.place = group_target::to::group;
+    target.group = {options.like};
+    return target;
+  }
+  if (options.to.empty())
+    throw command_failed(exit_code::wrong_use, "say where the group shall go on: --to, or --like");
+  constexpr std::int64_t offsets_below = 100'000'000'000; // in ms since 1970 that was in 1973
+  if (options.to == "first") {
+    target.place = group_target::to::first;
+  } else if (options.to == "last") {
+    target.place = group_target::to::last;
+  } else if (const auto number = parse_time(options.to)) {
+    target.place = *number < offsets_below ? group_target::to::offset : group_target::to::time;
+    target.value = *number;
+  } else {
+    throw command_failed(exit_code::wrong_use,
+                         "--to: '" + options.to
+                           + "' is neither first, last, an offset nor a time; write 4711, "
+                             "2026-11-25T15:04:05, or milliseconds since 1970");
+  }
+  return target;
+}
+
+std::string change_text(const group_move::queue& queue) {
+  const auto distance = queue.after.value - std::max<std::int64_t>(queue.before.value, 0);
+  if (distance == 0) return "-";
+  return grouped(std::abs(distance)) + (distance > 0 ? " skipped" : " come again");
+}
+
+exit_code reset_group(const group_options& options) {
+  const auto target = target_of(options);
+  const auto moved = value_or_fail(
+    open_admin(options).move_group({options.group}, {options.topic}, target, options.dry_run));
+  text_table table{{"broker", "queue", "from", "to", "messages"}};
+  for (const auto& queue : moved.queues) {
+    const auto before = queue.before == no_offset ? std::string{"-"} : grouped(queue.before.value);
+    table.add({queue.queue.broker.value, std::to_string(queue.queue.id.value), before,
+               grouped(queue.after.value), change_text(queue)});
+    if (options.json)
+      print(queue_line(queue.queue)
+              .number("from", queue.before.value)
+              .number("to", queue.after.value)
+              .flag("isDone", !options.dry_run && moved.is_complete)
+              .str()
+            + "\n");
+  }
+  if (!options.json) {
+    print(table.render());
+    if (options.dry_run) print("nothing was changed\n");
+  }
+  if (!moved.is_complete)
+    say("some members are still at work; the group moves when they are done. See: cafmq group show "
+        + options.group + " --watch");
+  return exit_code::ok;
+}
+
+exit_code set_group(const group_options& options) {
+  group_alteration change{options.retries, std::nullopt};
+  if (!options.consuming.empty()) change.may_consume = options.consuming == "on";
+  const auto now = value_or_fail(open_admin(options).update_group({options.group}, change));
+  if (options.json)
+    print(json_line{}
+            .text("group", options.group)
+            .number("retries", now.retry_times_max)
+            .flag("consuming", now.consume_enable)
+            .str()
+          + "\n");
+  else
+    print("group " + options.group + ": a failed message comes again "
+          + grouped(now.retry_times_max) + " times"
+          + (now.consume_enable ? "" : "; it gets no messages now") + "\n");
+  return exit_code::ok;
+}
+
+exit_code remove_group(const group_options& options) {
+  const auto deleted = value_or_fail(open_admin(options).delete_group({options.group}));
+  if (options.json) {
+    std::vector<std::string> brokers;
+    for (const auto& broker : deleted.brokers)
+      brokers.push_back(broker.value);
+    print(json_line{}.text("group", options.group).texts("deletedFrom", brokers).str() + "\n");
+  } else {
+    for (const auto& broker : deleted.brokers)
+      print("deleted group " + options.group + " and its offsets from " + broker.value + "\n");
+  }
+  return end_with(deleted.unreachable, "it may still have the group; delete it again when the "
+                                       "broker is back");
+}
+
+} // namespace
+
+void add_group_commands(CLI::App& app, action& chosen) {
+  auto* group =
+    app.add_subcommand("group", "Find the group in trouble, look at it, move it, or delete it");
+  group->require_subcommand(1);
+  auto options = std::make_shared<group_options>();
+
+  auto* list = group->add_subcommand("list", "All groups, those in trouble first");
+  add_client_options(*list, *options);
+  list->footer("Ends with 1 when a broker does not answer.");
+  list->callback([&chosen, options] { chosen = [options] { return show_groups(*options); }; });
+
+  auto* show = group->add_subcommand(
+    "show", "A consumer group: what is wrong, who consumes which queue, offsets and lag");
+  show->add_option("GROUP", options->group, "The group")->required();
+  add_client_options(*show, *options);
+  show->add_flag("--watch", options->watch, "Show it again every second, with rates")
+    ->excludes("--json");
+  show->footer("Ends with 1 when a broker does not answer.");
+  show->callback([&chosen, options] { chosen = [options] { return show_group(*options); }; });
+
+  auto* reset = group->add_subcommand(
+    "reset", "Move a group in a topic: have messages again, or skip what waits");
+  reset->add_option("GROUP", options->group, "The group; its members may go on")->required();
+  reset->add_option("--topic", options->topic, "The topic")->required();
+  auto* to = reset->add_option("--to", options->to, "first, last, an offset, or a time")
+               ->type_name("first|last|OFFSET|TIME");
+  reset->add_option("--like", options->like, "Where this other group is")
+    ->type_name("GROUP")
+    ->excludes(to);
+  reset->add_option("--queue", options->queue, "Only in the queues with this id")
+    ->check(zero_or_more);
+  reset->add_option("-b,--broker", options->broker, "Only in the queues of this broker");
+  reset->add_flag("--dry-run", options->dry_run, "Only show what would change");
+  add_client_options(*reset, *options);
+  reset->footer(
+    "Members finish the messages that they are at, and go on there; no commit of theirs "
+    "undoes it.\nTIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or "
+    "yyyyMMddHHmmss: the first message of each queue is the first one stored then or "
+    "later.\n--like may begin a new group.");
+  reset->callback([&chosen, options] { chosen = [options] { return reset_group(*options); }; });
+
+  auto* set = group->add_subcommand("set", "Create a consumer group, or change its settings");
+  set->add_option("GROUP", options->group, "The group")->required();
+  set
+    ->add_option("--retries", options->retries,
+                 "How often a failed message comes again before it is a dead letter; 16 at first")
+    ->check(zero_or_more);
+  set->add_option("--consuming", options->consuming, "off: its members get no messages")
+    ->check(CLI::IsMember({"on", "off"}));
+  add_client_options(*set, *options);
+  set->callback([&chosen, options] { chosen = [options] { return set_group(*options); }; });
+
+  auto* remove =
+    group->add_subcommand("delete", "Delete a consumer group without members, with its offsets");
+  remove->add_option("GROUP", options->group, "The group")->required();
+  add_client_options(*remove, *options);
+  remove->footer("Can be repeated. A group of this name that comes later begins as a new one.");
+  remove->callback([&chosen, options] { chosen = [options] { return remove_group(*options); }; });
+}
+
+} // namespace cafmq::program

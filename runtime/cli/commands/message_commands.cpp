@@ -1,0 +1,164 @@
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+
+#include "messages/received_message.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/message_text.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/format/time_text.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct message_options : client_options {
+  std::string id;
+  std::string topic;
+  std::string key;
+  std::string unique_key;
+  std::string begin;
+  std::string end;
+  std::string broker;
+  int queue = -1;
+  std::int64_t offset = -1;
+  int count = 32;
+};
+
+exit_code print_found(const message_options& options, const std::vector<received_message>& found,
+                      const std::string& wanted) {
+  if (found.empty()) throw command_failed(exit_code::not_found, "nothing found: " + wanted);
+  constexpr std::size_t body_columns = 40;
+  text_table table{{"broker", "queue", "offset", "message id", "keys", "tags", "stored", "body"}};
+  for (const auto& message : found) {
+    if (options.json) print(message_line(message) + "\n");
+    table.add({message.broker(), std::to_string(message.queue_id()),
+               std::to_string(message.queue_offset()), message.msg_id(),
+               std::string{message.keys()}, std::string{message.tags()},
+               readable_time(message.store_timestamp()),
+               shortened(is_utf8(message.body()) ? message.body() : "(bytes)", body_columns)});
+  }
+  if (!options.json) print(table.render());
+  return exit_code::ok;
+}
+
+wall_time_ms time_or(const std::string& text, wall_time_ms otherwise, const char* option) {
+  if (text.empty()) return otherwise;
+  if (const auto time = parse_time(text)) return *time;
+  throw command_failed(
+    exit_code::wrong_use,
+    std::string{option} + ": '" + text
+      + "' is not a time; write milliseconds since 1970, 2026-11-25T15:04:05, or "
+        "yyyyMMddHHmmss");
+}
+
+exit_code show_message(const message_options& options) {
+  const auto found = value_or_fail(open_admin(options).view_message(options.id, {options.topic}));
+  if (options.json)
+    print(message_line(found) + "\n");
+  else
+    print(message_text(found));
+  return exit_code::ok;
+}
+
+exit_code find_by_offset(const message_options& options) {
+  const message_queue queue{{options.topic}, {options.broker}, {options.queue}};
+  return print_found(
+    options, value_or_fail(open_admin(options).messages_at(queue, options.offset, options.count)),
+    "queue " + std::to_string(options.queue) + " has no message at offset "
+      + std::to_string(options.offset));
+}
+
+/// A missing broker may have what is looked for.
+void warn_of_missing(admin& cluster, const message_options& options) {
+  for (const auto& topic : value_or_fail(cluster.topic_summaries(options.topic, true)))
+    for (const auto& queues : topic.missing)
+      std::fprintf(stderr,
+                   "cafmq: broker %s is missing; its messages of topic %s are not searched\n",
+                   queues.broker.value.c_str(), topic.topic.value.c_str());
+}
+
+exit_code find_messages(const message_options& options) {
+  const bool by_key = !options.key.empty() || !options.unique_key.empty();
+  const bool by_offset = options.queue >= 0 && options.offset >= 0;
+  const bool by_time = !options.begin.empty() || !options.end.empty();
+  if (by_offset == (by_key || by_time) || by_offset != (options.queue >= 0 || options.offset >= 0))
+    throw command_failed(exit_code::wrong_use,
+                         "say which messages: --begin TIME, --key KEY, or --queue and --offset");
+  if (by_offset) return find_by_offset(options);
+  const auto begin = time_or(options.begin, 0, "--begin");
+  const auto end = time_or(options.end, INT64_MAX, "--end");
+  auto cluster = open_admin(options);
+  warn_of_missing(cluster, options);
+  if (!by_key)
+    return print_found(
+      options, value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count)),
+      "topic " + options.topic + " has no message of this time");
+  const auto& key = options.key.empty() ? options.unique_key : options.key;
+  return print_found(
+    options, value_or_fail(cluster.query_messages({options.topic}, key, options.count, begin, end)),
+    "topic " + options.topic + " has no message with the key " + key);
+}
+
+exit_code recall(const message_options& options) {
+  const auto recalled = value_or_fail(open_admin(options).recall_message(options.id));
+  if (options.json)
+    print(json_line{}
+            .text("msgId", options.id)
+            .text("topic", recalled.topic.value)
+            .number("due", recalled.due)
+            .str()
+          + "\n");
+  else
+    print("message " + options.id + " is recalled; it would have come to topic "
+          + recalled.topic.value + " at " + readable_time(recalled.due) + "\n");
+  return exit_code::ok;
+}
+
+} // namespace
+
+void add_message_commands(CLI::App& app, action& chosen) {
+  auto* message = app.add_subcommand("message", "Find, show, trace and recall stored messages");
+  message->require_subcommand(1);
+  auto options = std::make_shared<message_options>();
+
+  auto* show = message->add_subcommand("show", "Everything about one message");
+  show->add_option("ID", options->id, "Its offset message id or unique key")->required();
+  show->add_option("--topic", options->topic,
+                   "Where to look for a unique key; without it in all topics");
+  add_client_options(*show, *options);
+  show->footer("Ends with 3 when there is no such message.");
+  show->callback([&chosen, options] { chosen = [options] { return show_message(*options); }; });
+
+  auto* recall_command = message->add_subcommand(
+    "recall", "Keep a message from being delivered that waits for its time");
+  recall_command
+    ->add_option("ID", options->id,
+                 "Its message id, as its receipt says; sent with --delay or --at")
+    ->required();
+  add_client_options(*recall_command, *options);
+  recall_command->footer("Ends with 3 when no such message waits.");
+  recall_command->callback([&chosen, options] { chosen = [options] { return recall(*options); }; });
+
+  add_trace_command(*message, chosen);
+
+  auto* find = message->add_subcommand("find", "Messages of a topic by time, key or offset");
+  find->add_option("TOPIC", options->topic, "The topic")->required();
+  find->add_option("--key", options->key, "A key of the message");
+  find->add_option("--unique-key", options->unique_key, "Its unique key (msgId)");
+  find->add_option("--begin", options->begin, "Stored at this time or later")->type_name("TIME");
+  find->add_option("--end", options->end, "Stored at this time or earlier")->type_name("TIME");
+  find->add_option("--queue", options->queue, "Queue id, with --offset")->check(zero_or_more);
+  find->add_option("--offset", options->offset, "Queue offset of the first message")
+    ->check(zero_or_more);
+  find->add_option("-b,--broker", options->broker, "Only on this broker, with --queue");
+  find->add_option("--count", options->count, "Most messages to show")->check(above_zero);
+  add_client_options(*find, *options);
+  find->footer("The oldest messages come first; --begin alone finds the first ones since then.\n"
+               "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss.\n"
+               "Ends with 3 when nothing was found.");
+  find->callback([&chosen, options] { chosen = [options] { return find_messages(*options); }; });
+}
+
+} // namespace cafmq::program

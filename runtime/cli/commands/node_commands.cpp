@@ -1,0 +1,261 @@
+#include <CLI/CLI.hpp>
+#include <arpa/inet.h>
+#include <atomic>
+#include <csignal>
+#include <cstdio>
+#include <filesystem>
+#include <ifaddrs.h>
+#include <memory>
+#include <net/if.h>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <thread>
+#include <unistd.h>
+
+#include "actors/support/log.hpp"
+#include "config/config_reader.hpp"
+#include "config/rocketmq_properties.hpp"
+#include "config/version.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/cli/stop_signal.hpp"
+#include "runtime/cli/supervisor_notice.hpp"
+#include "runtime/console/console_server.hpp"
+#include "runtime/node/node.hpp"
+#include "runtime/system/log_sink.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+/// A stop takes ten seconds at most by itself; after so long something hangs, and the process ends
+/// all the same. Everything acknowledged is on disk long before.
+constexpr unsigned stop_limit_seconds = 15;
+
+struct node_options {
+  std::string config_file;
+  std::string rocketmq_file;
+  std::string directory;
+  std::vector<std::string> overrides;
+  bool json = false;
+};
+
+/// The first address at which other machines reach this one; loopback when there is none.
+std::string own_address() {
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return "127.0.0.1";
+  std::string result = "127.0.0.1";
+  for (const auto* one = all; one != nullptr && result == "127.0.0.1"; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET
+        || (one->ifa_flags & IFF_LOOPBACK) != 0 || (one->ifa_flags & IFF_UP) == 0)
+      continue;
+    const auto address = reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr;
+    char text[INET_ADDRSTRLEN];
+    if (::inet_ntop(AF_INET, &address, text, sizeof text) != nullptr) result = text;
+  }
+  ::freeifaddrs(all);
+  return result;
+}
+
+/// RocketMQ keeps plain_acl.yml beside its other files.
+void find_plain_acl(const std::string& rocketmq_file, broker_config& broker) {
+  const auto beside = std::filesystem::path{rocketmq_file}.replace_filename("plain_acl.yml");
+  if (broker.acl_enable && broker.plain_acl_file.empty() && std::filesystem::exists(beside))
+    broker.plain_acl_file = beside.string();
+}
+
+void warn(const std::string& sentence) {
+  std::fputs(("cafmq: " + sentence + "\n").c_str(), stderr);
+}
+
+settings settings_from_rocketmq(const node_options& options) {
+  const auto& file = options.rocketmq_file;
+  auto found = read_properties(read_file(file), file, own_address(), options.overrides);
+  auto values = usable(std::move(found.read));
+  find_plain_acl(file, values.broker);
+  std::string names;
+  for (const auto& name : found.without_effect)
+    names += (names.empty() ? "" : ", ") + name;
+  if (!names.empty()) warn(file + " has keys that are not supported, and have no effect: " + names);
+  if (values.node.trusted_network)
+    warn("as with RocketMQ, anyone who reaches this node controls it; aclEnable=true asks clients "
+         "for a user, and --set bindAddress=127.0.0.1 serves this machine only");
+  return values;
+}
+
+void announce(const node& running, const settings& values, const std::string& console,
+              bool as_json) {
+  const auto& directory = values.broker.store.store_path_root_dir;
+  if (as_json) {
+    nlohmann::ordered_json line{{"event", "ready"}, {"version", version()}, {"pid", ::getpid()}};
+    if (values.has("namesrv")) {
+      line["nameServer"] = running.name_server_address();
+      line["nameServerPort"] = running.name_server_port();
+    }
+    if (values.has("broker")) {
+      line["broker"] = running.broker_address();
+      line["brokerPort"] = running.broker_port();
+      line["brokerName"] = values.broker.broker_name;
+      line["dataDir"] = directory;
+    }
+    if (!console.empty()) line["console"] = console;
+    print(line.dump() + "\n");
+    return;
+  }
+  std::string text = std::string{"cafmq "} + version() + " ready:";
+  if (values.has("namesrv")) text += " name server at " + running.name_server_address();
+  if (values.has("namesrv") && values.has("broker")) text += ",";
+  if (values.has("broker"))
+    text += " broker " + values.broker.broker_name + " at " + running.broker_address() + ", store "
+            + (directory.empty() ? "in memory" : "in " + directory);
+  if (!console.empty()) text += ", console at " + console;
+  print(text + "; process " + std::to_string(::getpid()) + "\n");
+}
+
+/// CAF 0.17.6 has races in which the end of an actor system waits for ever for a thread of an actor
+/// that has ended. All roles have ended by now, and everything is on disk; so the process ends when
+/// the time is over, whatever hangs.
+void end_within_limit(exit_code code) {
+  constexpr std::chrono::seconds limit{2};
+  std::thread{[=] {
+    std::this_thread::sleep_for(limit);
+    ::_exit(static_cast<int>(code));
+  }}.detach();
+}
+
+/// Null: the node has none, or its port is taken. Messages go on all the same.
+std::unique_ptr<web::console_server> open_console(const settings& values) {
+  if (!values.has("console")) return nullptr;
+  try {
+    return std::make_unique<web::console_server>(values);
+  } catch (const std::runtime_error& problem) {
+    warn(std::string{problem.what()} + ". The node starts without it.");
+    log::error("console-not-started", problem.what());
+    return nullptr;
+  }
+}
+
+/// Somebody at a terminal reads once why it did not start. A log that is kept needs it, too.
+std::unique_ptr<node> start(const node_config& config) {
+  try {
+    return std::make_unique<node>(config);
+  } catch (const std::exception& problem) {
+    if (!config.log_file.empty() || config.log_format == log_format_type::json)
+      log::error("node-not-started", problem.what());
+    throw;
+  }
+}
+
+exit_code serve(const settings& values, bool as_json) {
+  const sigset_t signals = stop_signals();
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  const auto config = values.as_node();
+  start_logging(config);
+  auto console = open_console(values);
+  auto running = start(config);
+  std::atomic<bool> role_failed{false};
+  running->on_failure([&role_failed](const std::string&) {
+    role_failed = true;
+    ::kill(::getpid(), SIGTERM);
+  });
+  if (console) console->show(*running);
+  announce(*running, values, console ? console->address() : "", as_json);
+  if (!notify_supervisor("READY=1"))
+    log::warn("supervisor-unreachable", "NOTIFY_SOCKET names a socket that does not answer");
+  int received = 0;
+  sigwait(&signals, &received);
+  notify_supervisor("STOPPING=1");
+  log::info("node-stopping", role_failed ? "a role ended" : strsignal(received));
+  // The alarm signal is not blocked and ends the process; a second SIGTERM or SIGINT does, too.
+  ::alarm(stop_limit_seconds);
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  if (console) console->leave();
+  const bool ended = running->stop();
+  ::alarm(0);
+  if (!ended) throw command_failed(exit_code::failed, "the node did not stop in time");
+  const auto code = role_failed ? exit_code::failed : exit_code::ok;
+  log::info("node-stopped", "all roles have ended");
+  end_within_limit(code);
+  running.reset();
+  console.reset();
+  return code;
+}
+
+void add_shared_options(CLI::App& command, node_options& options) {
+  command
+    .add_option("--set", options.overrides,
+                "Override a key, such as broker.listenPort=0 or flushDiskType=SYNC_FLUSH; see "
+                "cafmq config show")
+    ->type_name("KEY=VALUE")
+    ->take_all()
+    ->allow_extra_args(false);
+  command.add_flag("--json", options.json,
+                   "The ready line as JSON: event, version, pid, nameServer, nameServerPort, "
+                   "broker, brokerPort, brokerName, dataDir, console");
+}
+
+} // namespace
+
+void add_node_commands(CLI::App& app, action& chosen) {
+  auto options = std::make_shared<node_options>();
+
+  auto* standalone = app.add_subcommand(
+    "standalone", "Run a name server and a broker in this process, until SIGTERM or SIGINT");
+  standalone
+    ->add_option("--data", options->directory,
+                 "The store's directory; without it messages are kept in memory only, and beyond "
+                 "half of the RAM the oldest are deleted")
+    ->type_name("DIR");
+  add_shared_options(*standalone, *options);
+  standalone->footer("Prints a line when it is ready. --set namesrv.listenPort=0 and --set "
+                     "broker.listenPort=0 take free ports.");
+  standalone->callback([&chosen, options] {
+    chosen = [options] {
+      auto defaults = standalone_settings();
+      auto& store = defaults.broker.store;
+      store.store_path_root_dir = options->directory;
+      if (options->directory.empty()) { // memory fills fast, and is given back in segments
+        store.mapped_file_size_commit_log = 64 * 1024 * 1024;
+        store.clean_resource_interval = std::chrono::seconds{1};
+      }
+      return serve(usable(override_settings(std::move(defaults), options->overrides)),
+                   options->json);
+    };
+  });
+
+  auto* node =
+    app.add_subcommand("node", "Run the roles of a configuration file, until SIGTERM or SIGINT");
+  node
+    ->add_option("--config", options->config_file,
+                 "The file; its sections namesrv, broker and controller each start one; - is "
+                 "standard input")
+    ->type_name("FILE");
+  node
+    ->add_option(
+      "--rocketmq-conf", options->rocketmq_file,
+      "RocketMQ's own broker.conf or namesrv.properties instead: the node listens on all "
+      "addresses, as RocketMQ does")
+    ->type_name("FILE")
+    ->excludes("--config");
+  add_shared_options(*node, *options);
+  node->footer("Prints a line when it is ready. Ready files are in config/defaults; cafmq config "
+               "check FILE lists all faults.");
+  node->callback([&chosen, options] {
+    chosen = [options] {
+      if (!options->rocketmq_file.empty())
+        return serve(settings_from_rocketmq(*options), options->json);
+      if (options->config_file.empty())
+        throw command_failed(exit_code::wrong_use,
+                             "the node needs a file: --config FILE or --rocketmq-conf FILE");
+      auto values = usable(
+        read_settings(read_file(options->config_file), options->config_file, options->overrides));
+      if (!values.has("namesrv") && !values.has("broker") && !values.has("controller"))
+        throw command_failed(exit_code::wrong_use,
+                             options->config_file
+                               + " has no section namesrv, broker or controller, so there is "
+                                 "nothing to run");
+      return serve(values, options->json);
+    };
+  });
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,445 @@
+#include <CLI/CLI.hpp>
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+
+#include "messages/delay.hpp"
+#include "runtime/cli/bench/load_generator.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/cli/spoken_log.hpp"
+#include "runtime/cli/stop_signal.hpp"
+#include "runtime/cli/terminal/line_printer.hpp"
+#include "runtime/cli/terminal/message_source.hpp"
+#include "runtime/cli/terminal/progress.hpp"
+#include "runtime/cli/trace_environment.hpp"
+#include "runtime/client/producer.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/format/time_text.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+using std::chrono::steady_clock;
+
+struct produce_options : client_options {
+  source_options source;
+  std::string mode = "sync";
+  double rate = 0; ///< messages a second; 0: as fast as it goes
+  int batch = 1;
+  std::string group;
+  int delay_level = 0;     ///< 0: none
+  std::string delay;       ///< such as 90s
+  std::string at;          ///< a time
+  std::string transaction; ///< how each one ends; empty: none
+  std::string message_group;
+  int priority = -1; ///< below 0: none
+};
+
+transaction_state transaction_of(const produce_options& options) {
+  if (options.transaction == "unknown") return transaction_state::unknown;
+  return options.transaction == "commit" ? transaction_state::commit : transaction_state::rollback;
+}
+
+/// What became of the sends: receipts as they come, counts at the end. Used by several threads.
+class receipts {
+public:
+  explicit receipts(bool as_json) : as_json_(as_json) {}
+
+  void stored(const send_result& result) {
+    {
+      std::lock_guard lock{mutex_};
+      ++stored_;
+      auto& span = queues_.try_emplace(result.queue(), result.queue_offset(), 0, 0).first->second;
+      span.first = std::min(span.first, result.queue_offset());
+      span.last = std::max(span.last, result.queue_offset());
+      ++span.count;
+      if (result.status() != send_status::send_ok) ++unsafe_;
+    }
+    if (!as_json_) return;
+    const auto& queue = result.queue();
+    printer_.print(json_line{}
+                     .text("status", name_of(result.status()))
+                     .text("msgId", result.msg_id())
+                     .text("offsetMsgId", result.offset_msg_id())
+                     .text("topic", queue.topic.value)
+                     .text("brokerName", queue.broker.value)
+                     .number("queueId", queue.id.value)
+                     .number("queueOffset", result.queue_offset())
+                     .str());
+  }
+
+  void ended(const transaction_result& result) {
+    constexpr std::array names{"OPEN", "COMMITTED", "ROLLED_BACK"};
+    const auto how = static_cast<std::size_t>(result.state);
+    {
+      std::lock_guard lock{mutex_};
+      ++transactions_[how];
+    }
+    if (as_json_)
+      printer_.print(json_line{}
+                       .text("status", names[how])
+                       .text("msgId", result.msg_id)
+                       .text("topic", result.queue.topic.value)
+                       .text("brokerName", result.queue.broker.value)
+                       .number("queueId", result.queue.id.value)
+                       .str());
+  }
+
+  void failed(const failure& why, std::int64_t messages) {
+    const bool may_be_stored = why.code == errc::outcome_unknown;
+    std::lock_guard lock{mutex_};
+    (may_be_stored ? unknown_ : failed_) += messages;
+    if (as_json_)
+      printer_.print(json_line{}
+                       .text("status", may_be_stored ? "UNKNOWN" : "FAILED")
+                       .number("code", static_cast<std::int64_t>(why.code))
+                       .text("error", why.sentence)
+                       .number("messages", messages)
+                       .str());
+    // One sentence a kind of failure: a broker that is away fails thousands of sends alike.
+    if (told_.insert(why.code).second)
+      say((may_be_stored ? "perhaps stored: " : "not stored: ") + why.sentence);
+  }
+
+  std::int64_t finished() const {
+    std::lock_guard lock{mutex_};
+    return stored_ + failed_ + unknown_ + transactions_[0] + transactions_[1] + transactions_[2];
+  }
+  std::int64_t failures() const {
+    std::lock_guard lock{mutex_};
+    return failed_ + unknown_;
+  }
+
+  std::string summary(double seconds) const {
+    std::lock_guard lock{mutex_};
+    if (const auto all = transactions_[0] + transactions_[1] + transactions_[2]; all > 0)
+      return "transactions: committed " + grouped(transactions_[1]) + ", rolled back "
+             + grouped(transactions_[2]) + ", open " + grouped(transactions_[0]) + ", failed "
+             + grouped(failed_ + unknown_) + ", "
+             + grouped(static_cast<std::int64_t>(static_cast<double>(all) / seconds))
+             + " a second\n"
+             + (transactions_[0] > 0 ? "cafmq transaction list shows those that are open\n" : "");
+    std::string text = "stored " + grouped(stored_) + ", failed " + grouped(failed_);
+    if (unknown_ > 0) text += ", perhaps stored " + grouped(unknown_);
+    if (unsafe_ > 0) text += ", not confirmed by disk in time " + grouped(unsafe_);
+    text += ", " + grouped(static_cast<std::int64_t>(static_cast<double>(stored_) / seconds))
+            + " a second\n";
+    text_table table{{"broker", "queue", "messages", "first offset", "last offset"}};
+    for (const auto& [queue, span] : queues_)
+      table.add({queue.broker.value, std::to_string(queue.id.value), grouped(span.count),
+                 grouped(span.first), grouped(span.last)});
+    return table.empty() ? text : text + table.render();
+  }
+
+private:
+  struct offset_span {
+    offset_span(std::int64_t from, std::int64_t to, std::int64_t n)
+        : first(from), last(to), count(n) {}
+    std::int64_t first, last, count;
+  };
+
+  const bool as_json_;
+  mutable std::mutex mutex_;
+  std::int64_t stored_ = 0;
+  std::int64_t unsafe_ = 0;
+  std::int64_t failed_ = 0;                    ///< not stored
+  std::int64_t unknown_ = 0;                   ///< nobody has answered
+  std::array<std::int64_t, 3> transactions_{}; ///< open, committed, rolled back
+  std::map<message_queue, offset_span> queues_;
+  std::set<errc> told_;
+  line_printer printer_;
+};
+
+/// Sends messages, alone or in batches, the way that the mode says.
+class sender {
+public:
+  sender(producer& to, const produce_options& options, receipts& outcome)
+      : producer_(to), options_(options), outcome_(outcome) {}
+
+  void send(std::vector<message> batch) {
+    if (options_.batch > 1) return send_batch_of(batch);
+    const auto& one = batch.front();
+    if (!options_.transaction.empty()) {
+      const auto ended = producer_.send_in_transaction(
+        one, [this](const std::string&) { return transaction_of(options_); });
+      if (ended)
+        outcome_.ended(*ended);
+      else
+        outcome_.failed(ended.error(), 1);
+    } else if (options_.mode == "oneway") {
+      if (auto sent = producer_.send_oneway(one); !sent)
+        outcome_.failed(sent.error(), 1);
+      else
+        ++oneway_;
+    } else if (options_.mode == "async") {
+      producer_.send_async(one, [this](result<send_result> sent) { take(sent); });
+    } else {
+      auto sent = producer_.send(one);
+      take(sent);
+    }
+  }
+
+  std::int64_t oneway() const { return oneway_; }
+
+private:
+  void send_batch_of(const std::vector<message>& batch) {
+    const auto count = static_cast<std::int64_t>(batch.size());
+    if (options_.mode == "async") {
+      producer_.send_async(std::span{batch}, [this, count](result<std::vector<send_result>> sent) {
+        take(sent, count);
+      });
+      return;
+    }
+    auto sent = producer_.send(std::span{batch});
+    take(sent, count);
+  }
+
+  void take(const result<send_result>& sent) {
+    if (sent)
+      outcome_.stored(*sent);
+    else
+      outcome_.failed(sent.error(), 1);
+  }
+  void take(const result<std::vector<send_result>>& sent, std::int64_t count) {
+    if (!sent) return outcome_.failed(sent.error(), count);
+    for (const auto& each : *sent)
+      outcome_.stored(each);
+  }
+
+  producer& producer_;
+  const produce_options& options_;
+  receipts& outcome_;
+  std::int64_t oneway_ = 0;
+};
+
+/// Holds sends back so that they come at the rate, counted from the start: a late one does not make
+/// the later ones late. Says once when the sends are slower than that.
+class pace {
+public:
+  explicit pace(const produce_options& options)
+      : rate_(options.rate), mode_(options.mode), started_(steady_clock::now()) {}
+
+  /// Reads the next message of `source`. A slow source is no slow send.
+  std::optional<message> read(message_source& source) {
+    const auto begun = steady_clock::now();
+    auto next = source.next();
+    reading_ += steady_clock::now() - begun;
+    return next;
+  }
+
+  /// Waits until the message of this number, from 0, is due.
+  void await(std::int64_t number, stop_signal& stop) const {
+    if (rate_ <= 0) return;
+    const std::chrono::duration<double> due{static_cast<double>(number) / rate_};
+    const auto at = started_ + std::chrono::duration_cast<steady_clock::duration>(due);
+    while (!stop.requested() && steady_clock::now() < at)
+      stop.wait_until(at);
+  }
+
+  /// So many messages are sent. `patience`: how far behind the rate they may be.
+  void check(std::int64_t sent, std::chrono::duration<double> patience) {
+    if (rate_ <= 0 || told_) return;
+    const std::chrono::duration<double> sending = steady_clock::now() - started_ - reading_;
+    const std::chrono::duration<double> wanted{static_cast<double>(sent) / rate_};
+    if (sending - wanted < patience) return;
+    told_ = true;
+    say(
+      missed_rate(rate_, sent, sending)
+      + (mode_ == "sync" ? "; each send waits for its receipt, which --mode async does not" : ""));
+  }
+
+private:
+  const double rate_;
+  const std::string mode_;
+  const steady_clock::time_point started_;
+  steady_clock::duration reading_{0};
+  bool told_ = false;
+};
+
+/// How far the sends may be behind the rate before that is worth a word.
+constexpr std::chrono::seconds behind_for_long{2};
+constexpr std::chrono::milliseconds behind_at_end{200};
+
+/// The property that delays all messages; nullopt: none does.
+std::optional<std::pair<std::string_view, std::string>> delay_of(const produce_options& options) {
+  if (options.delay_level > 0)
+    return std::pair{property::delay, std::to_string(options.delay_level)};
+  if (!options.delay.empty()) {
+    const auto delay = delay_levels::parse(options.delay);
+    if (!delay || delay->count() != 1)
+      throw command_failed(exit_code::wrong_use, "--delay: '" + options.delay
+                                                   + "' is not a time such as 90s, 10m, 2h or 1d");
+    return std::pair{property::delay_milliseconds, std::to_string(delay->delay(1).count())};
+  }
+  if (options.at.empty()) return std::nullopt;
+  const auto time = parse_time(options.at);
+  if (!time)
+    throw command_failed(exit_code::wrong_use,
+                         "--at: '" + options.at
+                           + "' is not a time; write milliseconds since 1970, 2026-11-25T15:04:05, "
+                             "or yyyyMMddHHmmss");
+  return std::pair{property::deliver_at, std::to_string(*time)};
+}
+
+exit_code produce(const produce_options& options) {
+  if (options.batch > 1 && options.mode == "oneway")
+    throw command_failed(exit_code::wrong_use, "a batch is acknowledged: --mode sync or async");
+  const auto delay = delay_of(options);
+  if (options.batch > 1 && options.priority >= 0)
+    throw command_failed(exit_code::wrong_use,
+                         "messages with a priority are sent one by one: leave out --batch");
+  if (options.batch > 1 && delay)
+    throw command_failed(exit_code::wrong_use,
+                         "delayed messages are sent one by one: leave out --batch");
+  if (!options.transaction.empty() && (options.batch > 1 || options.mode != "sync" || delay))
+    throw command_failed(exit_code::wrong_use,
+                         "messages of transactions are sent one by one, and not delayed: leave out "
+                         "--batch, --mode, --delay, --delay-level and --at");
+  const auto values = client_settings(options);
+  message_source source{options.source};
+  stop_signal stop;
+  receipts outcome{options.json};
+  client shared{values.client, spoken_log()};
+  auto config = values.producer;
+  if (!options.group.empty()) config.producer_group = options.group;
+  producer to{shared, config};
+  if (!options.transaction.empty())
+    to.answer_checks([&](const received_message&) { return transaction_of(options); });
+  sender out{to, options, outcome};
+  progress_line progress{"sent", source.total()};
+  pace rate{options};
+  const trace_environment trace;
+  const auto started = steady_clock::now();
+  std::int64_t taken = 0;
+  std::vector<message> batch;
+  while (!stop.requested()) {
+    auto next = rate.read(source);
+    if (next) {
+      rate.await(taken++, stop);
+      trace.mark(*next);
+      if (delay) next->set(delay->first, delay->second);
+      if (!options.message_group.empty()) next->set(property::sharding_key, options.message_group);
+      if (options.priority >= 0) next->set(property::priority, std::to_string(options.priority));
+      batch.push_back(std::move(*next));
+    }
+    if (!batch.empty() && (!next || static_cast<int>(batch.size()) == options.batch)) {
+      out.send(std::move(batch));
+      batch.clear();
+      progress.update(taken);
+      rate.check(taken, behind_for_long);
+    }
+    if (!next) break;
+  }
+  rate.check(taken, behind_at_end);
+  to.flush();
+  to.close();
+  const std::chrono::duration<double> seconds = steady_clock::now() - started;
+  if (source.skipped() > 0)
+    std::fprintf(stderr,
+                 "cafmq: %s empty lines were left out, because a message needs a body; "
+                 "--keep-line-ends sends them as line ends\n",
+                 grouped(source.skipped()).c_str());
+  if (!options.json)
+    print(options.mode == "oneway"
+            ? "handed over " + grouped(out.oneway()) + " without waiting for receipts\n"
+            : outcome.summary(seconds.count()));
+  if (stop.requested()) throw command_failed(exit_code::failed, "stopped before all was sent");
+  return outcome.failures() == 0 ? exit_code::ok : exit_code::failed;
+}
+
+/// When, and whether, consumers get the messages.
+void add_delivery(CLI::App& command, produce_options& options) {
+  auto* level =
+    command
+      .add_option(
+        "--delay-level", options.delay_level,
+        "Consumers get the messages later: 1 s with level 1, 5 s with 2, 10 s with 3, up to "
+        "2 h with 18, or as messageDelayLevel of the broker says")
+      ->check(CLI::Range(1, 100));
+  auto* delay =
+    command.add_option("--delay", options.delay, "Consumers get the messages so much later")
+      ->type_name("90s|10m|2h|1d")
+      ->excludes(level);
+  command.add_option("--at", options.at, "Consumers get the messages at this time")
+    ->type_name("TIME")
+    ->excludes(level)
+    ->excludes(delay);
+  command.add_option("--message-group", options.message_group,
+                     "Messages of one group stay in one queue, in order");
+  command
+    .add_option("--priority", options.priority,
+                "Messages with a higher one are popped first, where the topic's type is priority")
+    ->check(CLI::Range(0, 65'535));
+  command
+    .add_option("--transaction", options.transaction,
+                "Each message has a transaction, which ends like this; an unknown end leaves it "
+                "open for cafmq transaction resolve")
+    ->check(CLI::IsMember({"commit", "rollback", "unknown"}));
+}
+
+} // namespace
+
+void add_produce_command(CLI::App& app, action& chosen) {
+  auto options = std::make_shared<produce_options>();
+  auto& source = options->source;
+  auto* command = app.add_subcommand("produce", "Send messages: the lines of a file, or generated");
+  command->add_option("TOPIC", source.topic, "The topic")->required();
+  command
+    ->add_option("--file", source.file,
+                 "Each line is a message; - is standard input, the default without --count")
+    ->type_name("FILE");
+  command
+    ->add_option(
+      "--mode", options->mode,
+      "sync waits for each receipt before the next send, async does not, oneway gets none")
+    ->check(CLI::IsMember({"sync", "async", "oneway"}))
+    ->capture_default_str();
+  command->add_option("--tag", source.tag, "The tag of every message");
+  command
+    ->add_option("--tag-if", source.tag_rules,
+                 "The tag of lines in which REGEX is found; the first that is found decides")
+    ->type_name("TAG=REGEX")
+    ->take_all()
+    ->allow_extra_args(false);
+  command->add_option("--key", source.key, "The keys of every message, separated by spaces");
+  command->add_flag("--key-line-numbers", source.key_line_numbers, "The key is the line's number");
+  command->add_option("--property", source.properties, "A property of every message")
+    ->type_name("NAME=VALUE")
+    ->take_all()
+    ->allow_extra_args(false);
+  command->add_flag(
+    "--keep-line-ends", source.keep_line_ends,
+    "Send the line ends, too, so that empty lines are sent and the file can be rebuilt");
+  command
+    ->add_option("--count", source.count, "How many messages to generate, or to read from --file")
+    ->check(above_zero);
+  command->add_option("--size", source.size, "Bytes of a generated body")
+    ->check(above_zero)
+    ->capture_default_str();
+  command->add_option("--rate", options->rate, "Messages a second; without it as fast as possible")
+    ->check(above_zero);
+  command
+    ->add_option("--batch", options->batch,
+                 "How many messages one request takes, all to one queue; not with --mode oneway")
+    ->check(CLI::Range(1, 100'000));
+  command->add_option("--group", options->group, "The producer group");
+  add_delivery(*command, *options);
+  add_client_options(*command, *options);
+  command->footer(
+    "--json prints one receipt per line: status, msgId, offsetMsgId, topic, brokerName, queueId, "
+    "queueOffset; or status FAILED (not stored) or UNKNOWN (no answer: perhaps stored) with code, "
+    "error, messages.\n"
+    "Standard error says when brokers are lost and when they are back, and when the messages are "
+    "sent more slowly than --rate asks for.\n"
+    "Ends with 1 when a message has no receipt.");
+  command->callback([&chosen, options] { chosen = [options] { return produce(*options); }; });
+}
+
+} // namespace cafmq::program

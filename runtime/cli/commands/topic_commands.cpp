@@ -1,0 +1,370 @@
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <map>
+#include <memory>
+
+#include "runtime/cli/command.hpp"
+#include "runtime/cli/topic_update.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct topic_options : client_options {
+  std::string topic;
+  std::string pattern;
+  std::string cluster;
+  std::string broker;
+  int queues = 0; ///< 0: not given; likewise below
+  int read_queues = 0;
+  int write_queues = 0;
+  std::string permission;
+  std::string type;
+  bool order = false;
+  bool all = false;
+  bool drop_unread = false;
+};
+
+std::string permission_text(std::int32_t perm) {
+  std::string text;
+  if ((perm & permission::read) != 0) text += 'r';
+  if ((perm & permission::write) != 0) text += 'w';
+  return text.empty() ? "-" : text;
+}
+
+std::int32_t permission_of(const std::string& text) {
+  if (text == "r" || text == "4") return permission::read;
+  if (text == "w" || text == "2") return permission::write;
+  if (text == "rw" || text == "wr" || text == "6") return permission::read_write;
+  throw command_failed(exit_code::wrong_use, "--perm is r, w, rw, or RocketMQ's 4, 2, 6");
+}
+
+/// What the options say of a topic's shape.
+topic_alteration wanted_change(const topic_options& options) {
+  topic_alteration change;
+  if (options.queues > 0) change.read_queues = change.write_queues = options.queues;
+  if (options.read_queues > 0) change.read_queues = options.read_queues;
+  if (options.write_queues > 0) change.write_queues = options.write_queues;
+  if (!options.permission.empty()) change.perm = permission_of(options.permission);
+  if (options.order) change.order = true;
+  if (options.type.empty()) return change;
+  change.type = parse_message_type(options.type);
+  if (!change.type)
+    throw command_failed(exit_code::wrong_use, "--type is normal, fifo, delay, transaction, "
+                                               "priority, or mixed for all of them");
+  return change;
+}
+
+/// What a topic takes: `all`, or one type.
+std::string taken_messages(const topic_config& config) {
+  const auto type = type_of(config);
+  return type == message_type::any ? "all" : "only " + std::string{name_of(type)};
+}
+
+broker_choice chosen_brokers(const topic_options& options) {
+  return {options.cluster, options.broker};
+}
+
+json_line config_line(const broker_name& broker, const topic_config& config) {
+  json_line line;
+  line.text("brokerName", broker.value)
+    .text("topic", config.topic.value)
+    .number("readQueueNums", config.read_queues)
+    .number("writeQueueNums", config.write_queues)
+    .text("perm", permission_text(config.perm))
+    .text("messageType", name_of(type_of(config)))
+    .flag("order", config.order);
+  return line;
+}
+
+void warn_unless_routed(bool routed) {
+  if (!routed) std::fprintf(stderr, "cafmq: the name server does not show the change yet\n");
+}
+
+/// A broker that comes back has its topics as they were.
+void warn_of_missing(admin& cluster, const topic_options& options, const char* advice) {
+  const auto topics = value_or_fail(cluster.topic_summaries(options.topic, true));
+  for (const auto& topic : topics)
+    for (const auto& queues : topic.missing)
+      if (options.broker.empty() || options.broker == queues.broker.value)
+        std::fprintf(stderr, "cafmq: broker %s is missing and has topic %s as it was; %s\n",
+                     queues.broker.value.c_str(), options.topic.c_str(), advice);
+}
+
+// -- create --------------------------------------------------------------------------------------
+
+const char* word_for(topic_outcome outcome) {
+  switch (outcome) {
+    case topic_outcome::created: return "created";
+    case topic_outcome::was_there: return "unchanged";
+    case topic_outcome::differs: return "differs";
+    case topic_outcome::failed: break;
+  }
+  return "failed";
+}
+
+std::string text_of(const ensured_topic::on_broker& part) {
+  switch (part.outcome) {
+    case topic_outcome::created: return "created";
+    case topic_outcome::was_there: return "was there already";
+    case topic_outcome::differs: return "is there, but differs";
+    case topic_outcome::failed: break;
+  }
+  return part.missing_ms ? "broker " + missing_text(*part.missing_ms) : part.problem;
+}
+
+/// The options that say a topic's shape, as they were typed.
+std::string shape_text(const topic_options& options) {
+  std::string text;
+  if (options.queues > 0) text += " --queues " + std::to_string(options.queues);
+  if (options.read_queues > 0) text += " --read-queues " + std::to_string(options.read_queues);
+  if (options.write_queues > 0) text += " --write-queues " + std::to_string(options.write_queues);
+  if (!options.permission.empty()) text += " --perm " + options.permission;
+  if (!options.type.empty()) text += " --type " + options.type;
+  return text + (options.order ? " --order" : "");
+}
+
+/// What the user can do about brokers that do not have the topic as it was wanted.
+std::string advice_for(const ensured_topic& ensured, const topic_options& options) {
+  const auto any = [&](topic_outcome outcome) {
+    return std::ranges::any_of(
+      ensured.brokers, [&](const auto& broker) { return broker.second.outcome == outcome; });
+  };
+  std::string advice;
+  if (any(topic_outcome::differs))
+    advice +=
+      "To change it there: cafmq topic update " + options.topic + shape_text(options) + "\n";
+  if (any(topic_outcome::failed))
+    advice +=
+      "When that is solved, repeat this command; it changes nothing where the topic is there.\n";
+  return advice;
+}
+
+exit_code create_topic(const topic_options& options) {
+  const auto ensured = value_or_fail(open_admin(options).ensure_topic(
+    {options.topic}, wanted_change(options), chosen_brokers(options)));
+  warn_unless_routed(ensured.routed);
+  text_table table{{"broker", "read queues", "write queues", "permission", "messages", "result"}};
+  for (const auto& [broker, part] : ensured.brokers) {
+    const auto& config = part.config;
+    const bool failed = part.outcome == topic_outcome::failed;
+    if (options.json) {
+      auto line = failed ? json_line{}.text("brokerName", broker.value).text("topic", options.topic)
+                         : config_line(broker, config);
+      line.text("outcome", word_for(part.outcome));
+      if (failed) line.text("problem", part.problem);
+      print(line.str() + "\n");
+    }
+    if (failed)
+      table.add({broker.value, "", "", "", "", text_of(part)});
+    else
+      table.add({broker.value, std::to_string(config.read_queues),
+                 std::to_string(config.write_queues), permission_text(config.perm),
+                 taken_messages(config), text_of(part)});
+  }
+  if (!options.json) print(table.render() + advice_for(ensured, options));
+  return ensured.is_complete() ? exit_code::ok : exit_code::failed;
+}
+
+// -- update, delete ------------------------------------------------------------------------------
+
+exit_code update_existing(const topic_options& options) {
+  stop_signal stop;
+  auto cluster = open_admin(options);
+  const auto changed = update_until_complete(stop, [&, change = wanted_change(options)] {
+    return value_or_fail(
+      cluster.update_topic({options.topic}, change, chosen_brokers(options),
+                           options.drop_unread ? unread_policy::give_up : unread_policy::keep));
+  });
+  warn_unless_routed(changed.routed);
+  text_table table{{"broker", "topic", "read queues", "write queues", "permission", "messages"}};
+  for (const auto& [broker, config] : changed.brokers) {
+    if (options.json) print(config_line(broker, config).str() + "\n");
+    table.add({broker.value, config.topic.value, std::to_string(config.read_queues),
+               std::to_string(config.write_queues), permission_text(config.perm),
+               taken_messages(config)});
+  }
+  if (!options.json) print("updated\n" + table.render());
+  warn_of_missing(cluster, options, "update it again when the broker is back");
+  return exit_code::ok;
+}
+
+exit_code remove_topic(const topic_options& options) {
+  auto cluster = open_admin(options);
+  const auto deleted =
+    value_or_fail(cluster.delete_topic({options.topic}, chosen_brokers(options)));
+  warn_unless_routed(deleted.routed);
+  for (const auto& [broker, config] : deleted.brokers)
+    if (options.json)
+      print(json_line{}.text("brokerName", broker.value).text("topic", options.topic).str() + "\n");
+    else
+      print("deleted " + options.topic + " on " + broker.value + "\n");
+  warn_of_missing(cluster, options, "delete it again when the broker is back");
+  return exit_code::ok;
+}
+
+// -- list, show ----------------------------------------------------------------------------------
+
+std::string list_line(const topic_name& topic, const queue_route& queues,
+                      const std::int64_t* missing_ms) {
+  json_line line;
+  line.text("topic", topic.value)
+    .text("brokerName", queues.broker.value)
+    .number("readQueueNums", queues.read_queues)
+    .number("writeQueueNums", queues.write_queues)
+    .text("perm", permission_text(queues.perm));
+  if (missing_ms != nullptr) line.number("missingMs", *missing_ms);
+  return line.str() + "\n";
+}
+
+/// Why there are no topics to list.
+exit_code explain_empty_list(const topic_options& options, admin& cluster) {
+  if (!options.pattern.empty())
+    throw command_failed(exit_code::not_found, "no topic matches '" + options.pattern + "'");
+  if (value_or_fail(cluster.brokers()).empty())
+    throw command_failed(exit_code::failed, "no broker is registered; start one");
+  if (!options.json) print("no topics yet; cafmq topic create makes one\n");
+  return exit_code::ok;
+}
+
+exit_code show_topics(const topic_options& options) {
+  auto cluster = open_admin(options);
+  const auto topics = value_or_fail(cluster.topic_summaries(options.pattern, options.all));
+  if (topics.empty()) return explain_empty_list(options, cluster);
+  std::map<broker_name, std::int64_t> missing;
+  for (const auto& broker : value_or_fail(cluster.missing_brokers()))
+    missing.emplace(broker.broker, broker.missing_ms);
+  text_table table{{"topic", "broker", "read queues", "write queues", "permission", "state"}};
+  std::string lines; // JSON; with one write, since there may be thousands
+  const auto add = [&](const topic_name& topic, const queue_route& queues,
+                       const std::int64_t* missing_ms) {
+    if (options.json) lines += list_line(topic, queues, missing_ms);
+    table.add({topic.value, queues.broker.value, std::to_string(queues.read_queues),
+               std::to_string(queues.write_queues), permission_text(queues.perm),
+               missing_ms != nullptr ? missing_text(*missing_ms) : "serving"});
+  };
+  for (const auto& topic : topics) {
+    for (const auto& queues : topic.queues)
+      add(topic.topic, queues, nullptr);
+    for (const auto& queues : topic.missing)
+      add(topic.topic, queues, &missing[queues.broker]);
+  }
+  print(options.json ? lines : table.render());
+  return exit_code::ok;
+}
+
+void add_unreachable(const topic_options& options, const unreachable_queues& part,
+                     text_table& table) {
+  const auto count = std::max(part.queues.read_queues, part.queues.write_queues);
+  if (options.json) {
+    json_line line;
+    line.text("topic", options.topic)
+      .text("brokerName", part.queues.broker.value)
+      .number("queues", count)
+      .text("problem", part.problem);
+    if (part.missing_ms) line.number("missingMs", *part.missing_ms);
+    print(line.str() + "\n");
+  }
+  const auto queues = count > 1 ? "0-" + std::to_string(count - 1) : std::string{"0"};
+  table.add({part.queues.broker.value, queues, "", "", "", "",
+             "not reachable: "
+               + (part.missing_ms ? "broker " + missing_text(*part.missing_ms) : part.problem)});
+}
+
+exit_code show_topic(const topic_options& options) {
+  text_table table{
+    {"broker", "queue", "min offset", "max offset", "messages", "last stored", "state"}};
+  const auto topic = value_or_fail(open_admin(options).describe_topic({options.topic}));
+  for (const auto& [queue, bounds, perm] : topic.queues) {
+    if (options.json)
+      print(json_line{}
+              .text("topic", queue.topic.value)
+              .text("brokerName", queue.broker.value)
+              .number("queueId", queue.id.value)
+              .number("minOffset", bounds.min.value)
+              .number("maxOffset", bounds.max.value)
+              .number("minTimestamp", bounds.min_timestamp)
+              .number("maxTimestamp", bounds.max_timestamp)
+              .text("perm", permission_text(perm))
+              .str()
+            + "\n");
+    table.add({queue.broker.value, std::to_string(queue.id.value), grouped(bounds.min.value),
+               grouped(bounds.max.value), grouped(bounds.max - bounds.min),
+               readable_time(bounds.max_timestamp), "serving"});
+  }
+  for (const auto& part : topic.unreachable)
+    add_unreachable(options, part, table);
+  if (!options.json) print(table.render());
+  return topic.unreachable.empty() ? exit_code::ok : exit_code::failed;
+}
+
+using topic_options_ptr = std::shared_ptr<topic_options>;
+
+CLI::App* add(CLI::App& topic, const char* name, const char* about,
+              const topic_options_ptr& options, action& chosen,
+              exit_code (*run)(const topic_options&)) {
+  auto* command = topic.add_subcommand(name, about);
+  if (run == show_topics)
+    command->add_option("PATTERN", options->pattern,
+                        "Only topics with such names: * is any text, ? one character");
+  else
+    command->add_option("TOPIC", options->topic, "The topic")->required();
+  add_client_options(*command, *options);
+  command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
+  return command;
+}
+
+void add_place(CLI::App& command, topic_options& options) {
+  command.add_option("-c,--cluster", options.cluster, "Only on brokers of this cluster");
+  command.add_option("-b,--broker", options.broker, "Only on this broker");
+}
+
+void add_shape(CLI::App& command, topic_options& options) {
+  constexpr int queues_max = 65'536;
+  const CLI::Range count{1, queues_max};
+  command.add_option("--queues", options.queues, "Queues on each broker; a new topic has 4")
+    ->check(count);
+  command.add_option("--read-queues", options.read_queues, "Queues that can be consumed")
+    ->check(count);
+  command.add_option("--write-queues", options.write_queues, "Queues that can be sent to")
+    ->check(count);
+  command.add_option("--perm", options.permission, "r, w or rw: what clients may do");
+  command.add_option("--type", options.type,
+                     "Only messages of this type: normal, fifo, delay, transaction, priority; "
+                     "mixed: all");
+  command.add_flag("--order", options.order, "Mark it as an order topic");
+}
+
+} // namespace
+
+void add_topic_commands(CLI::App& app, action& chosen) {
+  auto* topic = app.add_subcommand("topic", "Create, change, delete and look at topics");
+  topic->require_subcommand(1);
+  auto options = std::make_shared<topic_options>();
+  auto* create =
+    add(*topic, "create", "Create a topic on every master", options, chosen, create_topic);
+  create->footer("Can be repeated: a topic that is there stays as it is. Ends with 1 unless all "
+                 "masters have it as wanted.\nMasters that join the cluster later get the topic, "
+                 "too, unless it was created with --broker.");
+  auto* update = add(*topic, "update", "Change queue counts or permission; the rest stays", options,
+                     chosen, update_existing);
+  update->add_flag("--drop-unread", options->drop_unread,
+                   "Take queues away at once, with messages that are not consumed yet");
+  update->footer("Fewer queues: those that go take no more messages, and the command waits until "
+                 "every group has consumed them.\nIt can be interrupted and repeated at any time.\n"
+                 "Ends with 3 when nobody consumes them.");
+  auto* remove =
+    add(*topic, "delete", "Delete a topic with all its messages", options, chosen, remove_topic);
+  for (auto* command : {create, update, remove})
+    add_place(*command, *options);
+  for (auto* command : {create, update})
+    add_shape(*command, *options);
+  add(*topic, "list", "All topics with their queues", options, chosen, show_topics)
+    ->add_flag("--all", options->all, "Topics that the system made for itself, too");
+  add(*topic, "show", "The queues of a topic with their offsets", options, chosen, show_topic)
+    ->footer("Ends with 1 when a broker of the topic is missing or does not answer.");
+}
+
+} // namespace cafmq::program

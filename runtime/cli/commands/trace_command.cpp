@@ -1,0 +1,64 @@
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "runtime/admin/reports/message_story.hpp"
+#include "runtime/cli/command.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/format/time_text.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct trace_options : client_options {
+  std::string id;
+  std::string topic;
+};
+
+exit_code trace(const trace_options& options) {
+  const auto life = value_or_fail(open_admin(options).life_of(options.id, {options.topic}));
+  const auto moments = moments_of(life);
+  const auto trace_id = life.message.trace_id();
+  if (options.json) {
+    for (const auto& one : moments) {
+      auto line = json_line{}.number("at", one.at).text("who", one.who).text("what", one.what);
+      if (!trace_id.empty()) line.text("traceId", trace_id);
+      print(line.str() + "\n");
+    }
+    for (const auto& one : life.groups)
+      print(json_line{}
+              .text("group", one.group.value)
+              .text("state", name_of(one.state))
+              .number("failures", one.failures)
+              .str()
+            + "\n");
+    return exit_code::ok;
+  }
+  text_table table{{"", "who", "what"}};
+  for (const auto& one : moments)
+    table.add({readable_time(one.at), one.who, one.what});
+  for (const auto& one : life.groups)
+    table.add({"now", "group " + one.group.value, text_of(one)});
+  print(table.render());
+  if (!trace_id.empty()) print("it belongs to trace " + std::string{trace_id} + "\n");
+  if (life.trace.empty())
+    print("clients with enableTrace = true also tell who sent and consumed it, and when\n");
+  return exit_code::ok;
+}
+
+} // namespace
+
+void add_trace_command(CLI::App& message, action& chosen) {
+  auto options = std::make_shared<trace_options>();
+  auto* command =
+    message.add_subcommand("trace", "The life of a message, and which groups have consumed it");
+  command->add_option("ID", options->id, "Its offset message id or unique key")->required();
+  command->add_option("--topic", options->topic,
+                      "Where to look for a unique key; without it in all topics");
+  add_client_options(*command, *options);
+  command->footer("Ends with 3 when there is no such message.");
+  command->callback([&chosen, options] { chosen = [options] { return trace(*options); }; });
+}
+
+} // namespace cafmq::program

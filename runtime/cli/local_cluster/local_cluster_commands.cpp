@@ -1,0 +1,169 @@
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "runtime/cli/command.hpp"
+#include "runtime/cli/local_cluster/local_cluster.hpp"
+#include "runtime/cli/local_cluster/rolling_restart.hpp"
+#include "runtime/cli/scenario/story_cluster.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct local_options {
+  std::string place; ///< a folder of configuration files, or a scenario file
+  std::string data;
+  bool json = false;
+
+  bool is_scenario() const { return std::filesystem::path{place}.extension() == ".json"; }
+
+  /// Without --data it is beside the user, not beside the configuration: that may be read-only.
+  local_cluster cluster() const {
+    const auto path = (std::filesystem::path{place}.lexically_normal() / "").parent_path();
+    const auto name = is_scenario() ? path.stem() : path.filename();
+    return local_cluster{data.empty() ? name.string() + "-data" : data};
+  }
+};
+
+const char* text_of(local_cluster::outcome what) {
+  switch (what) {
+    case local_cluster::outcome::started: return "started";
+    case local_cluster::outcome::was_running: return "was running";
+    case local_cluster::outcome::failed: return "failed";
+    case local_cluster::outcome::stopped: return "stopped";
+    case local_cluster::outcome::still_running: break;
+  }
+  return "does not stop";
+}
+
+/// Returns whether all went well.
+bool print_nodes(const local_options& options,
+                 const std::vector<local_cluster::node_result>& nodes) {
+  text_table table{{"node", "process", "result", "address"}};
+  std::string problems;
+  bool is_well = true;
+  for (const auto& [node, what, pid, address, problem] : nodes) {
+    is_well &=
+      what != local_cluster::outcome::failed && what != local_cluster::outcome::still_running;
+    if (options.json)
+      print(json_line{}
+              .text("node", node)
+              .text("address", address)
+              .number("pid", pid)
+              .text("result", text_of(what))
+              .text("problem", problem)
+              .str()
+            + "\n");
+    table.add({node, pid == 0 ? "" : std::to_string(pid), text_of(what), address});
+    if (!problem.empty()) problems += node + ": " + problem + "\n";
+  }
+  if (!options.json) print(table.render() + problems);
+  return is_well;
+}
+
+/// Creates the topics of a scenario and says so. Returns whether all went well.
+bool add_topics(const local_options& options, const scenario::story& of,
+                const std::string& name_servers) {
+  text_table table{{"topic", "queues", "result"}};
+  bool is_well = true;
+  for (const auto& [topic, queues, problem] : create_topics(of, name_servers)) {
+    is_well &= problem.empty();
+    if (options.json)
+      print(json_line{}.text("topic", topic).number("queues", queues).text("problem", problem).str()
+            + "\n");
+    table.add({topic, std::to_string(queues), problem.empty() ? "is there" : problem});
+  }
+  if (!options.json && !table.empty()) print("\n" + table.render());
+  return is_well;
+}
+
+exit_code start_cluster(const local_options& options) {
+  auto cluster = options.cluster();
+  scenario::story story;
+  auto folder = options.place;
+  if (options.is_scenario()) {
+    auto read = scenario::read_story(read_file(options.place), options.place);
+    if (!read.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(read.faults));
+    story = std::move(read.what);
+    folder = cluster.data() + "/nodes";
+    write_configurations(story, folder);
+  }
+  bool is_well = print_nodes(options, cluster.start(folder));
+  if (is_well) is_well = add_topics(options, story, cluster.name_servers());
+  if (!options.json) {
+    if (!cluster.name_servers().empty())
+      print("\nTo use it:   export NAMESRV_ADDR='" + cluster.name_servers() + "'\n");
+    print("To stop it:  cafmq cluster stop " + options.place
+          + (options.data.empty() ? "" : " --data " + options.data)
+          + "\nLogs:        " + cluster.data() + "\n");
+  }
+  return is_well ? exit_code::ok : exit_code::failed;
+}
+
+exit_code stop_cluster(const local_options& options) {
+  auto cluster = options.cluster();
+  const auto stopped = cluster.stop();
+  if (stopped.empty())
+    throw command_failed(exit_code::not_found,
+                         "no node runs that cluster start has started with " + cluster.data());
+  return print_nodes(options, stopped) ? exit_code::ok : exit_code::failed;
+}
+
+exit_code restart_cluster(const local_options& options) {
+  if (options.is_scenario())
+    throw command_failed(exit_code::wrong_use,
+                         "cluster restart needs a folder of configuration files; stop and start a "
+                         "scenario's cluster instead");
+  auto cluster = options.cluster();
+  return print_nodes(options, restart_in_turn(cluster, options.place)) ? exit_code::ok
+                                                                       : exit_code::failed;
+}
+
+void add_local_options(CLI::App& command, local_options& options) {
+  command
+    .add_option("FOLDER-OR-FILE", options.place,
+                "A folder with a configuration file for each node, or a scenario file")
+    ->required();
+  command
+    .add_option("--data", options.data,
+                "The folder for logs, and for stores with relative paths; otherwise the name of "
+                "FOLDER-OR-FILE with -data")
+    ->type_name("DIR");
+  command.add_flag("--json", options.json, "JSON for scripts: one object per line");
+}
+
+} // namespace
+
+void add_local_cluster_commands(CLI::App& cluster, action& chosen) {
+  auto local = std::make_shared<local_options>();
+  auto* start =
+    cluster.add_subcommand("start", "Start all nodes of a folder or a scenario on this machine");
+  add_local_options(*start, *local);
+  start->footer(
+    "The nodes keep running when the command has ended. Repeat it to start those that have ended.\n"
+    "Ready folders are in config/defaults, such as config/defaults/multi-master.\n"
+    "Of a scenario it starts the name servers and brokers, and creates the topics. To play the "
+    "story, use cafmq scenario run.");
+  start->callback([&chosen, local] { chosen = [local] { return start_cluster(*local); }; });
+
+  auto* restart =
+    cluster.add_subcommand("restart", "Restart the nodes of a folder one after the other");
+  add_local_options(*restart, *local);
+  restart->footer(
+    "The cluster goes on serving: slaves are restarted before their masters, and each node only "
+    "when the one before is in step. Where controllers decide, each master first hands over to a "
+    "slave.");
+  restart->callback([&chosen, local] { chosen = [local] { return restart_cluster(*local); }; });
+
+  auto* stop = cluster.add_subcommand("stop", "Stop the nodes that cluster start has started");
+  add_local_options(*stop, *local);
+  stop->footer("Ends with 3 when none runs.");
+  stop->callback([&chosen, local] { chosen = [local] { return stop_cluster(*local); }; });
+}
+
+} // namespace cafmq::program

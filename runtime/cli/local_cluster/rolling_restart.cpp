@@ -1,0 +1,160 @@
+#include "runtime/cli/local_cluster/rolling_restart.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <set>
+#include <thread>
+
+#include "runtime/cli/command.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+using trial_node = local_cluster::node;
+using node_result = local_cluster::node_result;
+
+/// A slave may have much to copy.
+constexpr std::chrono::seconds catch_up_limit{120};
+constexpr std::chrono::seconds controller_limit{20};
+constexpr std::chrono::milliseconds restart_look_interval{50};
+
+/// A client of this cluster. It must be gone before a node is started: it has threads.
+admin open(const local_cluster& cluster) {
+  client_options options;
+  options.name_servers = cluster.name_servers();
+  return open_admin(options);
+}
+
+struct found_broker {
+  broker_info broker;
+  broker_status status;
+};
+
+std::optional<found_broker> find(admin& cluster, const std::string& address) {
+  const auto brokers = cluster.brokers();
+  if (!brokers) return std::nullopt;
+  for (const auto& broker : brokers.value())
+    if (broker.address == address)
+      if (auto status = cluster.status(broker)) return found_broker{broker, *status};
+  return std::nullopt;
+}
+
+std::optional<reign> reign_of(admin& cluster, const found_broker& member) {
+  const auto controllers = cluster.controllers(member.status.controllers);
+  if (!controllers) return std::nullopt;
+  for (const auto& [address, status] : controllers.value()) {
+    if (!status || status->leader != status->id) continue;
+    const auto found = std::ranges::find(status->reigns, member.broker.name, &reign::broker);
+    if (found != status->reigns.end()) return *found;
+  }
+  return std::nullopt;
+}
+
+/// Whether the broker does its duty again, so that the next one may stop.
+bool is_in_step(admin& cluster, const std::string& address) {
+  const auto member = find(cluster, address);
+  if (!member) return false;
+  const auto& how = member->status.replication;
+  if (how.duty == broker_duty::leading) return true;
+  if (how.duty != broker_duty::following || how.behind_bytes != 0) return false;
+  if (member->status.controllers.empty()) return true;
+  const auto current = reign_of(cluster, *member);
+  return current && std::ranges::count(current->in_sync, how.member) > 0;
+}
+
+bool await_in_step(const local_cluster& of, const std::string& address) {
+  auto cluster = open(of);
+  const auto deadline = std::chrono::steady_clock::now() + catch_up_limit;
+  while (!is_in_step(cluster, address)) {
+    if (std::chrono::steady_clock::now() > deadline) return false;
+    std::this_thread::sleep_for(restart_look_interval);
+  }
+  return true;
+}
+
+/// How many controllers know who leads them; with more than half of them, masters can be replaced.
+std::ptrdiff_t controllers_at_work(const local_cluster& of) {
+  auto cluster = open(of);
+  std::set<std::string> addresses;
+  const auto brokers = cluster.brokers();
+  if (!brokers) return 0;
+  for (const auto& broker : brokers.value())
+    if (const auto status = cluster.status(broker))
+      addresses.insert(status->controllers.begin(), status->controllers.end());
+  if (addresses.empty()) return 0;
+  const auto all = cluster.controllers({addresses.begin(), addresses.end()});
+  if (!all) return 0;
+  return std::ranges::count_if(
+    all.value(), [](const auto& one) { return one.status && one.status->leader != 0; });
+}
+
+/// The next one must not stop while this one still looks for the others.
+bool await_controllers(const local_cluster& of, std::ptrdiff_t count) {
+  const auto deadline = std::chrono::steady_clock::now() + controller_limit;
+  while (controllers_at_work(of) < count) {
+    if (std::chrono::steady_clock::now() > deadline) return false;
+    std::this_thread::sleep_for(restart_look_interval);
+  }
+  return true;
+}
+
+/// A master that can hand over does. Where no slave is in sync, it is restarted all the same: its
+/// clients wait for it.
+void hand_over(const local_cluster& of, const std::string& address) {
+  auto cluster = open(of);
+  const auto member = find(cluster, address);
+  if (!member || member->status.controllers.empty()
+      || member->status.replication.duty != broker_duty::leading)
+    return;
+  const auto current = reign_of(cluster, *member);
+  if (!current) return;
+  for (const auto successor : current->in_sync)
+    if (successor != current->master && cluster.promote(member->broker.name, successor)) return;
+}
+
+/// Name servers, then slaves, then masters.
+void sort_by_duty(const local_cluster& of, std::vector<trial_node>& nodes) {
+  auto cluster = open(of);
+  std::stable_partition(nodes.begin(), nodes.end(), [&](const trial_node& one) {
+    if (!one.is_broker) return true;
+    const auto member = find(cluster, one.address);
+    return !member || member->status.replication.duty != broker_duty::leading;
+  });
+}
+
+node_result restart(const local_cluster& cluster, const trial_node& one) {
+  const auto controllers = one.is_broker ? 0 : controllers_at_work(cluster);
+  if (one.is_broker) hand_over(cluster, one.address);
+  auto result = cluster.stop(one);
+  if (result.what != local_cluster::outcome::stopped) return result;
+  result = cluster.start(one);
+  if (result.what == local_cluster::outcome::failed) return result;
+  if (!one.is_broker && !await_controllers(cluster, controllers)) {
+    result.what = local_cluster::outcome::failed;
+    result.problem = "it runs, but the controllers have not found together after 20 s, so the "
+                     "others were not restarted; cafmq cluster show says why";
+  }
+  if (one.is_broker && !await_in_step(cluster, one.address)) {
+    result.what = local_cluster::outcome::failed;
+    result.problem = "it runs, but is not in step after 120 s, so the others were not restarted; "
+                     "cafmq cluster show says why";
+  }
+  return result;
+}
+
+} // namespace
+
+std::vector<node_result> restart_in_turn(local_cluster& cluster, const std::string& folder) {
+  auto nodes = cluster.nodes_of(folder);
+  sort_by_duty(cluster, nodes);
+  std::vector<node_result> results;
+  for (const auto& one : nodes) {
+    results.push_back(restart(cluster, one));
+    if (results.back().what != local_cluster::outcome::started) break;
+  }
+  return results;
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "runtime/cli/local_cluster/local_cluster.hpp"
+
+namespace cafmq::program {
+
+/// Restarts the nodes of a folder one after the other, and each only when the one before is in step
+/// again: slaves before their masters. Where controllers decide, a master first hands over to a
+/// slave. Ends at the first node that does not come back. Throws as `local_cluster::nodes_of`.
+std::vector<local_cluster::node_result> restart_in_turn(local_cluster& cluster,
+                                                        const std::string& folder);
+
+} // namespace cafmq::program

@@ -1,0 +1,105 @@
+#include "runtime/cli/scenario/story_trial.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "messages/errors.hpp"
+#include "runtime/cli/child_pool.hpp"
+#include "runtime/testing/scenario/explore/explore.hpp"
+#include "runtime/testing/scenario/story_check.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/virtual_stage.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+using scenario::deed;
+
+bool is_fault(const scenario::step& what) {
+  switch (what.what) {
+    case deed::kill:
+    case deed::freeze:
+    case deed::power_cut:
+    case deed::cut:
+    case deed::delay:
+    case deed::lose:
+    case deed::fill_disk:
+    case deed::tear_disk:
+    case deed::damage_disk:
+    case deed::wipe_disk:
+    case deed::move_clock: return true;
+    case deed::slow_disk: return what.by.count() > 0;
+    default: return false;
+  }
+}
+
+} // namespace
+
+std::string story_trial::str() const {
+  auto text = std::to_string(lasted.count()) + ' ' + std::to_string(faults) + '\n';
+  for (const auto& [promise, detail] : broken)
+    text += promise + '\t' + detail + '\n';
+  return text;
+}
+
+story_trial::story_trial(const std::string& text) {
+  std::istringstream lines{text};
+  std::int64_t milliseconds = 0;
+  lines >> milliseconds >> faults;
+  lasted = std::chrono::milliseconds{milliseconds};
+  std::string line;
+  std::getline(lines, line);
+  while (std::getline(lines, line)) {
+    const auto behind = std::min(line.find('\t'), line.size());
+    broken.push_back({line.substr(0, behind), line.substr(std::min(behind + 1, line.size()))});
+  }
+}
+
+bool story_trial::breaks(const std::string& promise) const {
+  return std::ranges::find(broken, promise, &broken_promise::promise) != broken.end();
+}
+
+story_trial failed_trial(const std::string& death) {
+  story_trial result;
+  result.broken.push_back({"the program goes on", death});
+  return result;
+}
+
+story_trial try_story(const scenario::story& what, std::uint64_t seed) {
+  const auto stage = scenario::make_virtual_stage(seed);
+  const auto played = scenario::play(what, *stage);
+  story_trial result;
+  result.faults = std::ranges::count_if(what.steps, is_fault);
+  if (!played) {
+    // A step that has nothing to work on, such as the tearing of an empty log, proves nothing.
+    if (code_of(played.error()) == errc::invalid_parameter) return result;
+    result.broken.push_back({"the story can be played", sentence(played.error())});
+    return result;
+  }
+  result.lasted = std::chrono::duration_cast<std::chrono::milliseconds>(played->run.healed);
+  for (const auto& verdict : played->verdicts)
+    if (!verdict.is_kept) result.broken.push_back({verdict.promise, verdict.detail});
+  return result;
+}
+
+story_trial try_story_apart(const scenario::story& what, std::uint64_t seed) {
+  const auto done = do_apart([&] { return try_story(what, seed).str(); }, story_limit);
+  return done.death.empty() ? story_trial{done.text} : failed_trial(done.death);
+}
+
+std::string shrunk_story_file(const scenario::story& failing, std::uint64_t seed,
+                              const std::string& promise) {
+  const auto fails = [&](const scenario::story& candidate) {
+    return scenario::check(candidate).empty() && try_story_apart(candidate, seed).breaks(promise);
+  };
+  auto small = scenario::shrink(failing, fails);
+  const auto trial = try_story_apart(small, seed);
+  const auto broken =
+    std::ranges::find(trial.broken, promise, &story_trial::broken_promise::promise);
+  small.says = "Found with seed " + std::to_string(seed) + ". Broken: " + promise + ".";
+  if (broken != trial.broken.end()) small.says += " " + broken->detail;
+  return scenario::write_story(small);
+}
+
+} // namespace cafmq::program

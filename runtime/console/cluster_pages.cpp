@@ -1,0 +1,389 @@
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <nlohmann/json.hpp>
+
+#include "config/field_table.hpp"
+#include "config/version.hpp"
+#include "messages/codec/shallow_json.hpp"
+#include "messages/names.hpp"
+#include "runtime/admin/reports/group_report.hpp"
+#include "runtime/admin/reports/json_views.hpp"
+#include "runtime/console/pages.hpp"
+#include "runtime/system/actor_system.hpp"
+
+// What the pages show of the cluster: its brokers, topics, groups, clients and settings.
+
+namespace cafmq::web {
+
+const std::string& page_request::field(const std::string& name) const {
+  const auto found = fields.find(name);
+  if (found == fields.end() || found->second.empty())
+    throw page_refused(status::bad_request, "the request needs the field " + name);
+  return found->second;
+}
+
+std::string page_request::field_or(const std::string& name, const std::string& otherwise) const {
+  const auto found = fields.find(name);
+  return found == fields.end() || found->second.empty() ? otherwise : found->second;
+}
+
+std::int64_t page_request::number_or(const std::string& name, std::int64_t otherwise) const {
+  const auto text = field_or(name, "");
+  if (text.empty()) return otherwise;
+  std::int64_t number = 0;
+  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (failed != std::errc{} || end != text.data() + text.size())
+    throw page_refused(status::bad_request,
+                       name + " is \"" + text + "\", but must be a whole number");
+  return number;
+}
+
+namespace {
+
+constexpr std::size_t rows_max = 200;
+
+template <class T, class Show>
+std::string array_of(const T& values, Show show) {
+  std::vector<std::string> items;
+  for (const auto& value : values)
+    items.push_back(show(value));
+  return json_array(items);
+}
+
+std::shared_ptr<const cluster_look> look(page_ground& ground) {
+  auto seen = ground.watch.latest();
+  if (!seen->problem.empty()) throw page_refused(status::unavailable, seen->problem);
+  return seen;
+}
+
+std::string json_of_event(const cluster_event& event) {
+  return json_line{}
+    .number("at", event.at)
+    .flag("bad", event.is_bad)
+    .text("what", event.what)
+    .str();
+}
+
+std::string json_of_activity(const activity& one) {
+  return json_line{}
+    .number("at", one.at)
+    .real("in", one.in)
+    .real("out", one.out)
+    .real("half", one.half_ms)
+    .real("worst", one.worst_ms)
+    .str();
+}
+
+std::string json_of_finding(const symptom& one) {
+  return json_line{}
+    .text("weight", name_of(one.how_bad))
+    .text("what", one.what)
+    .text("wayOut", one.way_out)
+    .text("group", one.group)
+    .str();
+}
+
+/// Adds the worst of them, and how many there are of each weight: each of thousands of groups may
+/// be in trouble.
+void add_findings(json_line& to, std::vector<symptom> all) {
+  constexpr std::size_t shown_max = 20;
+  json_line counts;
+  for (const auto weight : {symptom::weight::trouble, symptom::weight::risk, symptom::weight::note})
+    counts.number(name_of(weight), std::ranges::count(all, weight, &symptom::how_bad));
+  if (all.size() > shown_max) all.resize(shown_max);
+  to.raw("findingCounts", counts.str()).raw("findings", array_of(all, json_of_finding));
+}
+
+std::vector<symptom> findings_of(const cluster_look& seen) {
+  auto all = examine(seen.cluster);
+  for (const auto& [address, answers] : seen.name_servers)
+    if (!answers)
+      all.push_back({symptom::weight::risk, "name server " + address + " cannot be reached",
+                     "Start it again. Clients and brokers use the others until then."});
+  std::ranges::stable_sort(all, {}, &symptom::how_bad);
+  return all;
+}
+
+/// What the pages ask first.
+std::string show_self(page_ground&, const page_request& request) {
+  return json_line{}.text("version", version()).flag("mayChange", request.may_change).str();
+}
+
+/// All that the first page needs. `since`: activities after this time only.
+std::string show_cluster(page_ground& ground, const page_request& request) {
+  const auto seen = look(ground);
+  const auto history = ground.watch.history();
+  const auto since = request.number_or("since", 0);
+  std::vector<std::string> activities;
+  for (const auto& one : history.activities())
+    if (one.at > since) activities.push_back(json_of_activity(one));
+  const auto& report = seen->cluster.report;
+  const auto plain = [](const auto& one) { return json_of(one); };
+  json_line line;
+  add_findings(line, findings_of(*seen));
+  return line.text("version", version())
+    .number("at", seen->at)
+    .raw("brokers", array_of(report.brokers, plain))
+    .raw("missing", array_of(report.missing, plain))
+    .raw(
+      "nameServers",
+      array_of(seen->name_servers,
+               [](const seen_name_server& one) {
+                 return json_line{}.text("address", one.address).flag("answers", one.answers).str();
+               }))
+    .raw("controllers", array_of(report.controllers, plain))
+    .raw("events", array_of(history.events(), json_of_event))
+    .raw("activities", json_array(activities))
+    .str();
+}
+
+std::int32_t queues_of(const topic_summary& topic) {
+  std::int32_t queues = 0;
+  for (const auto& on_broker : topic.queues)
+    queues += std::max(on_broker.read_queues, on_broker.write_queues);
+  return queues;
+}
+
+/// `order`: in, out, queues, length of the name; else by name, as they come.
+void sort_topics(std::vector<topic_summary>& topics, const std::string& order,
+                 const traffic_rates& rates) {
+  const auto by = [&](auto value) { std::ranges::stable_sort(topics, std::greater{}, value); };
+  if (order == "in") by([&](const topic_summary& one) { return rates.of(one.topic).in; });
+  if (order == "out") by([&](const topic_summary& one) { return rates.of(one.topic).out; });
+  if (order == "queues") by(queues_of);
+  if (order == "length") // the shortest is the nearest to what somebody has typed
+    std::ranges::stable_sort(topics, {},
+                             [](const topic_summary& one) { return one.topic.value.size(); });
+}
+
+std::string show_topics(page_ground& ground, const page_request& request) {
+  auto like = request.field_or("like", "");
+  if (!like.empty() && like.find_first_of("*?") == std::string::npos) like = "*" + like + "*";
+  auto topics =
+    value_of(ground.watch.cluster().topic_summaries(like, request.field_or("all", "") == "true"));
+  const auto rates = ground.watch.rates();
+  const auto total = topics.size();
+  sort_topics(topics, request.field_or("sort", "name"), rates);
+  const auto first =
+    static_cast<std::size_t>(std::max<std::int64_t>(request.number_or("from", 0), 0));
+  std::vector<std::string> rows;
+  for (auto i = first; i < std::min(topics.size(), first + rows_max); ++i) {
+    const auto& topic = topics[i];
+    const auto flow = rates.of(topic.topic);
+    rows.push_back(json_line{}
+                     .text("topic", topic.topic.value)
+                     .number("queues", queues_of(topic))
+                     .number("brokers", std::ssize(topic.queues))
+                     .number("missingBrokers", std::ssize(topic.missing))
+                     .real("in", flow.in)
+                     .real("out", flow.out)
+                     .str());
+  }
+  return json_line{}
+    .number("total", static_cast<std::int64_t>(total))
+    .raw("topics", json_array(rows))
+    .str();
+}
+
+std::string show_topic(page_ground& ground, const page_request& request) {
+  const topic_name topic{request.field("topic")};
+  const auto found = value_of(ground.watch.cluster().describe_topic(topic));
+  const auto queues = array_of(found.queues, [](const topic_queue& one) {
+    return queue_line(one.queue)
+      .number("minOffset", one.bounds.min.value)
+      .number("maxOffset", one.bounds.max.value)
+      .number("firstStored", one.bounds.min_timestamp)
+      .number("lastStored", one.bounds.max_timestamp)
+      .number("perm", one.perm)
+      .str();
+  });
+  std::vector<std::string> groups;
+  const auto seen = look(ground);
+  for (const auto& group : seen->cluster.groups.groups)
+    for (const auto& lag : group.topics)
+      if (lag.topic == topic)
+        groups.push_back(json_line{}
+                           .text("group", group.group.value)
+                           .number("lag", lag.messages)
+                           .number("waitingSince", lag.waiting_since)
+                           .number("members", group.members)
+                           .str());
+  const auto flow = ground.watch.rates().of(topic);
+  return json_line{}
+    .text("topic", topic.value)
+    .number("at", seen->at)
+    .real("in", flow.in)
+    .real("out", flow.out)
+    .raw("queues", queues)
+    .raw("unreachable", array_of(found.unreachable,
+                                 [](const unreachable_queues& one) {
+                                   return json_line{}
+                                     .text("brokerName", one.queues.broker.value)
+                                     .text("problem", one.problem)
+                                     .str();
+                                 }))
+    .raw("groups", json_array(groups))
+    .str();
+}
+
+/// Those in trouble first, or by lag, by the age of the oldest message, or by length of the name.
+std::string show_groups(page_ground& ground, const page_request& request) {
+  const auto seen = look(ground);
+  auto groups = seen->cluster.groups.groups;
+  auto like = request.field_or("like", "");
+  if (like.find_first_of("*?") == std::string::npos) like = "*" + like + "*";
+  std::erase_if(groups,
+                [&](const group_summary& group) { return !matches(group.group.value, like); });
+  const auto sort = request.field_or("sort", "trouble");
+  sort_by_trouble(groups, seen->at);
+  if (sort == "lag") std::ranges::stable_sort(groups, std::greater{}, &group_summary::lag);
+  if (sort == "age")
+    std::ranges::stable_sort(groups, {}, [](const group_summary& group) {
+      return group.waiting_since == 0 ? INT64_MAX : group.waiting_since;
+    });
+  if (sort == "length")
+    std::ranges::stable_sort(groups, {},
+                             [](const group_summary& group) { return group.group.value.size(); });
+  const auto total = std::ssize(groups);
+  const auto first = std::clamp<std::int64_t>(request.number_or("from", 0), 0, total);
+  groups.erase(groups.begin(), groups.begin() + first);
+  if (groups.size() > rows_max) groups.resize(rows_max);
+  return json_line{}
+    .number("total", total)
+    .number("at", seen->at)
+    .raw("groups", array_of(groups, [&](const auto& one) { return json_of(one, seen->at); }))
+    .raw("unreachable", unreachable_masters(ground))
+    .str();
+}
+
+std::string show_group(page_ground& ground, const page_request& request) {
+  auto& cluster = ground.watch.cluster();
+  const auto group = value_of(cluster.describe_group({request.field("group")}));
+  const auto now = system_wall_clock()();
+  json_line line;
+  if (group.summary.consumers && group.unreachable.empty())
+    if (const auto settings = cluster.settings(group.summary.group))
+      line.flag("isPaused", !settings->consume_enable).number("retries", settings->retry_times_max);
+  return line.number("at", now)
+    .raw("group", json_of(group, now))
+    .raw("lags", array_of(ground.watch.lags(group.summary.group, request.number_or("since", 0)),
+                          [](const lag_moment& one) {
+                            return json_array({std::to_string(one.at), std::to_string(one.lag)});
+                          }))
+    .raw("troubles", array_of(troubles_of(group.summary, now),
+                              [](const auto& one) { return json_text(one.sentence); }))
+    .str();
+}
+
+std::string show_clients(page_ground& ground, const page_request& request) {
+  struct membership {
+    std::vector<std::string> consumes, produces;
+  };
+  const auto seen = look(ground);
+  const auto like = "*" + request.field_or("like", "") + "*";
+  std::map<client_id, membership> clients;
+  for (const auto& group : seen->cluster.groups.groups)
+    for (const auto& client : group.clients)
+      if (matches(client.value, like))
+        (group.consumers ? clients[client].consumes : clients[client].produces)
+          .push_back(group.group.value);
+  std::vector<std::string> rows;
+  auto first = request.number_or("from", 0);
+  for (const auto& [client, groups] : clients) {
+    if (first-- > 0) continue;
+    if (rows.size() == rows_max) break;
+    rows.push_back(json_line{}
+                     .text("client", client.value)
+                     .texts("consumes", groups.consumes)
+                     .texts("produces", groups.produces)
+                     .str());
+  }
+  return json_line{}.number("total", std::ssize(clients)).raw("clients", json_array(rows)).str();
+}
+
+/// Each key of the brokers, with its default and what it does.
+std::string show_settings(page_ground& ground, const page_request&) {
+  const settings defaults;
+  std::vector<std::string> keys;
+  for (const auto& field : field_table())
+    keys.push_back(json_line{}
+                     .text("key", field.path())
+                     .text("default", to_text(field.get(defaults)))
+                     .text("unit", field.unit)
+                     .text("sentence", field.sentence)
+                     .str());
+  std::vector<std::string> brokers;
+  for (const auto& one : look(ground)->cluster.report.brokers) {
+    json_line line;
+    line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
+    if (!one.status)
+      line.text("problem", one.status.sentence()); // else each of them would take its time here
+    else if (const auto found = ground.watch.cluster().settings(one.broker))
+      line.texts("lines", found->lines);
+    else
+      line.text("problem", found.sentence());
+    brokers.push_back(line.str());
+  }
+  std::vector<std::string> own;
+  for (const auto& field : field_table())
+    if (field.key != "initAuthenticationUser" && field.section != "client"
+        && (field.section == "node" || ground.own.has(field.section)))
+      own.push_back(field.path() + "=" + to_text(field.get(ground.own)));
+  return json_line{}
+    .raw("keys", json_array(keys))
+    .texts("node", own)
+    .raw("brokers", json_array(brokers))
+    .str();
+}
+
+/// The same list, without secrets.
+std::string without_passwords(const std::string& users) {
+  if (users.empty()) return "[]";
+  auto all = parse_shallow_json(users);
+  for (auto& user : all)
+    if (user.is_object()) user.erase("password");
+  return all.dump();
+}
+
+/// Users and policies, as RocketMQ's tools get them from each broker.
+std::string show_access(page_ground& ground, const page_request&) {
+  constexpr std::int32_t list_users = 3'005, list_policies = 3'010;
+  std::vector<std::string> brokers;
+  for (const auto& one : look(ground)->cluster.report.brokers) {
+    json_line line;
+    line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
+    if (one.status) {
+      const auto users = ground.watch.cluster().access(one.broker, {list_users});
+      const auto policies = ground.watch.cluster().access(one.broker, {list_policies});
+      if (users && policies)
+        line.raw("users", without_passwords(users->body))
+          .raw("policies", policies->body.empty() ? "[]" : policies->body);
+      else
+        line.text("problem", users ? policies.sentence() : users.sentence());
+    } else {
+      line.text("problem",
+                one.broker.name.value + " at " + one.broker.address + " does not answer");
+    }
+    brokers.push_back(line.str());
+  }
+  return json_line{}.raw("brokers", json_array(brokers)).str();
+}
+
+} // namespace
+
+std::string unreachable_masters(page_ground& ground) {
+  return json_of(ground.watch.latest()->cluster.groups.unreachable);
+}
+
+std::string json_of(const std::vector<unreachable_broker>& brokers) {
+  return array_of(brokers, [](const unreachable_broker& one) { return json_text(one.problem); });
+}
+
+std::vector<page> cluster_pages() {
+  return {{"self", show_self},       {"cluster", show_cluster},   {"topics", show_topics},
+          {"topic", show_topic},     {"groups", show_groups},     {"group", show_group},
+          {"clients", show_clients}, {"settings", show_settings}, {"access", show_access}};
+}
+
+} // namespace cafmq::web

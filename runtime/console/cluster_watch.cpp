@@ -1,0 +1,129 @@
+#include "runtime/console/cluster_watch.hpp"
+
+#include <algorithm>
+#include <unistd.h>
+#include <utility>
+
+#include "runtime/net/dial.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq::web {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto between_looks = 5s;
+constexpr auto between_watched_looks = 2s;
+/// Pages ask again every few seconds; after this nobody looks any more.
+constexpr auto attention = 15s;
+constexpr auto first_look_limit = 4s;
+
+bool can_be_reached(const std::string& address) {
+  constexpr auto limit = 500ms;
+  const auto place = parse_address(address);
+  if (!place) return false;
+  const auto socket = dial(*place, limit);
+  if (socket) ::close(*socket);
+  return static_cast<bool>(socket);
+}
+
+} // namespace
+
+cluster_watch::cluster_watch(client_config config)
+    : name_servers_(config.namesrv_addr),
+      client_(std::move(config), {.log = [](const log_line&) {}}), cluster_(client_),
+      thread_([this] { run(); }) {}
+
+cluster_watch::~cluster_watch() {
+  {
+    std::lock_guard lock{mutex_};
+    ends_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+std::shared_ptr<const cluster_look> cluster_watch::look() {
+  auto seen = std::make_shared<cluster_look>();
+  auto report = look_at(cluster_);
+  seen->at = system_wall_clock()();
+  if (!report) {
+    seen->problem = report.sentence();
+    return seen;
+  }
+  seen->cluster.report = *std::move(report);
+  if (auto groups = cluster_.groups(false)) seen->cluster.groups = *std::move(groups);
+  for (const auto& address : name_servers_)
+    seen->name_servers.push_back({address, can_be_reached(address)});
+  count_dead_letters();
+  seen->cluster.dead_letters = dead_letters_;
+  return seen;
+}
+
+/// Each broker is asked for each group, so this takes no more than a tenth of the time.
+void cluster_watch::count_dead_letters() {
+  constexpr auto shortest_pause = 10s;
+  constexpr int times_as_long = 10;
+  const auto begin = std::chrono::steady_clock::now();
+  if (begin < dead_letters_due_) return;
+  if (auto counts = cluster_.dead_letter_counts()) dead_letters_ = std::move(counts->groups);
+  const auto end = std::chrono::steady_clock::now();
+  dead_letters_due_ =
+    end
+    + std::max<std::chrono::steady_clock::duration>(shortest_pause, (end - begin) * times_as_long);
+}
+
+void cluster_watch::run() {
+  std::unique_lock lock{mutex_};
+  while (!ends_) {
+    lock.unlock();
+    auto seen = look();
+    lock.lock();
+    if (seen->problem.empty()) {
+      history_.add(seen->cluster.report, seen->at);
+      lags_.add(seen->cluster.groups.groups, seen->at);
+    }
+    latest_ = std::move(seen);
+    changed_.notify_all();
+    const auto begin = std::chrono::steady_clock::now();
+    lock.unlock();
+    const auto counted = cluster_.traffic();
+    lock.lock();
+    if (counted) rates_.add(*counted, std::chrono::steady_clock::now());
+    const auto is_due = [&] {
+      const auto now = std::chrono::steady_clock::now();
+      return ends_
+             || now - begin >= (now - asked_ < attention ? between_watched_looks : between_looks);
+    };
+    while (!is_due())
+      changed_.wait_for(lock, between_watched_looks);
+  }
+}
+
+std::shared_ptr<const cluster_look> cluster_watch::latest() {
+  std::unique_lock lock{mutex_};
+  asked_ = std::chrono::steady_clock::now();
+  changed_.wait_for(lock, first_look_limit, [this] { return latest_ != nullptr || ends_; });
+  if (latest_) return latest_;
+  auto nothing = std::make_shared<cluster_look>();
+  nothing->problem = "the cluster has not answered yet";
+  return nothing;
+}
+
+cluster_history cluster_watch::history() {
+  std::lock_guard lock{mutex_};
+  return history_;
+}
+
+std::vector<lag_moment> cluster_watch::lags(const group_name& group, wall_time_ms since) {
+  std::lock_guard lock{mutex_};
+  return lags_.of(group, since);
+}
+
+traffic_rates cluster_watch::rates() {
+  std::lock_guard lock{mutex_};
+  return rates_;
+}
+
+} // namespace cafmq::web

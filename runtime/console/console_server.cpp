@@ -1,0 +1,364 @@
+#include "runtime/console/console_server.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <thread>
+
+#include "actors/support/log.hpp"
+#include "config/config_check.hpp"
+#include "runtime/console/guarded_server.hpp"
+#include "runtime/console/page_files.hpp"
+#include "runtime/console/pages.hpp"
+#include "runtime/console/user_list.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/metrics/metrics_text.hpp"
+#include "runtime/net/tls_session.hpp"
+#include "runtime/node/node.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq::web {
+
+namespace {
+
+using httplib::Request;
+using httplib::Response;
+
+constexpr const char* json = "application/json";
+constexpr const char* plain_text = "text/plain; charset=utf-8";
+
+/// Always true: it was refused.
+bool refuse(Response& to, int status, const std::string& sentence) {
+  to.status = status;
+  to.set_content(json_line{}.text("problem", sentence).str(), json);
+  return true;
+}
+
+/// The name in a Host header, without its port.
+std::string host_of(const Request& request) {
+  auto host = request.get_header_value("Host");
+  const auto colon = host.rfind(':');
+  if (colon != std::string::npos && host.find(']', colon) == std::string::npos) host.resize(colon);
+  return host;
+}
+
+/// A page of another site could have its own name lead here; browsers tell by this header.
+bool is_meant(const Request& request) {
+  const auto host = host_of(request);
+  return is_loopback(host) || host == "[::1]";
+}
+
+bool is_change(const Request& request) {
+  return request.method != "GET" && request.method != "HEAD";
+}
+
+/// Load balancers, Kubernetes and Prometheus ask for these.
+bool is_for_everybody(const Request& request) {
+  return !is_change(request)
+         && (request.path == "/health" || request.path == "/ready" || request.path == "/metrics");
+}
+
+/// Only one process may have the port: the library's own options would let others share it.
+void reuse_address(socket_t socket) {
+  const int yes = 1;
+  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+}
+
+/// Why the roles of a node do not serve; empty: they do.
+std::string not_ready(const node_figures& figures) {
+  if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not answer";
+  if (!figures.broker || !figures.broker->status) return {};
+  const auto& told = *figures.broker->status;
+  if (told.replication.duty == broker_duty::joining) return "the broker starts";
+  if (told.replication.duty == broker_duty::leading && !told.store.accepts_messages)
+    return "the broker takes no messages: " + told.store.refusal;
+  return {};
+}
+
+/// How browsers encrypt; null: they do not.
+std::shared_ptr<ssl_ctx_st> identity_of(const settings& values) {
+  if (!values.console.use_tls) return nullptr;
+  auto own = values.node;
+  own.tls_server_mode = tls_mode::permissive;
+  own.tls_server_trust_cert_path.clear(); // people have passwords, and programs have certificates
+  const auto terms = tls_terms::make(own);
+  if (!terms) throw std::runtime_error("the console cannot encrypt: " + sentence(terms.error()));
+  return (*terms)->identity();
+}
+
+} // namespace
+
+struct console_server::inside {
+  explicit inside(const settings& own)
+      : values(own), server(identity_of(own)), looks(cluster_pages()), changing(changes()) {
+    std::ranges::copy(message_pages(), std::back_inserter(looks));
+    std::ranges::copy(waiting_pages(), std::back_inserter(looks));
+  }
+
+  void open();
+  void add_routes();
+  void serve_file(const Request& request, Response& to);
+  void serve(const std::vector<page>& pages, const Request& request, Response& to);
+  role role_of(const Request& request);
+  /// Answers itself when it refuses.
+  bool is_refused(const Request& request, Response& to);
+  /// In one line in a few seconds: somebody who guesses must not fill the log.
+  void tell_refused(const Request& request);
+  void read_users();
+  /// Runs `answer` with the node, if there is one now.
+  template <class Answer>
+  void with_node(Response& to, Answer answer);
+
+  const settings values;
+  guarded_server server;
+  socket_t socket = INVALID_SOCKET;
+  int port = 0;
+  std::thread thread;
+  user_list users;
+  std::mutex users_mutex;
+  std::filesystem::file_time_type users_read{};
+  std::atomic<bool> are_users_old{false};
+  std::atomic<std::chrono::steady_clock::time_point> next_refusal{};
+  std::vector<page> looks, changing;
+
+  std::shared_mutex node_mutex; ///< shared by those who look at the node
+  const node* shown = nullptr;  ///< null: it starts, or stops
+  client_config client;         ///< of `watch`
+  std::shared_ptr<cluster_watch> watch;
+};
+
+void console_server::inside::read_users() {
+  const auto& file = values.console.users_file;
+  if (file.empty()) return;
+  std::lock_guard lock{users_mutex};
+  std::error_code failed;
+  const auto changed = std::filesystem::last_write_time(file, failed);
+  if (failed) {
+    if (users_read == std::filesystem::file_time_type{})
+      throw std::runtime_error("console.usersFile: " + file + ": " + failed.message());
+    return; // editors replace a file: for a moment there is none
+  }
+  if (changed == users_read) return;
+  std::ifstream text{file};
+  if (!text) throw std::runtime_error("console.usersFile: " + file + " cannot be read");
+  for (const auto& problem : users.read({std::istreambuf_iterator<char>{text}, {}}))
+    log::warn("console-user-ignored", file, ": ", problem);
+  users_read = changed;
+}
+
+role console_server::inside::role_of(const Request& request) {
+  if (values.console.users_file.empty())
+    return is_loopback(values.console.bind_address) ? role::operator_ : role::none;
+  try {
+    read_users();
+    are_users_old = false;
+  } catch (const std::runtime_error& problem) { // told once, and not for each request
+    if (!are_users_old.exchange(true))
+      log::warn("console-users-unreadable", problem.what(), "; the users stay as they were");
+  }
+  return users.role_of(request.get_header_value("Authorization"));
+}
+
+void console_server::inside::tell_refused(const Request& request) {
+  constexpr std::chrono::seconds pause{5};
+  const auto now = std::chrono::steady_clock::now();
+  auto due = next_refusal.load();
+  if (now < due || !next_refusal.compare_exchange_strong(due, now + pause)) return;
+  constexpr std::size_t shown_name = 100;
+  log::warn("console-login-refused",
+            shortened(name_in(request.get_header_value("Authorization")), shown_name), " at ",
+            request.remote_addr, ": there is no such user, or the password is wrong");
+}
+
+bool console_server::inside::is_refused(const Request& request, Response& to) {
+  const auto& console = values.console;
+  if (is_for_everybody(request)) return false;
+  if (console.users_file.empty() && !is_loopback(console.bind_address))
+    return refuse(to, status::forbidden,
+                  "the console can be reached from other machines, so it needs users: set "
+                  "console.usersFile");
+  if (console.users_file.empty() && !is_meant(request))
+    return refuse(to, status::forbidden, "open the console by the name localhost or 127.0.0.1");
+  const auto who = role_of(request);
+  if (who == role::none) {
+    if (request.has_header("Authorization")) tell_refused(request);
+    to.set_header("WWW-Authenticate", "Basic realm=\"CafMQ\", charset=\"UTF-8\"");
+    return refuse(to, status::unauthorized, "the console needs a user and a password");
+  }
+  if (!is_change(request)) return false;
+  if (who != role::operator_)
+    return refuse(to, status::forbidden, "a viewer may look, but not change anything");
+  // Pages of other sites cannot send this header without asking first.
+  return !request.has_header("X-CafMQ")
+         && refuse(to, status::forbidden, "a change needs the header X-CafMQ");
+}
+
+void console_server::inside::serve_file(const Request& request, Response& to) {
+  const auto* file = find_page_file(request.path);
+  if (file == nullptr) {
+    refuse(to, status::not_found, "there is no page " + request.path);
+    return;
+  }
+  const auto tag = "\"" + std::to_string(std::hash<std::string_view>{}(file->content)) + "\"";
+  to.set_header("ETag", tag);
+  to.set_header("Cache-Control", "no-cache");
+  if (request.get_header_value("If-None-Match") == tag)
+    to.status = status::not_modified;
+  else
+    to.set_content(file->content.data(), file->content.size(), std::string{file->type});
+}
+
+void console_server::inside::serve(const std::vector<page>& pages, const Request& request,
+                                   Response& to) {
+  const auto name = request.matches[1].str();
+  const auto wanted = std::ranges::find(pages, name, &page::path);
+  if (wanted == pages.end()) {
+    refuse(to, status::not_found, "there is no page " + name);
+    return;
+  }
+  std::shared_lock lock{node_mutex};
+  const auto cluster = watch; // a page may take longer than the node lives
+  const auto reached = client;
+  lock.unlock();
+  if (!cluster) {
+    refuse(to, status::unavailable, "the node starts or stops, or knows no name server");
+    return;
+  }
+  page_ground ground{*cluster, reached, values};
+  const auto user =
+    values.console.users_file.empty() ? "" : name_in(request.get_header_value("Authorization"));
+  page_request asked{{},
+                     request.body,
+                     (user.empty() ? "somebody" : user) + " at " + request.remote_addr,
+                     role_of(request) == role::operator_};
+  for (const auto& [field, value] : request.params)
+    asked.fields[field] = value;
+  try {
+    to.set_content(wanted->answer(ground, asked), json);
+  } catch (const page_refused& problem) {
+    refuse(to, problem.code, problem.what());
+  }
+}
+
+template <class Answer>
+void console_server::inside::with_node(Response& to, Answer answer) {
+  std::shared_lock lock{node_mutex};
+  if (shown != nullptr) return answer(*shown);
+  to.status = status::unavailable;
+  to.set_content("the node starts or stops\n", plain_text);
+}
+
+void console_server::inside::add_routes() {
+  using namespace std::chrono_literals;
+  using answer = httplib::Server::HandlerResponse;
+  server.set_pre_routing_handler([this](const Request& request, Response& to) { // reads no body yet
+    return is_refused(request, to) ? answer::Handled : answer::Unhandled;
+  });
+  server.Get("/health",
+             [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
+  server.Get("/ready", [this](const Request&, Response& to) {
+    with_node(to, [&](const node& running) {
+      const auto why = not_ready(running.figures(1s));
+      if (!why.empty()) to.status = status::unavailable;
+      to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
+    });
+  });
+  server.Get("/metrics", [this](const Request&, Response& to) {
+    with_node(to, [&](const node& running) {
+      to.set_content(metrics_text(running.figures(250ms), system_wall_clock()()),
+                     "text/plain; version=0.0.4; charset=utf-8");
+    });
+  });
+  server.Get("/api/(.+)",
+             [this](const Request& request, Response& to) { serve(looks, request, to); });
+  server.Post("/api/(.+)",
+              [this](const Request& request, Response& to) { serve(changing, request, to); });
+  server.Get(".*", [this](const Request& request, Response& to) { serve_file(request, to); });
+  server.set_exception_handler([](const Request&, Response& to, std::exception_ptr thrown) {
+    try {
+      std::rethrow_exception(std::move(thrown));
+    } catch (const std::exception& problem) {
+      refuse(to, status::failed, problem.what());
+    }
+  });
+}
+
+void console_server::inside::open() {
+  const auto& console = values.console;
+  read_users();
+  add_routes();
+  server.set_default_headers(
+    {{"Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; "
+                                 "img-src 'self' data:; connect-src 'self'; base-uri 'none'; "
+                                 "form-action 'none'; frame-ancestors 'none'"},
+     {"X-Content-Type-Options", "nosniff"},
+     {"Referrer-Policy", "no-referrer"}});
+  server.set_socket_options([this](socket_t made) {
+    reuse_address(made);
+    socket = made;
+  });
+  server.set_payload_max_length(guarded_server::body_bytes_max);
+  server.set_tcp_nodelay(true);
+  port = console.listen_port == 0 ? server.bind_to_any_port(console.bind_address)
+         : server.bind_to_port(console.bind_address, console.listen_port) ? console.listen_port
+                                                                          : -1;
+  if (port < 0)
+    throw std::runtime_error("the console cannot listen at " + console.bind_address + ":"
+                             + std::to_string(console.listen_port)
+                             + "; the port may be taken: set console.listenPort");
+  // The library lets five connections wait, and a browser comes with more for each page: the others
+  // would try again after a second.
+  ::listen(socket, SOMAXCONN);
+  thread = std::thread{[this] { server.listen_after_bind(); }};
+}
+
+console_server::console_server(const settings& values) : inside_(std::make_unique<inside>(values)) {
+  inside_->open();
+}
+
+console_server::~console_server() {
+  leave();
+  constexpr int tries = 1'000;
+  for (int i = 0; i < tries && !inside_->server.is_running(); ++i) // else it misses its stop
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  inside_->server.stop();
+  inside_->thread.join();
+}
+
+std::string console_server::address() const {
+  const auto& console = inside_->values.console;
+  const bool everywhere = console.bind_address == "0.0.0.0" || console.bind_address == "::";
+  return (console.use_tls ? "https://" : "http://")
+         + (everywhere ? std::string{"127.0.0.1"} : console.bind_address) + ":"
+         + std::to_string(inside_->port);
+}
+
+void console_server::show(const node& running) {
+  auto& parts = *inside_;
+  const auto& values = parts.values;
+  auto addresses = values.console.namesrv_addr;
+  if (addresses.empty() && values.has("namesrv")) addresses = {running.name_server_address()};
+  if (addresses.empty() && values.has("broker")) addresses = values.broker.namesrv_addr;
+  std::unique_lock lock{parts.node_mutex};
+  parts.shown = &running;
+  if (addresses.empty()) return;
+  parts.client = values.client;
+  parts.client.namesrv_addr = std::move(addresses);
+  parts.watch = std::make_shared<cluster_watch>(parts.client);
+}
+
+void console_server::leave() {
+  std::unique_lock lock{inside_->node_mutex};
+  inside_->shown = nullptr;
+  const auto last = std::move(inside_->watch);
+  lock.unlock(); // its end takes a moment
+}
+
+} // namespace cafmq::web

@@ -1,0 +1,39 @@
+#include "runtime/format/message_text.hpp"
+
+#include "messages/codec/base64.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+
+namespace cafmq {
+
+std::string message_text(const received_message& message) {
+  std::string text;
+  const auto line = [&](const char* title, std::string_view value) {
+    text += std::string{title} + std::string(16 - std::string_view{title}.size(), ' ')
+            + std::string{value} + "\n";
+  };
+  line("topic", message.topic());
+  line("broker, queue", message.broker() + "/" + std::to_string(message.queue_id()));
+  line("queue offset", std::to_string(message.queue_offset()));
+  line("message id", message.msg_id());
+  line("offset id", message.offset_msg_id());
+  line("born", readable_time(message.born_timestamp()) + " at " + message.born_host());
+  line("stored", readable_time(message.store_timestamp()));
+  line("reconsume times", std::to_string(message.reconsume_times()));
+  for (const auto& [name, value] : message.properties())
+    line(name == property::keys   ? "keys"
+         : name == property::tags ? "tags"
+                                  : ("  " + name).substr(0, 15).c_str(),
+         value);
+  if (!message.body_problem().empty())
+    line("body", message.body_problem());
+  else if (is_utf8(message.body()))
+    text += "body, " + readable_bytes(static_cast<std::int64_t>(message.body().size())) + "\n"
+            + std::string{message.body()} + "\n";
+  else
+    text += "body, base64 of " + readable_bytes(static_cast<std::int64_t>(message.body().size()))
+            + "\n" + base64(message.body()) + "\n";
+  return text;
+}
+
+} // namespace cafmq

@@ -1,0 +1,95 @@
+#include "runtime/metrics/figures_desk.hpp"
+
+#include <caf/scoped_actor.hpp>
+#include <utility>
+
+#include "messages/errors.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/system/actor_system.hpp"
+#include "runtime/system/machine.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// A log whose report is later than this hangs.
+constexpr std::chrono::seconds report_delay_max{1};
+
+template <class Answer, class Asked>
+std::optional<Answer> answer_of(Asked& asked) {
+  std::optional<Answer> heard;
+  asked.receive([&](Answer& answer) { heard = std::move(answer); }, [](const caf::error&) {});
+  return heard;
+}
+
+/// A broker that refuses has no groups: it is a slave, and another one tells their lag.
+template <class Asked>
+std::optional<group_list> groups_in(Asked& asked) {
+  std::optional<group_list> heard;
+  asked.receive([&](group_list& answer) { heard = std::move(answer); },
+                [&](const caf::error& why) {
+                  if (code_of(why) != errc::request_timeout) heard.emplace();
+                });
+  return heard;
+}
+
+} // namespace
+
+void figures_desk::count(broker_figures& found) const {
+  const auto& counted = *roles_.counters;
+  found.messages_in = counted.messages_in;
+  found.messages_out = counted.messages_out;
+  found.work = counted.work();
+  found.traffic = counted.topics.all();
+  auto log = counted.log.last();
+  found.store = std::move(log.store);
+  found.oldest_stored = log.oldest_stored;
+  if (const auto now = std::chrono::steady_clock::now(); now > log.next_due)
+    found.age = std::chrono::ceil<std::chrono::milliseconds>(now - log.next_due);
+}
+
+void figures_desk::remember(std::optional<broker_status> status, std::optional<group_list> groups,
+                            broker_figures& found) {
+  const auto now = std::chrono::steady_clock::now();
+  std::lock_guard lock{mutex_};
+  if (groups) groups_ = std::move(groups->groups);
+  if (status) {
+    status_ = std::move(status);
+    heard_ = now;
+  }
+  found.status = status_;
+  found.groups = groups_;
+  if (status_)
+    found.age = std::max(found.age, std::chrono::ceil<std::chrono::milliseconds>(now - heard_));
+}
+
+/// All are asked before any is waited for. The log is not asked: it may hang with its disk.
+node_figures figures_desk::look(std::chrono::milliseconds patience) {
+  visit here;
+  node_figures found;
+  found.machine = look_at_machine(0);
+  caf::scoped_actor self{system_};
+  const auto ask = [&](const auto& role, const auto& question) {
+    std::optional<decltype(self->request(role, patience, question))> asked;
+    if (role) asked.emplace(self->request(role, patience, question));
+    return asked;
+  };
+  auto status = ask(roles_.broker, get_broker_status{.asks_log = false});
+  auto groups = ask(roles_.broker, list_groups{});
+  auto cluster = ask(roles_.name_server, get_cluster_info{});
+  auto controller = ask(roles_.controller, get_controller_status{});
+  if (status) {
+    count(found.broker.emplace());
+    auto heard = answer_of<broker_status>(*status);
+    if (!heard) found.silent.emplace_back("broker");
+    if (found.broker->age > report_delay_max) found.silent.emplace_back("store");
+    remember(std::move(heard), groups_in(*groups), *found.broker);
+  }
+  if (cluster && !(found.cluster = answer_of<cluster_info>(*cluster)))
+    found.silent.emplace_back("name server");
+  if (controller && !(found.controller = answer_of<controller_status>(*controller)))
+    found.silent.emplace_back("controller");
+  return found;
+}
+
+} // namespace cafmq

@@ -1,0 +1,293 @@
+#include "runtime/metrics/metrics_text.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <limits>
+#include <map>
+#include <prometheus/text_serializer.h>
+#include <span>
+#include <utility>
+
+#include "actors/rules/name_rules.hpp"
+#include "config/version.hpp"
+#include "messages/names.hpp"
+
+namespace cafmq::web {
+
+namespace {
+
+using prometheus::ClientMetric;
+using prometheus::MetricType;
+using labels = std::vector<ClientMetric::Label>;
+
+constexpr double ms_a_second = 1'000;
+constexpr double us_a_second = 1e6;
+
+/// Families in the order in which they are first named.
+class family_list {
+public:
+  explicit family_list(labels shared) : shared_(std::move(shared)) {}
+
+  void count(const char* name, const char* help, double value, labels own = {}) {
+    add(name, help, MetricType::Counter, std::move(own)).counter.value = value;
+  }
+  void gauge(const char* name, const char* help, double value, labels own = {}) {
+    add(name, help, MetricType::Gauge, std::move(own)).gauge.value = value;
+  }
+
+  /// `counts` has one more than `limits`. Limits and sum are divided by `unit`.
+  struct classes {
+    std::span<const std::int64_t> limits;
+    std::span<const std::int64_t> counts;
+    std::int64_t sum = 0;
+    double unit = 1;
+  };
+  void histogram(const char* name, const char* help, const classes& what, labels own = {}) {
+    auto& shown = add(name, help, MetricType::Histogram, std::move(own)).histogram;
+    shown.sample_sum = static_cast<double>(what.sum) / what.unit;
+    for (std::size_t i = 0; i < what.counts.size(); ++i) {
+      shown.sample_count += static_cast<std::uint64_t>(what.counts[i]);
+      shown.bucket.push_back(
+        {shown.sample_count, i < what.limits.size()
+                               ? static_cast<double>(what.limits[i]) / what.unit
+                               : std::numeric_limits<double>::infinity()});
+    }
+  }
+
+  std::string text() const { return prometheus::TextSerializer{}.Serialize(families_); }
+
+private:
+  ClientMetric& add(const char* name, const char* help, MetricType type, labels own) {
+    const auto [known, is_new] = places_.try_emplace(name, families_.size());
+    if (is_new) families_.push_back({name, help, type, {}});
+    auto& metric = families_[known->second].metric.emplace_back();
+    metric.label = shared_;
+    std::ranges::move(own, std::back_inserter(metric.label));
+    return metric;
+  }
+
+  labels shared_;
+  std::vector<prometheus::MetricFamily> families_;
+  std::map<std::string_view, std::size_t> places_; ///< in `families_`
+};
+
+std::string flag(bool value) { return value ? "true" : "false"; }
+
+/// In milliseconds; 0 when the time is not known.
+double age_of(wall_time_ms since, wall_time_ms now) {
+  return since == 0 ? 0 : static_cast<double>(std::max<wall_time_ms>(now - since, 0));
+}
+
+labels group_labels(const std::string& group) {
+  return {{"consumer_group", group}, {"is_system", flag(is_tools_group({group}))}};
+}
+
+/// RocketMQ tells its own disk from tiered storage by these.
+labels store_labels() { return {{"storage_type", "local"}, {"storage_medium", "disk"}}; }
+
+/// The labels of topics and groups on a broker.
+struct name_labels {
+  cluster_name cluster;
+  broker_name broker;
+
+  labels of(const topic_name& topic) const {
+    const bool is_system = is_system_topic(topic, cluster, broker) && !is_retry_topic(topic)
+                           && !is_dead_letter_topic(topic);
+    return {{"topic", topic.value}, {"is_system", flag(is_system)}};
+  }
+  labels of(const topic_name& topic, message_type type) const;
+  labels of(const topic_name& topic, const group_name& group) const;
+};
+
+labels name_labels::of(const topic_name& topic, message_type type) const {
+  std::string name{name_of(type)};
+  std::ranges::transform(name, name.begin(),
+                         [](unsigned char letter) { return std::tolower(letter); });
+  auto result = of(topic);
+  result.push_back({"message_type", std::move(name)});
+  return result;
+}
+
+labels name_labels::of(const topic_name& topic, const group_name& group) const {
+  auto result = of(topic);
+  result.push_back({"consumer_group", group.value});
+  result.push_back({"is_retry", flag(is_retry_topic(topic))});
+  return result;
+}
+
+void add_traffic(family_list& to, const broker_traffic& traffic, const name_labels& names) {
+  for (const auto& [topic, group, messages, bytes, type, sizes] : traffic.topics) {
+    const auto count = static_cast<double>(messages), size = static_cast<double>(bytes);
+    if (group.value.empty()) {
+      to.count("rocketmq_messages_in_total", "Messages that were stored", count,
+               names.of(topic, type));
+      to.count("rocketmq_throughput_in_total", "Bytes of messages that were stored", size,
+               names.of(topic, type));
+      to.histogram("rocketmq_message_size", "Bytes of each message that was stored",
+                   {message_size_limits, sizes, bytes}, names.of(topic, type));
+      if (type == message_type::transaction && is_open_to_clients(topic))
+        to.count("rocketmq_commit_messages_total", "Transactions that were committed", count,
+                 names.of(topic));
+    } else {
+      to.count("rocketmq_messages_out_total", "Messages that were given to consumers", count,
+               names.of(topic, group));
+      to.count("rocketmq_throughput_out_total", "Bytes of messages that were given to consumers",
+               size, names.of(topic, group));
+    }
+  }
+  for (const auto& [topic, count] : traffic.rolled_back)
+    to.count("rocketmq_rollback_messages_total", "Transactions that were rolled back",
+             static_cast<double>(count), names.of(topic));
+}
+
+/// Each group begins with 0: Prometheus sees no increase in a counter that begins with 1.
+void add_dead_letters(family_list& to, const broker_figures& broker) {
+  std::map<std::string, std::int64_t> given_up; // by group
+  for (const auto& group : broker.groups)
+    if (group.consumers) given_up[group.group.value] = 0;
+  for (const auto& one : broker.traffic.topics)
+    if (one.group.value.empty() && is_dead_letter_topic(one.topic))
+      given_up[one.topic.value.substr(dead_letter_topic_prefix.size())] += one.messages;
+  for (const auto& [group, count] : given_up)
+    to.count("rocketmq_send_to_dlq_messages_total", "Messages that a group has given up",
+             static_cast<double>(count), group_labels(group));
+}
+
+void add_lag(family_list& to, const topic_lag& lag, const labels& whose, wall_time_ms now) {
+  to.gauge("rocketmq_consumer_lag_messages", "Messages that a group has not consumed yet",
+           static_cast<double>(lag.messages), whose);
+  to.gauge("rocketmq_consumer_lag_latency_milliseconds",
+           "Age of the oldest message that a group has not consumed yet",
+           age_of(lag.waiting_since, now), whose);
+  to.gauge("rocketmq_consumer_inflight_messages",
+           "Messages that were read for members, and are not committed yet",
+           static_cast<double>(lag.messages - lag.ready), whose);
+  to.gauge("rocketmq_consumer_ready_messages", "Messages that were not read for a member yet",
+           static_cast<double>(lag.ready), whose);
+  to.gauge("rocketmq_consumer_queueing_latency_milliseconds",
+           "Age of the oldest message that was not read for a member yet",
+           age_of(lag.ready_since, now), whose);
+}
+
+void add_groups(family_list& to, const std::vector<group_summary>& groups, const name_labels& names,
+                wall_time_ms now) {
+  double producers = 0;
+  for (const auto& group : groups) {
+    if (!group.consumers) {
+      producers += group.members;
+      continue;
+    }
+    const labels name{{"consumer_group", group.group.value}};
+    to.gauge("rocketmq_consumer_connections", "Members of a consumer group", group.members,
+             group_labels(group.group.value));
+    to.gauge("cafmq_consumer_stuck_queues",
+             "Queues in which messages wait and nothing was consumed for a minute",
+             group.stuck_queues, name);
+    to.gauge("cafmq_consumer_subscription_sets",
+             "Above 1: members of the group subscribe to different messages, and some are lost",
+             group.subscription_sets, name);
+    for (const auto& lag : group.topics)
+      add_lag(to, lag, names.of(lag.topic, group.group), now);
+  }
+  to.gauge("rocketmq_producer_connections", "Members of producer groups", producers);
+}
+
+void add_replication(family_list& to, const replication_status& how) {
+  to.gauge("cafmq_broker_is_master", "1: it takes messages",
+           how.duty == broker_duty::leading || how.duty == broker_duty::pausing);
+  if (how.behind_bytes > 0 || !how.master.empty())
+    to.gauge("cafmq_replication_behind_bytes",
+             "What a slave has not copied yet of its master's log",
+             static_cast<double>(how.behind_bytes));
+  for (const auto& copy : how.copies) {
+    const labels slave{{"slave", std::to_string(copy.member)}, {"address", copy.address}};
+    to.gauge("cafmq_slave_behind_bytes", "What a slave lacks, as its master sees it",
+             static_cast<double>(copy.behind_bytes), slave);
+    to.gauge("cafmq_slave_in_sync", "1: it has every acknowledged message", copy.is_in_sync, slave);
+  }
+}
+
+void add_status(family_list& to, const broker_status& status, wall_time_ms now) {
+  to.gauge("rocketmq_topic_number", "Topics", status.topics);
+  to.gauge("rocketmq_consumer_group_number", "Groups", status.groups);
+  to.gauge("rocketmq_half_messages", "Transactions that wait for a decision",
+           static_cast<double>(status.transactions));
+  to.gauge("rocketmq_timing_messages", "Messages that wait for their delivery time",
+           static_cast<double>(status.delayed), store_labels());
+  to.gauge("cafmq_uptime_seconds", "Since the broker started",
+           static_cast<double>(now - status.started_at) / ms_a_second);
+  add_replication(to, status.replication);
+}
+
+void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) {
+  const auto& store = broker.store;
+  to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
+  to.gauge("cafmq_disk_used_percent", "Used share of the store's disk", store.disk_used_percent);
+  to.gauge("cafmq_store_problems", "Damaged places and others that need an operator",
+           static_cast<double>(store.problems.size()));
+  to.gauge("rocketmq_storage_size_bytes", "Bytes of the log",
+           static_cast<double>(store.log_max - store.log_min), store_labels());
+  to.gauge("rocketmq_storage_flush_behind_bytes", "Bytes of the log that are not synced yet",
+           static_cast<double>(store.log_max - store.log_flushed), store_labels());
+  to.gauge("rocketmq_storage_message_reserve_time_milliseconds",
+           "Age of the oldest message in the log", age_of(broker.oldest_stored, now),
+           store_labels());
+}
+
+void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now) {
+  add_store(to, broker, now);
+  to.count("cafmq_messages_in_total", "All messages that were stored",
+           static_cast<double>(broker.messages_in));
+  to.count("cafmq_messages_out_total", "All messages that were read",
+           static_cast<double>(broker.messages_out));
+  const auto& sends = broker.work.sends;
+  to.histogram(
+    "cafmq_send_seconds",
+    "From taking a batch of messages until it was acknowledged, disk and slaves included",
+    {duration_counts::limits_us, sends.counts, sends.total_us, us_a_second});
+  to.gauge("cafmq_figures_age_seconds",
+           "How old the figures of groups, replication and disk are; above 10, the broker hangs",
+           static_cast<double>(broker.age.count()) / ms_a_second);
+  name_labels names;
+  if (broker.status) names = {broker.status->cluster, broker.status->broker};
+  add_traffic(to, broker.traffic, names);
+  add_dead_letters(to, broker);
+  add_groups(to, broker.groups, names, now);
+  if (broker.status) add_status(to, *broker.status, now);
+}
+
+labels node_labels(const node_figures& figures) {
+  if (!figures.broker) return {{"node_type", figures.cluster ? "nameserver" : "controller"}};
+  if (!figures.broker->status) return {{"node_type", "broker"}};
+  const auto& status = *figures.broker->status;
+  return {
+    {"node_type", "broker"}, {"cluster", status.cluster.value}, {"node_id", status.broker.value}};
+}
+
+} // namespace
+
+std::string metrics_text(const node_figures& figures, wall_time_ms now) {
+  family_list all{node_labels(figures)};
+  all.gauge("cafmq_build_info", "Always 1", 1, {{"version", version()}});
+  if (figures.broker) add_broker(all, *figures.broker, now);
+  if (figures.cluster) {
+    all.gauge("cafmq_registered_brokers", "Brokers that the name server knows",
+              static_cast<double>(figures.cluster->brokers.size()));
+    all.gauge("cafmq_missing_brokers", "Brokers that left without saying goodbye",
+              static_cast<double>(figures.cluster->missing.size()));
+  }
+  if (figures.controller) {
+    all.gauge("cafmq_controller_leads", "1: this controller leads",
+              figures.controller->leader == figures.controller->id);
+    all.gauge("cafmq_controller_broker_names", "Broker names whose master the controllers choose",
+              static_cast<double>(figures.controller->reigns.size()));
+  }
+  const auto& machine = figures.machine;
+  all.gauge("process_resident_memory_bytes", "Resident memory",
+            static_cast<double>(machine.memory_bytes));
+  all.gauge("process_open_fds", "Open files", static_cast<double>(machine.open_files));
+  all.gauge("process_max_fds", "Most open files", static_cast<double>(machine.open_files_max));
+  return all.text();
+}
+
+} // namespace cafmq::web

@@ -1,0 +1,285 @@
+#include "runtime/node/broker_assembly.hpp"
+
+#include <algorithm>
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/consumer_group/consumer_group_actor.hpp"
+#include "actors/broker/deferred/delay/delay_actor.hpp"
+#include "actors/broker/deferred/delay/timer_actor.hpp"
+#include "actors/broker/deferred/transaction/transaction_actor.hpp"
+#include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/broker/load.hpp"
+#include "actors/broker/message_queue/message_queue_actor.hpp"
+#include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "actors/broker/producer_group/producer_group_actor.hpp"
+#include "actors/broker/replication/controlled_keeper_actor.hpp"
+#include "actors/broker/replication/log_healer_actor.hpp"
+#include "actors/broker/replication/log_source_actor.hpp"
+#include "actors/broker/store/cold_reader_actor.hpp"
+#include "actors/broker/store/commit_log_actor.hpp"
+#include "actors/broker/store/message_store.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/storage/memory_directory.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// The store of a broker that does not know yet whether it is the master.
+caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& config,
+                                                         const broker_ports& ports) {
+  store_host host;
+  parse_ipv4(config.broker_ip1, host.address);
+  host.port = ports.port;
+  auto opened = message_store::open(ports.store, config.store, host, ports.process, ports.clock(),
+                                    store_writer::open);
+  if (opened && config.slave_read_enable) {
+    const auto kept_in_memory = machine_memory() / 100 * config.access_message_in_memory_max_ratio;
+    (*opened)->send_old_reads_to(config.which_broker_when_consume_slowly,
+                                 std::max<std::int64_t>(1, kept_in_memory));
+  }
+  return opened;
+}
+
+caf::expected<loaded_metadata> read_metadata(const metadata_files& files, const log_past& past) {
+  auto loaded = load_metadata(files);
+  if (!loaded) return loaded;
+  for (const auto& remark : loaded->remarks)
+    log::warn("metadata-unreadable", remark);
+  if (const auto changed = loaded->tables.settle(past); changed > 0)
+    log::warn(
+      "offsets-set-back", changed,
+      " committed offsets pointed behind the end of the log; their groups go on at its end");
+  return loaded;
+}
+
+auto queue_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
+                 const broker_parts& of) {
+  return [=, log = of.commit_log, cold = of.cold_reader, counters = of.counters, home = of.home](
+           caf::actor_system& in, const local_queue& queue, wall_time_ms topic_created) {
+    return spawn_message_queue(
+      in, config,
+      {queue, [view](const pull_messages& pull) { return view->read_resident(pull); }, log, cold,
+       counters, home, topic_created});
+  };
+}
+
+/// Remembers in `owned` whom it has started.
+auto group_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
+                 const log_past& past, const broker_parts& of,
+                 const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
+  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
+          counters = of.counters](caf::actor_system& in, group_progress stored,
+                                  const group_host_handle& host_of) {
+    const auto given = [counters, group = stored.group](const local_queue& queue) {
+      const auto meter = counters->topics.find(queue.topic);
+      return meter ? meter->given(group, queue.id) : queue_offset{};
+    };
+    auto group_actor = spawn_consumer_group(
+      in, config,
+      {stored.group, std::move(stored.offsets), metadata, host_of,
+       [view](const local_queue& queue) { return view->offsets(queue); }, clock, past, cold,
+       std::move(stored.owners), std::move(stored.popped), given});
+    owned->push_back(group_actor.address());
+    return group_actor;
+  };
+}
+
+/// What the log takes at once, whatever the size of its files.
+std::size_t due_bytes_max(const store_config& store) {
+  return static_cast<std::size_t>(
+    std::min<std::int64_t>(256 * 1024, store.mapped_file_size_commit_log / 4));
+}
+
+auto delay_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
+                 const broker_parts& of,
+                 const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
+  return [=, metadata = of.metadata_store, clock = of.clock,
+          levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{}),
+          bytes_max = due_bytes_max(config.store)](caf::actor_system& in,
+                                                   const delay_host_handle& broker) {
+    auto made =
+      spawn_delay(in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
+                       [view](std::int32_t level) {
+                         return view->max({{std::string{schedule_topic}}, {level}});
+                       },
+                       bytes_max});
+    owned->push_back(made.address());
+    return made;
+  };
+}
+
+auto timer_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
+                 const broker_parts& of,
+                 const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
+  constexpr std::size_t units_at_once = 100'000;
+  return [=, clock = of.clock, bytes_max = due_bytes_max(config.store)](
+           caf::actor_system& in, const delay_host_handle& broker) {
+    const local_queue waiting{{std::string{timer_topic}}, {0}};
+    const local_queue marks{{std::string{timer_marks_topic}}, {0}};
+    auto made =
+      spawn_timer(in, {broker, clock, [view] { return view->deletions(); },
+                       [=](queue_offset from) { return view->codes(waiting, from, units_at_once); },
+                       [=] { return view->max(waiting); }, [=] { return view->max(marks); },
+                       view->max(waiting), view->newest_time(), bytes_max});
+    owned->push_back(made.address());
+    return made;
+  };
+}
+
+auto transactions_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
+                        const broker_parts& of,
+                        const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
+  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader, home = of.home,
+          counters = of.counters](caf::actor_system& in, const transaction_host_handle& broker) {
+    const auto end = [view](std::string_view topic) {
+      return view->max({{std::string{topic}}, {0}});
+    };
+    auto made = spawn_transactions(
+      in, config,
+      {broker, metadata, cold, clock,
+       [view](const pull_messages& pull) { return view->read_resident(pull); }, end,
+       [view] { return view->deletions(); }, end(half_topic), due_bytes_max(config.store), home,
+       [counters](const topic_name& topic) { counters->topics.of(topic)->count_rollback(); }});
+    owned->push_back(made.address());
+    return made;
+  };
+}
+
+std::function<duty_keeper_handle(caf::actor_system&, const duty_host_handle&)>
+duty_keeper_maker(const broker_config& config, duty_keeper_parts parts) {
+  const auto spawn = config.controller_addr.empty() ? spawn_duty_keeper : spawn_controlled_keeper;
+  return [=](caf::actor_system& system, const duty_host_handle& front_door) {
+    auto complete = parts;
+    complete.host = front_door;
+    return spawn(system, config, std::move(complete));
+  };
+}
+
+/// The store may be new because its disk was lost.
+store_identity new_identity(const broker_ports& ports) {
+  return {.id = ports.new_store_id, .machine_run = ports.machine_run, .lacks_messages = true};
+}
+
+void add_surroundings(const broker_ports& from, broker_parts& to) {
+  to.connector = from.connector;
+  to.machine = from.machine;
+  to.settings = from.settings;
+  to.access = from.access;
+  to.clock = from.clock;
+  to.address = from.address;
+  to.home = from.home;
+}
+
+store_past past_of(const recovered_store& recovered, const broker_config& config) {
+  store_past past;
+  past.has_crashed = recovered.exit == last_exit::crash;
+  past.syncs_each_message = config.store.flush_disk == flush_disk_type::sync_flush;
+  // An empty log may have lost all that it had, and nothing is left to tell.
+  past.has_lost_bytes =
+    recovered.cut_bytes > 0 || recovered.damaged_bytes > 0 || recovered.end.value == 0;
+  return past;
+}
+
+} // namespace
+
+caf::expected<broker_assembly>
+broker_assembly::make(caf::actor_system& system, const broker_config& config, broker_ports ports) {
+  auto opened = open_store(config, ports);
+  if (!opened) return opened.error();
+  const std::shared_ptr<message_store> store = std::move(*opened);
+  const auto view = store->view();
+  const auto past = past_of(view);
+  auto loaded = read_metadata(ports.metadata, past);
+  if (!loaded) return loaded.error();
+  const auto is_new = loaded->identity.id.empty();
+  if (is_new) loaded->identity = new_identity(ports);
+  note_machine_run(ports.metadata, loaded->identity, ports.machine_run,
+                   past_of(store->recovered(), config));
+  // From here on nothing fails.
+  broker_assembly made;
+  const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
+  const auto lease = std::make_shared<write_lease>();
+  made.commit_log_ = spawn_commit_log(system, ports.where, config.store,
+                                      {store, counters, ports.clock, ports.local_hour, ports.log,
+                                       lease, config.slave_timeout, config.slow_request});
+  made.metadata_store_ = spawn_metadata_store(system, ports.where,
+                                              {loaded->tables, std::move(ports.metadata),
+                                               ports.clock, config.flush_consumer_offset_interval,
+                                               made.commit_log_, loaded->identity, is_new, past});
+  made.cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request);
+  made.log_source_ = spawn_log_source(system, config,
+                                      {view, made.commit_log_, made.cold_reader_,
+                                       made.metadata_store_, loaded->identity.members, ports.home});
+  broker_parts parts;
+  parts.commit_log = made.commit_log_;
+  parts.metadata_store = made.metadata_store_;
+  parts.cold_reader = made.cold_reader_;
+  parts.log_source = made.log_source_;
+  parts.counters = counters;
+  add_surroundings(ports, parts);
+  parts.make_duty_keeper = duty_keeper_maker(config, {made.commit_log_,
+                                                      made.log_source_,
+                                                      made.metadata_store_,
+                                                      made.cold_reader_,
+                                                      ports.connector,
+                                                      {},
+                                                      ports.address,
+                                                      loaded->identity,
+                                                      lease,
+                                                      ports.home});
+  parts.identity = loaded->identity;
+  parts.topics_version = loaded->tables.topics_version();
+  parts.topics = loaded->tables.topics();
+  parts.groups = loaded->tables.groups();
+  parts.make_queue = queue_maker(config, view, parts);
+  parts.make_consumer_group = group_maker(config, view, past, parts, made.owned_);
+  parts.stored_queues = [view] { return view->queues(); };
+  parts.last_stored = [view](const local_queue& queue) {
+    const auto end = view->max(queue);
+    return end.value == 0 ? 0 : view->store_time(queue, {end.value - 1});
+  };
+  parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
+    return spawn_producer_group(in, settings, group);
+  };
+  parts.make_delays = {delay_maker(config, view, parts, made.owned_),
+                       timer_maker(config, view, parts, made.owned_)};
+  parts.make_transactions = transactions_maker(config, view, parts, made.owned_);
+  made.broker_ = spawn_broker(system, config, std::move(parts));
+  made.healer_ =
+    spawn_log_healer(system, {view, made.commit_log_, ports.connector, made.cold_reader_,
+                              made.broker_, loaded->identity.members});
+  return made;
+}
+
+bool broker_assembly::stop(const end_one& end) {
+  // The front door first, so that nothing new comes in; its end unregisters the broker and ends
+  // queues and groups. Only when these have handed over their last offsets may the metadata store
+  // write them and end. The commit log is last: everybody else counts on it.
+  bool ended = true;
+  auto finish = [&](const auto& handle, std::string_view name) {
+    if (handle) ended = end(caf::actor_cast<caf::actor>(handle), name) && ended;
+  };
+  finish(healer_, "log healer");
+  finish(broker_, "broker");
+  for (const auto& address : std::exchange(*owned_, {}))
+    finish(caf::actor_cast<caf::actor>(address), "group or delay actor");
+  finish(log_source_, "log source");
+  finish(metadata_store_, "metadata store");
+  finish(cold_reader_, "cold reader");
+  finish(commit_log_, "commit log");
+  // Handles to actors with threads of their own must not outlive the actor system.
+  healer_ = nullptr;
+  broker_ = nullptr;
+  log_source_ = nullptr;
+  metadata_store_ = nullptr;
+  cold_reader_ = nullptr;
+  commit_log_ = nullptr;
+  return ended;
+}
+
+} // namespace cafmq

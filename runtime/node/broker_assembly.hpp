@@ -1,0 +1,84 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <caf/actor_addr.hpp>
+#include <caf/actor_system.hpp>
+#include <caf/expected.hpp>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/broker/load.hpp"
+#include "actors/broker/metadata_store/metadata_files.hpp"
+#include "actors/broker/store/store_directory.hpp"
+#include "actors/support/ports.hpp"
+#include "config/broker_config.hpp"
+#include "messages/client.hpp"
+#include "messages/handles.hpp"
+
+namespace cafmq {
+
+class log_home;
+
+/// Ask a broker this before a clean stop, and wait for the answer up to the limit: all groups let
+/// their members commit first, so that whoever gets their queues afterwards repeats nothing.
+inline constexpr list_groups last_commits_request{.fresh = true};
+inline constexpr std::chrono::seconds last_commits_limit{1};
+
+/// What a broker needs of the world around it, real or simulated.
+struct broker_ports {
+  store_directory& store;  ///< the log, the queues and the index; outlives the broker
+  metadata_files metadata; ///< config/*.json
+  wall_clock clock;
+  std::function<int(wall_time_ms)> local_hour; ///< 0..23, for deleteWhen
+  placement where = placement::own_thread;     ///< of actors that wait for a disk
+  log_home* log = nullptr;                     ///< of the commit log; null: as `where` says
+  caf::execution_unit* home = nullptr;         ///< of all that clients speak to; null: the workers
+  connector_handle connector;                  ///< to reach name servers
+  std::string address;                         ///< host:port that clients are told
+  std::uint16_t port = 0;                      ///< the same, for message ids
+  std::string process;                         ///< stands in the store's abort file
+  std::string machine_run;                     ///< another one each time that the machine starts
+  std::string new_store_id;                    ///< for a store that has no id yet
+  std::shared_ptr<broker_counters> counters{}; ///< null: others need not see them
+  std::function<machine_status()> machine{};   ///< null: it has none
+  broker_settings settings{};                  ///< for tools
+  access_keeper_handle access{};               ///< null: nobody is asked who he is
+};
+
+/// The actors of a broker, wired. A node, an embedded node and a simulated cluster all build their
+/// brokers here, and differ in the ports alone.
+class broker_assembly {
+public:
+  /// Opens the store (and recovers it), reads the metadata and starts the actors. Errors: io_error,
+  /// store_locked, store_corrupt, each with a sentence; nothing runs then.
+  static caf::expected<broker_assembly> make(caf::actor_system& system, const broker_config& config,
+                                             broker_ports ports);
+
+  /// The front door.
+  const broker_handle& broker() const { return broker_; }
+
+  /// Asks one actor to end; returns whether it has ended.
+  using end_one = std::function<bool(const caf::actor&, std::string_view name)>;
+  /// The clean stop, in the order that loses nothing, and gives all handles back. False when
+  /// something has not ended.
+  bool stop(const end_one& end);
+
+private:
+  commit_log_handle commit_log_;
+  cold_reader_handle cold_reader_;
+  log_source_handle log_source_;
+  metadata_store_handle metadata_store_;
+  broker_handle broker_;
+  caf::actor healer_;
+  /// Consumer groups, and what delivers delayed messages: all that were ever made; the broker's
+  /// alone while it lives.
+  std::shared_ptr<std::vector<caf::actor_addr>> owned_ =
+    std::make_shared<std::vector<caf::actor_addr>>();
+};
+
+} // namespace cafmq

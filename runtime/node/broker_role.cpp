@@ -1,0 +1,253 @@
+#include "runtime/node/broker_role.hpp"
+
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/scoped_actor.hpp>
+#include <ctime>
+#include <fstream>
+#include <unistd.h>
+#include <utility>
+
+#include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "actors/security/access_keeper_actor.hpp"
+#include "actors/support/log.hpp"
+#include "config/field_table.hpp"
+#include "config/settings.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/net/client_port.hpp"
+#include "runtime/net/port_reservation.hpp"
+#include "runtime/net/publish.hpp"
+#include "runtime/node/broker_assembly.hpp"
+#include "runtime/node/log_host.hpp"
+#include "runtime/storage/file_directory.hpp"
+#include "runtime/storage/metadata_directory.hpp"
+#include "runtime/system/actor_system.hpp"
+#include "runtime/system/ending.hpp"
+#include "runtime/system/machine.hpp"
+#include "runtime/system/socket_host.hpp"
+
+namespace cafmq {
+
+namespace {
+
+int local_hour(wall_time_ms time) {
+  const std::time_t seconds = time / 1'000;
+  std::tm parts{};
+  localtime_r(&seconds, &parts);
+  return parts.tm_hour;
+}
+
+/// 128 random bits in hex digits.
+std::string random_text() {
+  constexpr const char* digits = "0123456789abcdef";
+  constexpr int digits_count = 32;
+  auto chance = system_random();
+  std::string result;
+  for (int i = 0; i < digits_count; ++i)
+    result += digits[chance() % 16];
+  return result;
+}
+
+/// Linux names each start of the machine. Where it does not, each start of a process counts as one.
+std::string machine_run() {
+  std::ifstream file{"/proc/sys/kernel/random/boot_id"};
+  std::string result;
+  return file >> result ? result : random_text();
+}
+
+/// The files with the users of a broker.
+gateway::access_files access_files_of(const broker_config& config, const metadata_files& metadata) {
+  constexpr const char* plain_acl = "plain_acl.yml";
+  constexpr const char* made_by_tools = "users.json";
+  const auto read_plain_acl = [=]() -> std::optional<std::string> {
+    if (config.plain_acl_file.empty()) {
+      const auto found = metadata.read(plain_acl);
+      return found ? *found : std::nullopt;
+    }
+    std::ifstream file{config.plain_acl_file};
+    if (!file) return std::nullopt;
+    return std::string{std::istreambuf_iterator<char>{file}, {}};
+  };
+  return {read_plain_acl, [=] { return metadata.read(made_by_tools); },
+          [=](const std::string& text) { return metadata.replace(made_by_tools, text); }};
+}
+
+/// What tools see of the configuration. Secrets stay here.
+broker_settings settings_of(const broker_config& config) {
+  settings all;
+  all.broker = config;
+  broker_settings result;
+  for (const auto& field : field_table())
+    if ((field.section == "broker" || field.section == "store")
+        && field.key != "initAuthenticationUser")
+      result.lines.push_back(field.path() + "=" + to_text(field.get(all)));
+  return result;
+}
+
+/// The same as RocketMQ's tools read it: without sections.
+std::string properties_of(const broker_settings& settings) {
+  std::string result;
+  for (const auto& line : settings.lines)
+    result += line.substr(line.find('.') + 1) + "\n";
+  return result;
+}
+
+/// Makes the sessions of RocketMQ's clients.
+gateway::session_maker sessions_of(caf::actor_system& system, const broker_handle& broker,
+                                   const broker_config& config, std::uint16_t port,
+                                   const std::optional<gateway::access_keeper>& access) {
+  gateway::session_facts facts;
+  facts.cluster = config.broker_cluster_name;
+  facts.broker = config.broker_name;
+  facts.broker_port = port;
+  parse_ipv4(config.broker_ip1, facts.broker_address);
+  const auto clients = std::make_shared<gateway::client_directory>();
+  const auto shown = std::make_shared<const std::string>(properties_of(settings_of(config)));
+  return [=, &system, sessions = std::uint32_t{0}](const gateway::client_connection& client,
+                                                   const gateway::client_place& place) mutable {
+    auto here = facts;
+    here.client_address = place.address;
+    here.client_port = place.port;
+    return gateway::spawn_broker_session(
+      system,
+      {.client = client,
+       .broker = broker,
+       .facts = std::move(here),
+       .clock = system_wall_clock(),
+       .keys = {facts.broker_address, static_cast<std::uint32_t>(::getpid()), ++sessions, 0},
+       .settings = shown,
+       .clients = clients,
+       .access = access,
+       .home = home_at_sockets(system)});
+  };
+}
+
+} // namespace
+
+struct broker_role::parts {
+  caf::actor_system& system;
+  std::uint16_t port = 0;
+  std::string address;
+  std::unique_ptr<store_directory> directory; // outlives the store
+  std::shared_ptr<log_host> log;
+  std::shared_ptr<broker_counters> counters = std::make_shared<broker_counters>();
+  broker_assembly broker;
+  std::optional<gateway::access_keeper> access;
+  client_port clients;
+
+  explicit parts(caf::actor_system& in) : system(in) {}
+  ~parts() {
+    if (log) log->end();
+  }
+};
+
+broker_role::broker_role(std::unique_ptr<parts> inside) : parts_(std::move(inside)) {}
+
+broker_role::~broker_role() = default;
+
+caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system& system,
+                                                               const broker_config& config,
+                                                               const connector_handle& connector,
+                                                               const port_terms& terms) {
+  auto reserved = port_reservation::make(config.bind_address, config.listen_port);
+  if (!reserved) return reserved.error();
+  auto role = std::unique_ptr<broker_role>{new broker_role{std::make_unique<parts>(system)}};
+  auto& inside = *role->parts_;
+  inside.port = reserved->port();
+  inside.address = config.broker_ip1 + ":" + std::to_string(inside.port);
+  const auto& root = config.store.store_path_root_dir;
+  inside.directory = make_directory(root);
+  inside.log =
+    std::make_shared<log_host>(system, config.store.flush_disk == flush_disk_type::async_flush);
+  keep_until_end(system, inside.log);
+  const auto metadata = root.empty() ? files_in_memory() : files_in_directory(root + "/config");
+  if (config.acl_enable) {
+    auto keeper = gateway::spawn_access_keeper(system, access_files_of(config, metadata),
+                                               config.init_authentication_user);
+    if (!keeper) return keeper.error();
+    inside.access = std::move(*keeper);
+  }
+  const auto certificate_ends = terms.tls ? terms.tls->certificate_ends() : 0;
+  auto made = broker_assembly::make(
+    system, config,
+    {.store = *inside.directory,
+     .metadata = metadata,
+     .clock = system_wall_clock(),
+     .local_hour = local_hour,
+     .where = placement::own_thread,
+     .log = inside.log.get(),
+     // What passes between the sockets and the log passes through few threads.
+     .home = home_at_sockets(system),
+     .connector = connector,
+     .address = inside.address,
+     .port = inside.port,
+     .process = std::to_string(::getpid()),
+     .machine_run = machine_run(),
+     .new_store_id = random_text(),
+     .counters = inside.counters,
+     .machine = [=] { return look_at_machine(certificate_ends); },
+     .settings = settings_of(config),
+     .access = inside.access ? inside.access->handle : access_keeper_handle{}});
+  auto problem = made ? caf::error{} : made.error();
+  if (made) {
+    inside.broker = std::move(*made);
+    problem = role->open_port(config, terms);
+  }
+  if (!problem) return role;
+  constexpr std::chrono::seconds limit{5};
+  role->stop(std::chrono::steady_clock::now() + limit);
+  return problem;
+}
+
+caf::error broker_role::open_port(const broker_config& config, const port_terms& terms) {
+  auto& inside = *parts_;
+  auto& system = inside.system;
+  const auto& broker = inside.broker.broker();
+  inside.clients = make_client_port(
+    system, terms.tls, sessions_of(system, broker, config, inside.port, inside.access));
+  const auto opened =
+    publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link});
+  if (!opened) return opened.error();
+  constexpr int distance = 2;
+  if (config.vip_listen_port != 0 && config.vip_listen_port + distance == inside.port)
+    if (const auto taken = open_more(inside.clients, config.bind_address, config.vip_listen_port))
+      log::info("vip-port-taken",
+                "older clients of RocketMQ cannot use their second port: ", sentence(taken));
+  return {};
+}
+
+bool broker_role::stop(std::chrono::steady_clock::time_point deadline) {
+  auto& inside = *parts_;
+  if (const auto& broker = inside.broker.broker()) {
+    caf::scoped_actor self{inside.system};
+    self->request(broker, last_commits_limit, last_commits_request)
+      .receive([](const group_list&) {}, [](const caf::error&) {});
+    static_cast<void>(inside.system.middleman().unpublish(broker, inside.port));
+  }
+  bool ended = end_actor(inside.system, inside.clients.acceptor, "clients' port", deadline);
+  inside.clients = {};
+  if (inside.access)
+    ended = end_actor(inside.system, inside.access->handle, "keeper of users", deadline) && ended;
+  inside.access.reset();
+  ended = inside.broker.stop([&](const caf::actor& who, std::string_view name) {
+    return end_actor(inside.system, who, name, deadline);
+  }) && ended;
+  // A store that is still in use keeps its directory; the process is about to end anyway.
+  if (!ended) {
+    static_cast<void>(inside.directory.release());
+    static_cast<void>(new std::shared_ptr{std::move(inside.log)});
+  }
+  return ended;
+}
+
+caf::strong_actor_ptr broker_role::handle() const {
+  return caf::actor_cast<caf::strong_actor_ptr>(parts_->broker.broker());
+}
+std::string broker_role::address() const { return parts_->address; }
+std::uint16_t broker_role::port() const { return parts_->port; }
+const broker_handle& broker_role::front_door() const { return parts_->broker.broker(); }
+std::shared_ptr<const broker_counters> broker_role::counters() const { return parts_->counters; }
+
+} // namespace cafmq

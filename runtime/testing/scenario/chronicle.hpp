@@ -1,0 +1,105 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+/// What can be seen of a run from outside, as it happens.
+enum class happening : std::uint8_t {
+  // to processes; `who` is the process, `text` says more
+  started,
+  stopped,
+  killed,
+  lost_power,
+  frozen,
+  thawed,
+  step_done, ///< any other step, when it is done: `text` is `to_text` of it
+  said,      ///< a line of its log, from info on: `text`
+  // to messages of a sender; `who` is the client; an event for each message of a batch
+  sent,         ///< the program has asked for it
+  acknowledged, ///< `place` is known; `text`: the status, unless it is SEND_OK
+  refused,      ///< it is not stored; `text` says why
+  in_doubt,     ///< perhaps stored
+  // to messages of a member; `who` is the client, `place` where it read the message
+  begun,    ///< its listener has got the message
+  consumed, ///< the listener has finished, and succeeded
+  failed,   ///< the listener has finished, and wants it again
+  // to queues of a member; `place` without an offset
+  took_queue,
+  gave_queue,
+  // to brokers with slaves or controllers; `who` is the process, `place` its broker name
+  leads,       ///< it is the master now
+  follows,     ///< it is a slave now
+  stands_in,   ///< a slave, for its master: consumers go on there
+  overstepped, ///< it acknowledged a send, although `text` has become the master since
+  copied,      ///< it has everything of its master's log before `position`
+};
+
+/// A place in a queue.
+struct message_place {
+  std::string topic{};
+  std::string broker{}; ///< its broker name, whoever is the master
+  std::int32_t queue = -1;
+  std::int64_t offset = -1;
+
+  auto operator<=>(const message_place&) const = default;
+};
+
+struct event {
+  story_time at{0};
+  happening what;
+  std::string who;
+  std::string message{}; ///< `shop 17`: sender and number, as the body begins
+  message_place place{};
+  std::string text{};
+  int step = -1;              ///< the index of the story's step that did it; -1: none
+  std::int64_t position = -1; ///< in the log, where a message was acknowledged; -1: unknown
+  std::string member{};       ///< the broker's process that has acknowledged it; empty: unknown
+};
+
+/// What the masters hold in the end, when everything is healed and quiet.
+struct stored_message {
+  message_place place;
+  std::string message; ///< `shop 17`; empty: damaged, or not of this story
+};
+struct queue_range {
+  message_place begin; ///< the oldest offset
+  std::int64_t end = 0;
+};
+struct group_position {
+  std::string group;
+  message_place committed;
+};
+struct broker_topics {
+  std::string who; ///< a broker name, or a name server for what it tells of all brokers
+  std::vector<topic_role> topics;
+};
+/// A broker that is not the master.
+struct slave_copy {
+  std::string who;
+  std::string difference; ///< from what its master has, in a sentence; empty: none
+};
+struct last_look {
+  bool is_quiet = false; ///< all sends have ended, and all groups have caught up
+  std::string problem{}; ///< what is not quiet, in a sentence
+  std::vector<stored_message> messages{};
+  std::vector<queue_range> queues{};
+  std::vector<group_position> positions{};
+  std::vector<broker_topics> topics{};
+  std::vector<slave_copy> copies{};
+};
+
+/// Everything that happened in a run.
+struct chronicle {
+  std::vector<event> events{}; ///< by time
+  story_time ended{0};         ///< the story; what follows is healing
+  story_time healed{0};        ///< and quiet
+  last_look end{};
+  std::uint64_t trace = 0; ///< virtual runs: one number for one history
+};
+
+} // namespace cafmq::scenario

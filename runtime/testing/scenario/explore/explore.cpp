@@ -1,0 +1,244 @@
+#include "runtime/testing/scenario/explore/explore.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "runtime/testing/scenario/explore/dice.hpp"
+#include "runtime/testing/scenario/explore/random_copies.hpp"
+#include "runtime/testing/scenario/explore/random_trouble.hpp"
+#include "runtime/testing/scenario/play.hpp"
+#include "runtime/testing/scenario/story_check.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using std::chrono::milliseconds;
+using settings = std::vector<std::string>;
+
+/// The largest batch that any sender makes is far smaller than the smallest log file.
+constexpr std::int64_t smallest_log_file = 32 * 1024;
+
+void set(settings& of, const std::string& key, std::int64_t value) {
+  of.push_back(key + "=" + std::to_string(value));
+}
+
+/// Builds a story from the dice, part by part; each part knows those before it.
+class inventor {
+public:
+  /// Whether there are slaves, delayed messages or transactions is not rolled, and what they are
+  /// has dice of its own: so a seed without them is the story that it was before there were any.
+  explicit inventor(std::uint64_t seed)
+      : random_(seed), copy_random_(~seed), has_slaves_(seed % 3 == 2), has_delays_(seed % 8 == 3),
+        has_transactions_(seed % 8 == 6) {
+    story_.says = "Invented from seed " + std::to_string(seed) + ".";
+  }
+
+  story invent() {
+    // All timeouts together: what takes RocketMQ minutes then happens in seconds.
+    quick_ = random_.chance(80) ? 10 : 1;
+    patience_ = random_.one_of({2'000, 20'000});
+    story_.lasts = milliseconds{random_.between(2'000, quick_ == 1 ? 120'000 : 20'000)};
+    if (random_.chance(30)) story_.name_servers = {"name-server-1", "name-server-2"};
+    add_brokers();
+    add_topics();
+    add_senders();
+    if (has_delays_) delay_senders();
+    if (has_transactions_) add_transactions();
+    add_groups();
+    if (has_slaves_) add_copies(story_, copy_random_, quick_);
+    add_trouble(story_, random_, quick_);
+    if (has_slaves_) add_copy_trouble(story_, copy_random_);
+    return without_senseless_steps(std::move(story_));
+  }
+
+private:
+  // -- brokers ------------------------------------------------------------------------------------
+  void add_brokers() {
+    const std::vector<std::string> names{"broker-a", "broker-b", "broker-c"};
+    const auto count = random_.one_of<std::size_t>({1, 1, 2, 2, 3});
+    const bool all_sync = random_.chance(50);
+    log_file_ = random_.one_of<std::int64_t>({smallest_log_file, 1 << 18, 1 << 20});
+    for (std::size_t i = 0; i < count; ++i) {
+      broker_role broker{names[i]};
+      const bool is_sync = all_sync || random_.chance(20);
+      if (is_sync) broker.settings.push_back("flushDiskType=SYNC_FLUSH");
+      add_timeouts(broker.settings);
+      add_store(broker.settings);
+      story_.brokers.push_back(std::move(broker));
+    }
+  }
+
+  void add_timeouts(settings& of) {
+    // Impatient brokers meet members that are still at work.
+    set(of, "queueReleaseTimeout", patience_ / quick_);
+    if (quick_ == 1) return;
+    set(of, "registerNameServerPeriod", 30'000 / quick_);
+    set(of, "channelExpiredTimeout", 120'000 / quick_);
+    set(of, "scanNotActiveChannelInterval", 10'000 / quick_);
+    set(of, "flushConsumerOffsetInterval", 5'000 / quick_);
+    set(of, "rebalanceLockMaxLiveTime", 60'000 / quick_);
+  }
+
+  /// Small files, so that a story of a hundred messages crosses from one into the next.
+  void add_store(settings& of) {
+    set(of, "mappedFileSizeCommitLog", log_file_);
+    set(of, "mappedFileSizeConsumeQueue", 20 * random_.one_of({3, 50, 1'000}));
+    set(of, "maxHashSlotNum", random_.one_of({1, 100, 1'000}));
+    set(of, "maxIndexNum", random_.one_of({10, 100, 4'000}));
+    if (random_.chance(20)) of.push_back("messageIndexEnable=false");
+    if (random_.chance(50)) set(of, "flushIntervalCommitLog", random_.one_of({10, 100, 2'000}));
+    if (random_.chance(50)) set(of, "flushCommitLogLeastPages", random_.one_of({0, 1}));
+    if (random_.chance(50))
+      set(of, "flushConsumeQueueThoroughInterval", random_.one_of({300, 5'000}));
+    if (random_.chance(50)) set(of, "cleanResourceInterval", random_.one_of({200, 3'000}));
+  }
+
+  // -- topics -------------------------------------------------------------------------------------
+  void add_topics() {
+    const std::vector<std::string> names{"orders", "payments"};
+    const std::size_t count = random_.chance(70) ? 1 : 2;
+    for (std::size_t i = 0; i < count; ++i) {
+      topic_role topic{names[i]};
+      topic.queues = random_.one_of({1, 2, 4, 7});
+      if (story_.brokers.size() > 1 && random_.chance(25))
+        topic.brokers = {random_.one_of(story_.brokers).name};
+      story_.topics.push_back(std::move(topic));
+    }
+  }
+
+  void delay_senders() {
+    for (auto& client : story_.clients)
+      if (auto& sender = std::get<sender_role>(client.does); !sender.in_order && sender.batch == 1)
+        sender.delay = milliseconds{copy_random_.one_of({20, 300, 1'000, 2'500, 5'000})};
+  }
+
+  /// Senders that send one by one have them. Brokers ask early, so that a short story sees it.
+  void add_transactions() {
+    for (auto& client : story_.clients)
+      if (auto& sender = std::get<sender_role>(client.does); !sender.in_order && sender.batch == 1)
+        sender.transactions = true;
+    for (auto& broker : story_.brokers) {
+      set(broker.settings, "transactionTimeOut", 600);
+      set(broker.settings, "transactionCheckInterval", 3'000);
+    }
+  }
+
+  // -- clients ------------------------------------------------------------------------------------
+  void add_client_timeouts(settings& of) {
+    if (quick_ == 1) return;
+    set(of, "pollNameServerInterval", 30'000 / quick_);
+    set(of, "heartbeatBrokerInterval", 30'000 / quick_);
+  }
+
+  void add_senders() {
+    const std::vector<std::string> names{"shop", "till", "website"};
+    const auto count = random_.one_of<std::size_t>({1, 1, 2, 3});
+    for (std::size_t i = 0; i < count; ++i) {
+      sender_role does;
+      // Each topic has a sender.
+      does.topic =
+        i < story_.topics.size() ? story_.topics[i].name : random_.one_of(story_.topics).name;
+      does.in_order = random_.chance(40);
+      does.messages = random_.one_of({20, 60, 130});
+      if (!does.in_order && random_.chance(30))
+        does.batch = static_cast<std::int32_t>(random_.between(2, 10));
+      if (random_.chance(40)) does.body_bytes = random_.one_of({50, 400, 1'500});
+      // A burst at the beginning, or all the time.
+      const auto share = random_.one_of({5, 50, 95});
+      const auto time = std::chrono::duration_cast<story_time>(story_.lasts) * share / 100;
+      does.every = std::max<story_time>(time * does.batch / does.messages, milliseconds{1});
+      client_role client{names[i], {}, std::move(does)};
+      add_client_timeouts(client.settings);
+      set(client.settings, "batchBytesMax", smallest_log_file / 4);
+      if (random_.chance(30))
+        set(client.settings, "sendMsgTimeout", random_.one_of({200, 1'000, 10'000}));
+      story_.clients.push_back(std::move(client));
+    }
+  }
+
+  void add_groups() {
+    const std::vector<std::string> names{"billing", "shipping", "audit"};
+    const auto count = random_.one_of<std::size_t>({1, 1, 2, 3});
+    for (std::size_t i = 0; i < count; ++i) {
+      member_role does;
+      does.group = names[i];
+      does.topic = random_.one_of(story_.topics).name;
+      does.in_order = random_.chance(40);
+      does.broadcasting = !does.in_order && random_.chance(15);
+      if (!does.broadcasting && random_.chance(20))
+        does.pops = milliseconds{random_.one_of({2'000, 10'000, 60'000})};
+      const auto members = random_.between(1, 4);
+      for (std::int64_t k = 1; k <= members; ++k)
+        add_member(does, names[i] + "-" + std::to_string(k), k > 1);
+    }
+  }
+
+  void add_member(member_role does, const std::string& name, bool may_be_late) {
+    // Most are quick, one is so slow that the cluster loses patience.
+    does.takes = milliseconds{random_.one_of({0, 0, 1, 20, 150})};
+    if (random_.chance(does.in_order ? 15 : 5)) {
+      // Longer than a broker waits for a queue, and shorter than a lock lives.
+      const milliseconds long_work{random_.one_of({5'000, 25'000, 45'000}) / quick_};
+      does.takes = std::min(long_work, longest_work(does.topic));
+    }
+    if (random_.chance(25)) {
+      does.fails_every = static_cast<std::int32_t>(random_.between(2, 20));
+      does.takes /= 4; // much of the work is done again
+    }
+    if (does.pops.count() > 0) // a message must be done before it comes again
+      does.takes = std::min(does.takes, does.pops / 20);
+    client_role client{name, {}, std::move(does)};
+    add_member_settings(client.settings);
+    if (may_be_late && random_.chance(30)) {
+      step joins;
+      joins.at = milliseconds{random_.between(1, story_.lasts.count() * 8 / 10)};
+      joins.what = deed::start;
+      joins.who = {name};
+      story_.steps.push_back(std::move(joins));
+    }
+    story_.clients.push_back(std::move(client));
+  }
+
+  /// One member must be able to do everything after the story, in half of the time that it has.
+  milliseconds longest_work(const std::string& topic) const {
+    std::int64_t messages = 1;
+    for (const auto& client : story_.clients)
+      if (const auto* sender = std::get_if<sender_role>(&client.does);
+          sender && sender->topic == topic)
+        messages += sender->messages;
+    return milliseconds{healing_limit} / (2 * messages);
+  }
+
+  void add_member_settings(settings& of) {
+    add_client_timeouts(of);
+    if (quick_ > 1) {
+      set(of, "persistConsumerOffsetInterval", 5'000 / quick_);
+      set(of, "lockInterval", 20'000 / quick_);
+      set(of, "lockExpiry", 30'000 / quick_);
+      set(of, "localRetryBackoff", 1'000 / quick_);
+      set(of, "suspendCurrentQueueTime", 1'000 / quick_);
+    }
+    if (random_.chance(30)) set(of, "pullBatchSize", random_.one_of({1, 7, 32}));
+    if (random_.chance(30)) set(of, "consumeThreadNums", random_.one_of({1, 3}));
+    if (random_.chance(30)) set(of, "consumeMessageBatchMaxSize", random_.one_of({2, 10}));
+    if (random_.chance(10)) set(of, "pullThresholdForQueue", 3);
+  }
+
+  dice random_;
+  dice copy_random_;
+  bool has_slaves_;
+  bool has_delays_;
+  bool has_transactions_;
+  story story_;
+  int quick_ = 1;
+  int patience_ = 0; ///< ms, of brokers that want a queue back
+  std::int64_t log_file_ = 0;
+};
+
+} // namespace
+
+story invent(std::uint64_t seed) { return inventor{seed}.invent(); }
+
+} // namespace cafmq::scenario

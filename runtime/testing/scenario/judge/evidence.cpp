@@ -1,0 +1,288 @@
+#include "runtime/testing/scenario/judge/evidence.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// A queue that moves is taken from a member that has not finished within queueReleaseTimeout, and
+/// a member works on a few messages at a time.
+std::chrono::milliseconds long_work(const story& of) {
+  auto shortest = std::chrono::milliseconds::max();
+  for (const auto& broker : of.brokers)
+    shortest = std::min(
+      shortest, milliseconds_in(broker.settings, "queueReleaseTimeout", std::chrono::seconds{20}));
+  return shortest / 4;
+}
+
+/// Gaps beyond this are not drawn out offset by offset: the message counts as misplaced.
+std::int64_t offset_span_max(const last_look& end) {
+  return 1'000 + 2 * static_cast<std::int64_t>(end.messages.size());
+}
+
+/// Messages of a story have no tags, so a member that asks for some gets none of them.
+bool wants_everything(const client_role& client, const member_role& member) {
+  return (member.tags == "*" || member.tags.empty())
+         && setting(client.settings, "consumeFromWhere") != "CONSUME_FROM_TIMESTAMP";
+}
+
+/// A broker goes on with the files and the memory that it has, whatever is done to its disk. So it
+/// may lose what it stores up to its next start.
+story_time next_start(const chronicle& run, const std::string& broker, story_time at) {
+  const auto started = std::ranges::find_if(run.events, [&](const event& one) {
+    return one.what == happening::started && one.at >= at && one.who == broker;
+  });
+  return started == run.events.end() ? at : started->at;
+}
+
+} // namespace
+
+evidence::evidence(const story& a_story, const chronicle& a_run)
+    : of(a_story), run(a_run), processes(a_story.clients.size() + a_story.brokers.size() + 4),
+      names_(a_run.events.size() / 4) {
+  for (const auto& client : of.clients)
+    processes.add(client.name);
+  list_audiences();
+  read_events();
+  list_power_cuts();
+  read_last_look();
+}
+
+void evidence::list_audiences() {
+  for (const auto& client : of.clients) {
+    const auto* member = std::get_if<member_role>(&client.does);
+    if (!member) {
+      audience_of.push_back(unknown);
+      continue;
+    }
+    const std::string_view alone = member->broadcasting ? client.name : std::string_view{};
+    auto known = std::ranges::find_if(audiences, [&](const audience& one) {
+      return one.group == member->group && one.member == alone;
+    });
+    const bool is_new = known == audiences.end();
+    if (is_new) {
+      audiences.push_back({.group = member->group,
+                           .topic = member->topic,
+                           .member = alone,
+                           .filter = member->filter,
+                           .pops = member->pops});
+      known = std::prev(audiences.end());
+    }
+    audience_of.push_back(static_cast<std::int32_t>(known - audiences.begin()));
+    known->is_in_order |= member->in_order && member->pops.count() == 0;
+    // Members are meant to subscribe alike; where they do not, messages pass unseen (C16).
+    known->is_choosy |= !wants_everything(client, *member) || known->topic != member->topic
+                        || known->filter != member->filter;
+    // Messages come eight at a time, and wait for each other.
+    const bool is_late = member->pops.count() > 0 && member->takes * 8 >= member->pops / 2;
+    known->may_repeat |= member->fails_every > 0 || member->takes >= long_work(of) || is_late;
+    known->is_there |= is_there_at_first(of, client.name);
+  }
+}
+
+std::int32_t evidence::queue_of(const message_place& place) {
+  const auto fits = [&](const queue_fate& one) {
+    return one.number == place.queue && one.broker == place.broker && one.topic == place.topic;
+  };
+  if (last_queue_ != unknown && fits(queue(last_queue_))) return last_queue_;
+  if (place.broker.empty() || place.queue < 0) return unknown;
+  const auto known = std::ranges::find_if(queues, fits);
+  last_queue_ = static_cast<std::int32_t>(known - queues.begin());
+  if (known == queues.end())
+    queues.push_back({.topic = place.topic, .broker = place.broker, .number = place.queue});
+  return last_queue_;
+}
+
+void evidence::read_events() {
+  events.reserve(run.events.size());
+  messages.reserve(run.events.size() / 4);
+  for (const auto& what : run.events) {
+    if (what.what == happening::said) continue;
+    if (what.what == happening::step_done) {
+      read_step(what);
+      continue;
+    }
+    seen_event seen{what.at, what.what,    processes.add(what.who), unknown, unknown,
+                    -1,      what.position};
+    if (what.what == happening::sent && is_sender(seen.process))
+      seen.message = names_.add(what.message);
+    else if (!what.message.empty())
+      seen.message = names_.find(what.message);
+    if (!what.place.broker.empty()) {
+      seen.queue = queue_of(what.place);
+      seen.offset = what.place.offset;
+    }
+    if (seen.message != unknown && seen.message < std::ssize(messages)
+        && what.what == happening::acknowledged && message(seen.message).waits()) {
+      messages[static_cast<std::size_t>(seen.message)].waits_at = what.place.broker;
+      seen.queue = unknown; // the offset is that of another queue
+      seen.offset = -1;
+    }
+    read_send(what, seen);
+    read_delivery(seen);
+    events.push_back(seen);
+  }
+}
+
+/// Only what happens to a broker's disk can take messages.
+void evidence::add_loss(story_time at, deed what, const std::string& process, std::int64_t amount) {
+  const auto broker = std::ranges::find(of.brokers, process, &broker_role::name);
+  if (broker != of.brokers.end())
+    losses.push_back({at, what, broker_name_of(*broker), {}, amount, broker->name});
+}
+
+/// A power cut also takes from the disks of brokers that were dead already, of which no event
+/// tells.
+void evidence::list_power_cuts() {
+  std::vector<bool> is_listed(of.steps.size());
+  const auto add = [&](story_time at, const step& cut) {
+    for (const auto& process : cut.who)
+      add_loss(at, deed::power_cut, process);
+  };
+  for (const auto& what : run.events) {
+    if (what.what != happening::lost_power) continue;
+    const auto step = static_cast<std::size_t>(what.step);
+    if (what.step < 0 || step >= of.steps.size())
+      add_loss(what.at, deed::power_cut, what.who);
+    else if (!is_listed[step])
+      add(what.at, of.steps[step]);
+    if (step < of.steps.size()) is_listed[step] = true;
+  }
+  for (std::size_t i = 0; i < of.steps.size(); ++i)
+    if (const auto& step = of.steps[i]; step.what == deed::power_cut && !is_listed[i])
+      add(step.at, step);
+  std::ranges::stable_sort(losses, {}, &disk_loss::at);
+}
+
+bool evidence::is_sender(std::int32_t process) const {
+  return static_cast<std::size_t>(process) < audience_of.size()
+         && std::holds_alternative<sender_role>(of.clients[static_cast<std::size_t>(process)].does);
+}
+
+void evidence::read_step(const event& done) {
+  if (done.step < 0 || static_cast<std::size_t>(done.step) >= of.steps.size()) return;
+  const auto& step = of.steps[static_cast<std::size_t>(done.step)];
+  switch (step.what) {
+    case deed::tear_disk:
+    case deed::wipe_disk:
+    case deed::damage_disk:
+      for (const auto& broker : step.who)
+        add_loss(next_start(run, broker, done.at), step.what, broker, step.amount);
+      break;
+    case deed::delete_topic: // each broker in its time
+      losses.push_back({done.at, step.what, {}, step.topic, 0, {}, step.at});
+      break;
+    case deed::create_topic: // it may be there already, and have more queues
+    case deed::change_topic: // a queue goes when every group has read it, however long that takes
+      losses.push_back(
+        {std::max(done.at, run.healed), deed::change_topic, {}, step.topic, step.queues});
+      break;
+    default: break;
+  }
+}
+
+void evidence::read_send(const event& what, const seen_event& seen) {
+  if (seen.message == unknown) return;
+  if (what.what == happening::sent) {
+    if (static_cast<std::size_t>(seen.message) == messages.size()) {
+      const auto& role =
+        std::get<sender_role>(of.clients[static_cast<std::size_t>(seen.process)].does);
+      messages.push_back({.name = what.message,
+                          .sender = seen.process,
+                          .sent_at = what.at,
+                          .delay = role.delay,
+                          .has_transaction = role.transactions});
+    }
+    return;
+  }
+  auto& fate = messages[static_cast<std::size_t>(seen.message)];
+  switch (what.what) {
+    case happening::acknowledged:
+      fate.outcome = send_outcome::acknowledged;
+      fate.was_synced = what.text.find("FLUSH_DISK_TIMEOUT") == std::string::npos;
+      fate.was_copied = what.text.find("SLAVE") == std::string::npos;
+      fate.position = what.position;
+      fate.member = what.member.empty() ? unknown : processes.add(what.member);
+      fate.queue = seen.queue;
+      fate.offset = seen.offset;
+      break;
+    case happening::refused: fate.outcome = send_outcome::refused; break;
+    case happening::in_doubt: fate.outcome = send_outcome::in_doubt; break;
+    default: return;
+  }
+  fate.told_at = what.at;
+}
+
+void evidence::read_delivery(const seen_event& seen) {
+  if (static_cast<std::size_t>(seen.process) >= audience_of.size()) return;
+  const auto number = audience_of[static_cast<std::size_t>(seen.process)];
+  if (number == unknown) return;
+  auto& listeners = audiences[static_cast<std::size_t>(number)];
+  if (seen.what == happening::started) listeners.is_there = true;
+  if (seen.message == unknown) return;
+  if (listeners.deliveries.size() < messages.size()) listeners.deliveries.resize(messages.size());
+  auto& delivery = listeners.deliveries[static_cast<std::size_t>(seen.message)];
+  switch (seen.what) {
+    case happening::begun:
+      if (delivery.tries++ == 0) delivery.begun_at = seen.at;
+      break;
+    case happening::consumed:
+      if (delivery.done_at < story_time{0}) delivery.done_at = seen.at;
+      break;
+    case happening::failed: ++delivery.failures; break;
+    default: break;
+  }
+}
+
+void evidence::read_last_look() {
+  for (auto& one : audiences)
+    one.deliveries.resize(messages.size());
+  for (const auto& range : run.end.queues)
+    if (const auto number = queue_of(range.begin); number != unknown) {
+      auto& queue = queues[static_cast<std::size_t>(number)];
+      queue.is_there = true;
+      queue.begin = range.begin.offset;
+      queue.end = range.end;
+    }
+  const auto span_max = offset_span_max(run.end);
+  for (const auto& stored : run.end.messages) {
+    const auto number = queue_of(stored.place);
+    if (number == unknown) continue;
+    auto& queue = queues[static_cast<std::size_t>(number)];
+    const auto index = stored.place.offset - queue.begin;
+    if (index < 0 || index >= span_max || stored.place.offset >= queue.end
+        || queue.at(stored.place.offset) != queue_fate::absent) {
+      misplaced.push_back(&stored);
+      continue;
+    }
+    const auto message = stored.message.empty() ? unknown : names_.find(stored.message);
+    if (message == unknown) strangers.push_back(&stored);
+    if (index >= std::ssize(queue.held))
+      queue.held.resize(static_cast<std::size_t>(index) + 1, queue_fate::absent);
+    queue.held[static_cast<std::size_t>(index)] =
+      message == unknown ? queue_fate::unreadable : message;
+    if (message == unknown) continue;
+    auto& fate = messages[static_cast<std::size_t>(message)];
+    ++fate.copies;
+    fate.is_at_place |= fate.queue == number && fate.offset == stored.place.offset;
+  }
+}
+
+std::chrono::milliseconds milliseconds_in(const std::vector<std::string>& settings,
+                                          std::string_view key,
+                                          std::chrono::milliseconds otherwise) {
+  const auto text = setting(settings, key);
+  std::int64_t value = otherwise.count();
+  std::from_chars(text.data(), text.data() + text.size(), value);
+  return std::chrono::milliseconds{value};
+}
+
+std::string place_text(const queue_fate& queue, std::int64_t offset) {
+  return "offset " + std::to_string(offset) + " in queue " + std::to_string(queue.number) + " of "
+         + std::string{queue.topic} + " on " + std::string{queue.broker};
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,156 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "runtime/testing/scenario/chronicle.hpp"
+#include "runtime/testing/scenario/judge/name_table.hpp"
+
+namespace cafmq::scenario {
+
+inline constexpr std::int32_t unknown = name_table::unknown;
+
+/// What a sender was told of a message in the end.
+enum class send_outcome : std::uint8_t { none, acknowledged, refused, in_doubt };
+
+/// A message that was sent, and all that became of it.
+struct message_fate {
+  std::string_view name;
+  std::int32_t sender = unknown; ///< in `story::clients`
+  send_outcome outcome = send_outcome::none;
+  bool was_synced = true; ///< false: the receipt says FLUSH_DISK_TIMEOUT
+  bool was_copied = true; ///< false: it says that no slave has the message yet
+  story_time sent_at{0};
+  story_time told_at{0};
+  std::int32_t queue = unknown;  ///< of the receipt
+  std::int64_t offset = -1;      ///< of the receipt
+  std::int64_t position = -1;    ///< in the log; -1: unknown
+  std::int32_t member = unknown; ///< the broker's process that sent the receipt
+  story_time delay{0};           ///< it comes so much later
+  bool has_transaction = false;  ///< it comes when that is committed
+  std::string_view waits_at{};   ///< the name of the broker where it does, as its receipt says
+  std::int32_t copies = 0;       ///< in the end
+  bool is_at_place = false;      ///< where the receipt says
+
+  bool waits() const { return has_transaction || delay.count() > 0; }
+};
+
+/// A queue, and what it holds in the end.
+struct queue_fate {
+  std::string_view topic;
+  std::string_view broker;
+  std::int32_t number = 0;
+  bool is_there = false; ///< in the end
+  std::int64_t begin = 0;
+  std::int64_t end = 0;
+  std::vector<std::int32_t> held{}; ///< from `begin` on: a message, or one of these
+  static constexpr std::int32_t absent = -1;
+  static constexpr std::int32_t unreadable = -2; ///< damaged, or not of this story
+
+  /// What is at `offset` in the end.
+  std::int32_t at(std::int64_t offset) const {
+    const bool is_inside = offset >= begin && offset - begin < std::ssize(held);
+    return is_inside ? held[static_cast<std::size_t>(offset - begin)] : absent;
+  }
+};
+
+/// Those who must get each message of a topic once: a group, or a single member that gets
+/// everything for itself.
+struct audience {
+  std::string_view group;
+  std::string_view topic;
+  std::string_view member{}; ///< broadcasting
+  bool is_in_order = false;  ///< some member locks its queues
+  bool is_choosy = false;    ///< it does not want all messages: by tags, time, or other topics
+  std::string_view filter{}; ///< it wants those with such numbers; empty: all
+  story_time pops{0};        ///< nobody else gets a message for so long; 0: members own queues
+  bool is_there = false;     ///< some member ran at some time
+  bool may_repeat = false;   ///< without a fault: some work fails, or takes very long
+  struct delivery {
+    story_time begun_at{-1}; ///< first; -1: never
+    story_time done_at{-1};  ///< first success
+    std::int32_t tries = 0;
+    std::int32_t failures = 0;
+  };
+  std::vector<delivery> deliveries{}; ///< by message
+};
+
+/// An event with numbers for its names; `unknown` where it has none.
+struct seen_event {
+  story_time at;
+  happening what;
+  std::int32_t process; ///< see `evidence::processes`
+  std::int32_t message;
+  std::int32_t queue;
+  std::int64_t offset;
+  std::int64_t position;
+};
+
+/// Something that may take messages from a broker's disk.
+struct disk_loss {
+  story_time at;
+  deed what; ///< power_cut, tear_disk, damage_disk, wipe_disk, delete_topic or change_topic
+  std::string_view broker{}; ///< its broker name; empty: all
+  std::string_view topic{};  ///< empty: all
+  std::int64_t amount = 0;   ///< as in its step; change_topic: the queues that are left
+  std::string_view disk{};   ///< the process whose disk it was; empty: it is about a topic
+  story_time begun = at;     ///< earlier than `at` when it took a while
+
+  bool touches(const queue_fate& queue) const {
+    return (broker.empty() || broker == queue.broker) && (topic.empty() || topic == queue.topic);
+  }
+};
+
+/// A run, arranged for those who judge it: one reading of its events and of the last look, and no
+/// names to compare afterwards. Story and chronicle must outlive it.
+struct evidence {
+  evidence(const story& a_story, const chronicle& a_run);
+
+  const story& of;
+  const chronicle& run;
+  name_table processes; ///< the story's clients first, so their numbers are those in the story
+  std::vector<message_fate> messages{}; ///< as they were sent
+  std::vector<queue_fate> queues{};
+  std::vector<audience> audiences{};
+  std::vector<std::int32_t> audience_of{};        ///< a client's; `unknown`: it consumes nothing
+  std::vector<seen_event> events{};               ///< without steps and lines of logs
+  std::vector<disk_loss> losses{};                ///< by time
+  std::vector<const stored_message*> strangers{}; ///< stored, though nobody sent them
+  std::vector<const stored_message*> misplaced{}; ///< outside their queue, or twice at an offset
+
+  std::int32_t queue_of(const message_place& place);
+  /// Whether a broker name has several members, each with a disk of its own.
+  bool has_slaves(std::string_view broker) const { return members_of(of, broker).size() > 1; }
+  const message_fate& message(std::int32_t number) const {
+    return messages[static_cast<std::size_t>(number)];
+  }
+  const queue_fate& queue(std::int32_t number) const {
+    return queues[static_cast<std::size_t>(number)];
+  }
+
+private:
+  void list_audiences();
+  bool is_sender(std::int32_t process) const;
+  void read_events();
+  void read_step(const event& done);
+  void add_loss(story_time at, deed what, const std::string& process, std::int64_t amount = 0);
+  void list_power_cuts();
+  void read_send(const event& what, const seen_event& seen);
+  void read_delivery(const seen_event& seen);
+  void read_last_look();
+
+  name_table names_; ///< of messages
+  std::int32_t last_queue_ = unknown;
+};
+
+/// The value of a setting that is a number of milliseconds.
+std::chrono::milliseconds milliseconds_in(const std::vector<std::string>& settings,
+                                          std::string_view key,
+                                          std::chrono::milliseconds otherwise);
+
+/// `offset 41 in queue 3 of orders on broker-a`.
+std::string place_text(const queue_fate& queue, std::int64_t offset);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,267 @@
+#include "runtime/testing/scenario/judge/expectations.hpp"
+
+#include <algorithm>
+
+#include "runtime/format/table.hpp"
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// Calls `visit(message, delivery, audience)` for each acknowledged message that a group, or each
+/// of its members that get everything for themselves, is to have.
+template <class Visit>
+void each_delivery(const evidence& seen, const std::string& group, const Visit& visit) {
+  for (const auto& one : seen.audiences) {
+    if (one.group != group) continue;
+    for (std::size_t i = 0; i < seen.messages.size(); ++i) {
+      const auto& message = seen.messages[i];
+      if (message.outcome == send_outcome::acknowledged && message.queue != unknown
+          && seen.queue(message.queue).topic == one.topic)
+        visit(message, one.deliveries[i], one);
+    }
+  }
+}
+
+std::string reader_of(const audience& one) {
+  return std::string{one.member.empty() ? one.group : one.member};
+}
+
+std::string told_text(const message_fate& message) {
+  return "message " + std::string{message.name} + ", acknowledged at "
+         + moment_text(message.told_at);
+}
+
+verdict consumes_everything(const evidence& seen, const std::string& group) {
+  finding missed;
+  std::int64_t consumed = 0;
+  each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
+    if (delivery.done_at.count() >= 0)
+      ++consumed;
+    else
+      missed.add(message.told_at, group,
+                 [&] { return reader_of(one) + " never consumed " + told_text(message); });
+  });
+  return missed.as(group + " consumes everything", grouped(consumed) + " messages");
+}
+
+/// The first time that each message was begun counts; an offset may get another message only when
+/// the log has lost its end, and then order begins there.
+verdict consumes_in_order(const evidence& seen, const std::string& group) {
+  finding mixed;
+  std::vector<std::vector<std::int32_t>> begun(seen.queues.size() * seen.audiences.size());
+  std::vector<std::int64_t> newest(begun.size(), -1);
+  const auto offsets_max = 1'000 + 4 * static_cast<std::int64_t>(seen.messages.size());
+  for (const auto& event : seen.events) {
+    if (event.what != happening::begun || event.queue == unknown || event.message == unknown
+        || event.offset < 0 || event.offset > offsets_max
+        || static_cast<std::size_t>(event.process) >= seen.audience_of.size())
+      continue;
+    const auto number = seen.audience_of[static_cast<std::size_t>(event.process)];
+    if (number == unknown || seen.audiences[static_cast<std::size_t>(number)].group != group)
+      continue;
+    const auto place =
+      static_cast<std::size_t>(number) * seen.queues.size() + static_cast<std::size_t>(event.queue);
+    auto& known = begun[place];
+    const auto index = static_cast<std::size_t>(event.offset);
+    if (known.size() <= index) known.resize(index + 1 + index / 2, unknown);
+    const auto before = std::exchange(known[index], event.message);
+    if (before == event.message) continue; // a repeat
+    if (before == unknown && event.offset < newest[place])
+      mixed.add(event.at, seen.processes[event.process], [&] {
+        return std::string{seen.processes[event.process]} + " began message "
+               + std::string{seen.message(event.message).name} + " at "
+               + place_text(seen.queue(event.queue), event.offset) + " at " + moment_text(event.at)
+               + ", after offset " + std::to_string(newest[place]);
+      });
+    newest[place] = before == unknown ? std::max(newest[place], event.offset) : event.offset;
+  }
+  return mixed.as(group + " consumes in order");
+}
+
+/// A message that comes again because its listener has failed is no repeat.
+verdict repeats_at_most(const evidence& seen, const std::string& group, std::int64_t repeats_max) {
+  finding repeated;
+  std::int64_t count = 0;
+  each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
+    const auto repeats = delivery.tries - 1 - delivery.failures;
+    if (repeats <= 0) return;
+    count += repeats;
+    repeated.add(delivery.begun_at, group, [&] {
+      return "message " + std::string{message.name} + " came to " + reader_of(one) + " "
+             + std::to_string(delivery.tries) + " times";
+    });
+  });
+  auto promise = group + " gets at most " + std::to_string(repeats_max) + " messages again";
+  const auto figure = std::to_string(count) + " repeats";
+  if (count <= repeats_max) return {std::move(promise), true, figure};
+  auto result = repeated.as(std::move(promise));
+  result.detail = figure + ": " + result.detail;
+  return result;
+}
+
+/// From a message's acknowledgement until it is consumed. Those that never are break `everything`.
+verdict consumes_within(const evidence& seen, const std::string& group, story_time limit) {
+  finding late;
+  story_time slowest{0};
+  each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
+    if (delivery.done_at.count() < 0) return;
+    const auto waited = delivery.done_at - message.told_at;
+    slowest = std::max(slowest, waited);
+    if (waited > limit)
+      late.add(message.told_at, group, [&] {
+        return reader_of(one) + " consumed " + told_text(message) + ", " + length_text(waited)
+               + " later";
+      });
+  });
+  const auto figure = "the slowest took " + length_text(slowest);
+  auto result = late.as(group + " consumes within " + seconds_text(limit), figure);
+  if (!result.is_kept) result.detail += "; " + figure;
+  return result;
+}
+
+verdict lag_at_most(const evidence& seen, const std::string& group, std::int64_t lag_max) {
+  finding waiting;
+  std::int64_t lag = 0;
+  const auto ended = seen.run.ended;
+  each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
+    const bool is_done = delivery.done_at.count() >= 0 && delivery.done_at <= ended;
+    if (message.told_at > ended || is_done) return;
+    ++lag;
+    waiting.add(message.told_at, group,
+                [&] { return reader_of(one) + " has not consumed " + told_text(message); });
+  });
+  auto promise = group + " ends with a lag of at most " + std::to_string(lag_max);
+  const auto figure = "lag " + std::to_string(lag);
+  if (lag <= lag_max) return {std::move(promise), true, figure};
+  auto result = waiting.as(std::move(promise));
+  result.detail = figure + ": " + result.detail;
+  return result;
+}
+
+verdict failed_at_most(const evidence& seen, const sender_expectation& expected,
+                       const sender_role& role, std::int32_t sender) {
+  finding failed;
+  std::int64_t messages = 0;
+  for (const auto& message : seen.messages) {
+    const bool has_failed =
+      message.outcome == send_outcome::refused || message.outcome == send_outcome::in_doubt;
+    if (message.sender != sender || !has_failed) continue;
+    ++messages;
+    failed.add(message.told_at, expected.client, [&] {
+      return "message " + std::string{message.name}
+             + (message.outcome == send_outcome::refused ? " was refused at "
+                                                         : " is in doubt since ")
+             + moment_text(message.told_at);
+    });
+  }
+  // A batch is sent, and fails, as a whole.
+  const auto batch = std::max(role.batch, 1);
+  const auto sends = (messages + batch - 1) / batch;
+  const auto sends_max = *expected.failed_max;
+  auto promise = expected.client + " has at most " + std::to_string(sends_max) + " failed sends";
+  const auto figure = std::to_string(sends) + " failed";
+  if (sends <= sends_max) return {std::move(promise), true, figure};
+  auto result = failed.as(std::move(promise));
+  result.detail = figure + ": " + result.detail;
+  return result;
+}
+
+/// Sends that were acknowledged with the words that no slave has them.
+verdict uncopied_at_most(const evidence& seen, const sender_expectation& expected,
+                         const sender_role& role, std::int32_t sender) {
+  finding alone;
+  std::int64_t messages = 0;
+  for (const auto& message : seen.messages) {
+    if (message.sender != sender || message.was_copied) continue;
+    ++messages;
+    alone.add(message.told_at, expected.client, [&] {
+      return "no slave had message " + std::string{message.name} + " at "
+             + moment_text(message.told_at);
+    });
+  }
+  const auto batch = std::max(role.batch, 1);
+  const auto sends = (messages + batch - 1) / batch;
+  const auto sends_max = *expected.uncopied_max;
+  auto promise =
+    expected.client + " has at most " + std::to_string(sends_max) + " sends without a copy";
+  const auto figure = std::to_string(sends) + " without";
+  if (sends <= sends_max) return {std::move(promise), true, figure};
+  auto result = alone.as(std::move(promise));
+  result.detail = figure + ": " + result.detail;
+  return result;
+}
+
+/// The longest time without an acknowledgement in which the sender waited for one. Where it was
+/// dead or frozen, the cluster owed it nothing.
+verdict pauses_at_most(const evidence& seen, const sender_expectation& expected,
+                       std::int32_t sender) {
+  constexpr story_time nothing{-1};
+  story_time since = nothing; ///< the last acknowledgement, or the first send behind it
+  story_time from{0};
+  story_time longest{0};
+  std::int64_t under_way = 0;
+  const auto end_pause = [&](story_time at) {
+    if (since != nothing && at - since > longest) {
+      longest = at - since;
+      from = since;
+    }
+  };
+  for (const auto& event : seen.events) {
+    if (event.process != sender) continue;
+    if (event.what <= happening::thawed) {
+      if (event.what != happening::started && event.what != happening::thawed) end_pause(event.at);
+      since = nothing;
+      under_way = event.what == happening::thawed ? under_way : 0;
+    } else if (event.what == happening::sent) {
+      ++under_way;
+      if (since == nothing) since = event.at;
+    } else if (event.what == happening::acknowledged) {
+      end_pause(event.at);
+      since = --under_way > 0 ? event.at : nothing;
+    } else {
+      --under_way;
+    }
+  }
+  end_pause(std::max(seen.run.ended, since));
+  const auto limit = story_time{*expected.pause_max};
+  const auto figure = "the longest pause took " + length_text(longest)
+                      + (longest.count() > 0 ? ", from " + moment_text(from) + " on" : "");
+  verdict result{expected.client + " waits at most " + seconds_text(limit) + " for an answer",
+                 longest <= limit, figure};
+  if (!result.is_kept) {
+    result.at = from;
+    result.who = expected.client;
+  }
+  return result;
+}
+
+} // namespace
+
+std::vector<verdict> judge_group(const evidence& seen, const group_expectation& expected) {
+  std::vector<verdict> verdicts;
+  const auto& group = expected.group;
+  if (expected.everything) verdicts.push_back(consumes_everything(seen, group));
+  if (expected.in_order) verdicts.push_back(consumes_in_order(seen, group));
+  if (expected.repeats_max) verdicts.push_back(repeats_at_most(seen, group, *expected.repeats_max));
+  if (expected.within) verdicts.push_back(consumes_within(seen, group, *expected.within));
+  if (expected.lag_max) verdicts.push_back(lag_at_most(seen, group, *expected.lag_max));
+  return verdicts;
+}
+
+std::vector<verdict> judge_sender(const evidence& seen, const sender_expectation& expected) {
+  std::vector<verdict> verdicts;
+  const auto client = std::ranges::find(seen.of.clients, expected.client, &client_role::name);
+  if (client == seen.of.clients.end()) return verdicts;
+  const auto* role = std::get_if<sender_role>(&client->does);
+  if (!role) return verdicts;
+  const auto number = static_cast<std::int32_t>(client - seen.of.clients.begin());
+  if (expected.failed_max) verdicts.push_back(failed_at_most(seen, expected, *role, number));
+  if (expected.uncopied_max) verdicts.push_back(uncopied_at_most(seen, expected, *role, number));
+  if (expected.pause_max) verdicts.push_back(pauses_at_most(seen, expected, number));
+  return verdicts;
+}
+
+} // namespace cafmq::scenario

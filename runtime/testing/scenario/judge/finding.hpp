@@ -1,0 +1,38 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "runtime/testing/scenario/judge/judgement.hpp"
+
+namespace cafmq::scenario {
+
+/// Where a promise was broken: the earliest place in words, and how many more there are.
+class finding {
+public:
+  /// `words` makes the sentence; it is called only when this is the earliest place so far.
+  template <class Words>
+  void add(story_time at, std::string_view who, const Words& words) {
+    if (count_++ > 0 && at >= at_) return;
+    at_ = at;
+    who_ = who;
+    first_ = words();
+  }
+  bool empty() const { return count_ == 0; }
+
+  /// `kept`: a figure, for a promise that was kept.
+  verdict as(std::string promise, std::string kept = {}) const {
+    if (empty()) return {std::move(promise), true, std::move(kept)};
+    const auto more = count_ > 1 ? "; " + std::to_string(count_ - 1) + " more" : std::string{};
+    return {std::move(promise), false, first_ + more, at_, who_};
+  }
+
+private:
+  int count_ = 0;
+  story_time at_{0};
+  std::string who_;
+  std::string first_;
+};
+
+} // namespace cafmq::scenario

@@ -1,0 +1,69 @@
+#include "runtime/testing/scenario/judge/judgement.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+#include "runtime/testing/scenario/judge/expectations.hpp"
+#include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+verdict everything_is_quiet(const chronicle& run) {
+  verdict result{"everything is quiet after healing", run.end.is_quiet,
+                 "after " + length_text(run.healed - run.ended)};
+  if (!result.is_kept) {
+    result.detail = run.end.problem + "; waited for " + length_text(run.healed - run.ended);
+    result.at = run.healed;
+  }
+  return result;
+}
+
+} // namespace
+
+std::vector<verdict> judge(const story& of, const chronicle& run) {
+  const evidence seen{of, run};
+  std::vector<verdict> verdicts{
+    everything_is_quiet(run),
+    nothing_acknowledged_is_lost(seen),
+    all_that_is_stored_is_consumed(seen),
+    only_what_was_accepted_is_stored(seen),
+    each_message_is_stored_once(seen),
+    nothing_is_repeated_without_a_fault(seen),
+    offsets_have_no_gaps(seen),
+    each_offset_is_one_message(seen),
+    senders_order_is_kept(seen),
+    queues_are_consumed_in_order(seen),
+    no_queue_has_two_owners(seen),
+    commits_are_not_ahead_of_the_log(seen),
+    all_nodes_know_the_same_topics(seen),
+  };
+  const auto add = [&](std::vector<verdict> more) {
+    std::move(more.begin(), more.end(), std::back_inserter(verdicts));
+  };
+  if (broker_names(of).size() < of.brokers.size())
+    add({synchronous_sends_are_copied(seen), only_the_newest_master_acknowledges(seen),
+         slaves_have_what_their_masters_have(seen)});
+  if (std::ranges::any_of(seen.messages, [](const auto& one) { return one.delay.count() > 0; }))
+    add({delayed_messages_come_in_time(seen)});
+  if (std::ranges::any_of(seen.messages, &message_fate::has_transaction))
+    add({transactions_end_as_decided(seen)});
+  if (std::ranges::any_of(seen.audiences, [](const auto& one) { return !one.filter.empty(); }))
+    add({filters_pass_what_they_should(seen)});
+  if (std::ranges::any_of(of.clients, [](const client_role& one) {
+        const auto* sender = std::get_if<sender_role>(&one.does);
+        return sender != nullptr && sender->asks.count() > 0;
+      }))
+    add({questions_are_answered(seen)});
+  if (std::ranges::any_of(of.steps, [](const step& one) { return one.what == deed::replay; }))
+    add({replays_bring_everything_again(seen)});
+  for (const auto& group : of.groups)
+    add(judge_group(seen, group));
+  for (const auto& sender : of.senders)
+    add(judge_sender(seen, sender));
+  return verdicts;
+}
+
+} // namespace cafmq::scenario

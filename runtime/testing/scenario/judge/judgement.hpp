@@ -1,0 +1,28 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/testing/scenario/chronicle.hpp"
+
+namespace cafmq::scenario {
+
+/// A promise or an expectation, and whether the run kept it.
+struct verdict {
+  std::string promise; ///< a short sentence: `nothing acknowledged is lost`
+  bool is_kept = true;
+  std::string detail{}; ///< what was seen, and where; also of kept ones, where it is a figure
+  std::optional<story_time> at{}; ///< when a broken one broke, where one moment shows it
+  std::string who{};              ///< the process or the group that shows it
+};
+
+/// Judges a run by the general promises, and then by what the story expects. Always in the same
+/// order, so that runs can be compared.
+std::vector<verdict> judge(const story& of, const chronicle& run);
+
+/// Where a name server tells something else of the story's topics than the brokers do, in a
+/// sentence; empty: nowhere.
+std::string topic_difference(const story& of, const std::vector<broker_topics>& tables);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,179 @@
+#include <algorithm>
+#include <map>
+
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Follows the work of members that consume in order, queue by queue, through a whole run.
+class orderly_watch {
+public:
+  explicit orderly_watch(const evidence& seen)
+      : seen_(seen), works_(seen.audiences.size() * seen.queues.size()) {
+    const bool is_needed = std::ranges::any_of(seen.audiences, &orderly_watch::is_watched);
+    if (!is_needed) return;
+    outages_ = outages_of(seen.of, seen.run);
+    for (const auto& event : seen.events)
+      follow(event);
+  }
+
+  const finding& skips() const { return skips_; }
+  const finding& overlaps() const { return overlaps_; }
+
+private:
+  /// What a group does in a queue. A member may have several messages at once, as one batch.
+  struct work {
+    std::int32_t owner = unknown; ///< a process
+    std::int32_t unfinished = 0;  ///< messages
+    std::int64_t first = 0;       ///< unfinished one
+    std::int64_t next = 0;        ///< everything before it was begun
+    story_time begun_at{0};
+  };
+
+  static bool is_watched(const audience& one) {
+    return one.is_in_order && !one.is_choosy && one.member.empty();
+  }
+
+  void follow(const seen_event& event) {
+    if (event.what == happening::stopped || event.what == happening::killed
+        || event.what == happening::lost_power || event.what == happening::leads
+        || event.what == happening::stands_in)
+      ended_at_[broker_name_of(seen_.of, seen_.processes[event.process])] = event.at;
+    const auto client = static_cast<std::size_t>(event.process);
+    if (client >= seen_.audience_of.size() || seen_.audience_of[client] == unknown) return;
+    const auto group = static_cast<std::size_t>(seen_.audience_of[client]);
+    if (!is_watched(seen_.audiences[group])) return;
+    const auto works = works_.begin() + static_cast<std::ptrdiff_t>(group * seen_.queues.size());
+    if (event.what
+        < happening::frozen) { // it began, or it ended: what it had in hand is open again
+      std::for_each(works, works + std::ssize(seen_.queues), [&](work& one) {
+        if (one.owner == event.process) abandon(one);
+      });
+      return;
+    }
+    if (event.queue == unknown) return;
+    auto& here = works[event.queue];
+    switch (event.what) {
+      case happening::begun: begin(here, event, seen_.audiences[group]); break;
+      case happening::consumed:
+      case happening::failed: end(here, event); break;
+      default: break;
+    }
+  }
+
+  static void abandon(work& here) {
+    if (here.unfinished > 0) here.next = std::min(here.next, here.first);
+    here.owner = unknown;
+    here.unfinished = 0;
+  }
+
+  void begin(work& here, const seen_event& event, const audience& group) {
+    if (here.owner != event.process) {
+      if (here.unfinished > 0 && !may_take(here, event))
+        overlaps_.add(event.at, group.group, [&] { return overlap_text(here, event); });
+      abandon(here);
+      here.owner = event.process;
+    }
+    if (const auto skipped = first_skipped(here, event, group); skipped >= 0)
+      skips_.add(event.at, group.group, [&] {
+        const auto& queue = seen_.queue(event.queue);
+        return std::string{seen_.processes[event.process]} + " began "
+               + place_text(queue, event.offset) + " at " + moment_text(event.at)
+               + " before message " + std::string{seen_.message(queue.at(skipped)).name} + " at "
+               + std::to_string(skipped) + " was done";
+      });
+    if (here.unfinished++ == 0) {
+      here.first = event.offset;
+      here.begun_at = event.at;
+    }
+    here.next = event.offset + 1; // repeats go on from where they began
+  }
+
+  /// A failure ends the whole batch: what lies behind it is not tried.
+  void end(work& here, const seen_event& event) {
+    if (here.owner != event.process) return; // it lost the queue meanwhile
+    if (event.what == happening::failed) {
+      here.next = std::min(here.next, event.offset);
+      here.unfinished = 0;
+    } else if (here.unfinished > 0) {
+      --here.unfinished;
+      if (event.offset == here.first) ++here.first;
+    }
+  }
+
+  /// The first offset that this beginning passes over; -1: none. What cannot be read in the end, or
+  /// came only later, was lost. What was done already need not come again, though a former owner
+  /// may have gone back to it since.
+  std::int64_t first_skipped(const work& here, const seen_event& event,
+                             const audience& group) const {
+    const auto& queue = seen_.queue(event.queue);
+    // A message that is not at its place in the end is of an earlier life of the queue.
+    if (queue.at(event.offset) != event.message) return -1;
+    for (auto offset = std::max(here.next, queue.begin); offset < event.offset; ++offset) {
+      const auto message = queue.at(offset);
+      if (message >= 0 && seen_.message(message).sent_at < event.at) {
+        const auto done_at = group.deliveries[static_cast<std::size_t>(message)].done_at;
+        if (done_at.count() < 0 || done_at > event.at) return offset;
+      }
+      if (offset - queue.begin >= std::ssize(queue.held)) break;
+    }
+    return -1;
+  }
+
+  /// O3: a lock ends with its broker, or may not be known to the next master, and when nothing was
+  /// heard of its owner for rebalanceLockMaxLiveTime. The owner has stopped by then, but may still
+  /// be at work on what it had in hand. It may have been heard last one lockInterval before an
+  /// outage, and is heard again so long behind it at the latest.
+  bool may_take(const work& here, const seen_event& event) const {
+    const auto& broker = seen_.queue(event.queue).broker;
+    const auto owner = seen_.processes[here.owner];
+    const auto role = std::ranges::find(seen_.of.brokers, broker, &broker_role::name);
+    const auto life = role == seen_.of.brokers.end()
+                        ? 60s
+                        : milliseconds_in(role->settings, "rebalanceLockMaxLiveTime", 60s);
+    // Who has not heard of its broker's end works on until it would have renewed its lock.
+    const auto ended = ended_at_.find(broker);
+    if (ended != ended_at_.end() && ended->second + life >= here.begun_at) return true;
+    const story_time renewal = milliseconds_in(
+      seen_.of.clients[static_cast<std::size_t>(here.owner)].settings, "lockInterval", 20s);
+    return std::ranges::any_of(outages_, [&](const outage& one) {
+      const bool matters = one.process.empty() || one.process == owner || one.process == broker;
+      const auto silence = std::min(event.at, one.to + renewal) - (one.from - renewal);
+      return matters && one.from < event.at && silence >= life;
+    });
+  }
+
+  std::string overlap_text(const work& here, const seen_event& event) const {
+    return std::string{seen_.processes[event.process]} + " began "
+           + place_text(seen_.queue(event.queue), event.offset) + " at " + moment_text(event.at)
+           + ", and " + std::string{seen_.processes[here.owner]} + " was at work on offset "
+           + std::to_string(here.first) + " there since " + moment_text(here.begun_at);
+  }
+
+  const evidence& seen_;
+  std::vector<work> works_; ///< by audience, then by queue
+  std::vector<outage> outages_;
+  /// Broker names: when one of their members ended last, or took over.
+  std::map<std::string, story_time, std::less<>> ended_at_;
+  finding skips_;
+  finding overlaps_;
+};
+
+} // namespace
+
+verdict queues_are_consumed_in_order(const evidence& seen) {
+  return orderly_watch{seen}.skips().as("orderly members skip nothing");
+}
+
+verdict no_queue_has_two_owners(const evidence& seen) {
+  return orderly_watch{seen}.overlaps().as("no queue has two owners");
+}
+
+} // namespace cafmq::scenario

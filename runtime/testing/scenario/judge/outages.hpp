@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "runtime/testing/scenario/chronicle.hpp"
+
+namespace cafmq::scenario {
+
+/// A time in which a process could not be heard, though it lived: it was frozen, or its links did
+/// not work.
+struct outage {
+  std::string_view process; ///< empty: all
+  story_time from;
+  story_time to;
+};
+
+/// All outages of a run, by their beginning. What lasts until the story ends is healed then.
+std::vector<outage> outages_of(const story& of, const chronicle& run);
+
+/// Whether a process did not run, or could not be heard, for so long without a break.
+bool was_away(std::string_view process, story_time for_so_long, const story& of,
+              const chronicle& run);
+
+} // namespace cafmq::scenario

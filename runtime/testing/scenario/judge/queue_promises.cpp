@@ -1,0 +1,229 @@
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/judgement.hpp"
+#include "runtime/testing/scenario/judge/loss_rules.hpp"
+#include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// The last message that was seen at each offset of a queue.
+using sightings = std::vector<std::int32_t>;
+
+/// Whether a message that was read, and not acknowledged, may have gone with its master. With
+/// controllers and SYNC_MASTER nobody reads what not all copies have.
+bool may_go_with_its_master(const evidence& seen, const queue_fate& queue, story_time since,
+                            story_time until) {
+  const auto role = std::ranges::find(seen.of.brokers, queue.broker, &broker_role::name);
+  if (role == seen.of.brokers.end() || !seen.has_slaves(queue.broker)) return false;
+  if (seen.of.controllers > 0 && setting(role->settings, "brokerRole") == "SYNC_MASTER")
+    return false;
+  return std::ranges::any_of(seen.events, [&](const seen_event& one) {
+    return one.what == happening::leads && one.at >= since && one.at <= until
+           && broker_name_of(seen.of, seen.processes[one.process]) == queue.broker;
+  });
+}
+
+/// Whether an offset that stood for `before` may stand for `after`: its queue has lost its end
+/// since the first of them was sent.
+bool may_stand_for_another(const evidence& seen, const loss_rules& rules, const seen_event& event,
+                           const message_fate& before, const message_fate& after) {
+  const auto& queue = seen.queue(event.queue);
+  if (seen.has_slaves(queue.broker)) {
+    const auto is_known = [&](const message_fate& one) {
+      return one.outcome == send_outcome::acknowledged && one.member != unknown
+             && one.queue == event.queue && one.offset == event.offset;
+    };
+    for (const auto* one : {&before, &after})
+      if (is_known(*one) && rules.may_be_gone(*one, event.at)) return true;
+    // A member that hung may show the older one last, as a former master had it.
+    const bool is_older = !is_known(after) && after.sent_at < before.sent_at;
+    if (is_known(before) && !is_older) return false;
+  }
+  const auto since = std::min(before.sent_at, after.sent_at);
+  if (may_go_with_its_master(seen, queue, since, event.at)) return true;
+  return std::ranges::any_of(seen.losses, [&](const disk_loss& loss) {
+    if (loss.at < since || loss.begun > event.at || !loss.touches(queue)) return false;
+    if (loss.what == deed::change_topic) return false;
+    if (loss.what != deed::power_cut) return true;
+    // L11: under SYNC_FLUSH nobody hears of a message before the disk has it.
+    const auto broker = std::ranges::find(seen.of.brokers, queue.broker, &broker_role::name);
+    return broker == seen.of.brokers.end() || !before.was_synced
+           || setting(broker->settings, "flushDiskType") != "SYNC_FLUSH";
+  });
+}
+
+/// What nodes say of a topic: its queues on each broker.
+using told_queues = std::map<std::pair<std::string_view, std::string_view>, std::int32_t>;
+
+std::set<std::string_view> topics_of(const story& of) {
+  std::set<std::string_view> names;
+  for (const auto& topic : of.topics)
+    names.insert(topic.name);
+  for (const auto& step : of.steps)
+    if (step.what == deed::create_topic) names.insert(step.topic);
+  for (const auto& client : of.clients)
+    if (const auto* sender = std::get_if<sender_role>(&client.does)) names.insert(sender->topic);
+  return names;
+}
+
+/// The first place where a node tells something else of a broker than that does itself.
+std::string difference_text(const told_queues& told, const std::string& node,
+                            const told_queues& own) {
+  const auto count_at = [](const told_queues& where, const told_queues::key_type& place) {
+    const auto known = where.find(place);
+    return known == where.end() ? 0 : known->second;
+  };
+  for (const auto* one : {&own, &told})
+    for (const auto& [place, queues] : *one) {
+      const auto has = count_at(own, place);
+      const auto is_told = count_at(told, place);
+      if (has == is_told) continue;
+      const auto broker = std::string{place.second};
+      return node + " knows " + std::to_string(is_told) + " queues of " + std::string{place.first}
+             + " on " + broker + ", and " + broker + " has " + std::to_string(has);
+    }
+  return {};
+}
+
+} // namespace
+
+/// Where a name server tells something else of the story's topics than the brokers do.
+std::string topic_difference(const story& of, const std::vector<broker_topics>& tables) {
+  const auto topics = topics_of(of);
+  const auto is_broker = [&](std::string_view name) {
+    return std::ranges::find(of.brokers, name, &broker_role::name) != of.brokers.end();
+  };
+  told_queues own;
+  for (const auto& node : tables)
+    if (is_broker(node.who))
+      for (const auto& topic : node.topics)
+        if (topics.contains(topic.name)) own[{topic.name, node.who}] = topic.queues;
+  for (const auto& node : tables) {
+    if (is_broker(node.who)) continue;
+    told_queues told;
+    for (const auto& topic : node.topics) {
+      if (!topics.contains(topic.name)) continue;
+      for (const auto& broker : topic.brokers)
+        told[{topic.name, broker}] = topic.queues;
+      for (const auto& broker : of.brokers)
+        if (topic.brokers.empty() && broker.slave_of.empty())
+          told[{topic.name, broker.name}] = topic.queues;
+    }
+    if (auto text = difference_text(told, node.who, own); !text.empty()) return text;
+  }
+  return {};
+}
+
+verdict offsets_have_no_gaps(const evidence& seen) {
+  finding gaps;
+  const auto healed = seen.run.healed;
+  for (const auto& queue : seen.queues) {
+    if (!queue.is_there) continue;
+    if (queue.end < queue.begin)
+      gaps.add(healed, queue.broker, [&] {
+        return place_text(queue, queue.begin) + " is the first, and the end is "
+               + std::to_string(queue.end);
+      });
+    const auto drawn = std::min(queue.end, queue.begin + std::ssize(queue.held) + 1);
+    for (auto offset = queue.begin; offset < drawn; ++offset)
+      if (queue.at(offset) == queue_fate::absent)
+        gaps.add(healed, queue.broker, [&] {
+          return "nothing is at " + place_text(queue, offset) + ", which goes from "
+                 + std::to_string(queue.begin) + " to " + std::to_string(queue.end);
+        });
+  }
+  for (const auto* stored : seen.misplaced)
+    gaps.add(healed, stored->place.broker, [&] {
+      const auto& place = stored->place;
+      const auto where = place_text(
+        {.topic = place.topic, .broker = place.broker, .number = place.queue}, place.offset);
+      return "message " + stored->message + " is at " + where
+             + ", where another one is, or which is outside of the queue";
+    });
+  return gaps.as("offsets have no gaps");
+}
+
+verdict each_offset_is_one_message(const evidence& seen) {
+  finding changed;
+  const loss_rules rules{seen};
+  std::vector<sightings> seen_at(seen.queues.size());
+  const auto offsets_max = 1'000 + 4 * static_cast<std::int64_t>(seen.messages.size());
+  for (const auto& event : seen.events) {
+    if (event.queue == unknown || event.message == unknown || event.offset < 0) continue;
+    if (event.offset > offsets_max) {
+      changed.add(event.at, seen.processes[event.process], [&] {
+        return place_text(seen.queue(event.queue), event.offset)
+               + " is impossible: fewer messages were sent";
+      });
+      continue;
+    }
+    auto& places = seen_at[static_cast<std::size_t>(event.queue)];
+    const auto index = static_cast<std::size_t>(event.offset);
+    if (places.size() <= index) places.resize(index + 1 + index / 2, unknown);
+    const auto before = std::exchange(places[index], event.message);
+    if (before == unknown || before == event.message) continue;
+    const auto& first = seen.message(before);
+    const auto& second = seen.message(event.message);
+    if (!may_stand_for_another(seen, rules, event, first, second))
+      changed.add(event.at, seen.queue(event.queue).broker, [&] {
+        return place_text(seen.queue(event.queue), event.offset) + " was message "
+               + std::string{first.name} + ", and at " + moment_text(event.at) + " it was message "
+               + std::string{second.name};
+      });
+  }
+  return changed.as("each offset stands for one message");
+}
+
+verdict senders_order_is_kept(const evidence& seen) {
+  finding mixed;
+  // Several senders may share a queue; each has its own order there.
+  std::vector<const message_fate*> newest(seen.queues.size() * seen.of.clients.size(), nullptr);
+  for (const auto& message : seen.messages) { // in the order in which they were sent
+    const auto& sender =
+      std::get<sender_role>(seen.of.clients[static_cast<std::size_t>(message.sender)].does);
+    if (!sender.in_order || !message.is_at_place) continue;
+    auto*& last = newest[static_cast<std::size_t>(message.sender) * seen.queues.size()
+                         + static_cast<std::size_t>(message.queue)];
+    if (last && last->offset > message.offset)
+      mixed.add(message.told_at, seen.processes[message.sender], [&] {
+        return "message " + std::string{message.name} + " lies at "
+               + place_text(seen.queue(message.queue), message.offset) + ", before "
+               + std::string{last->name} + " at " + std::to_string(last->offset)
+               + ", which was sent earlier";
+      });
+    last = &message;
+  }
+  return mixed.as("the order of senders is kept");
+}
+
+verdict commits_are_not_ahead_of_the_log(const evidence& seen) {
+  finding ahead;
+  for (const auto& position : seen.run.end.positions) {
+    const auto& committed = position.committed;
+    const auto queue = std::ranges::find_if(seen.queues, [&](const queue_fate& one) {
+      return one.number == committed.queue && one.broker == committed.broker
+             && one.topic == committed.topic;
+    });
+    if (queue == seen.queues.end() || !queue->is_there || committed.offset <= queue->end) continue;
+    ahead.add(seen.run.healed, position.group, [&] {
+      return position.group + " has committed " + place_text(*queue, committed.offset)
+             + ", and the log ends at " + std::to_string(queue->end);
+    });
+  }
+  return ahead.as("no group has committed more than there is");
+}
+
+verdict all_nodes_know_the_same_topics(const evidence& seen) {
+  const auto difference = topic_difference(seen.of, seen.run.end.topics);
+  verdict result{"all nodes know the same topics", difference.empty(), difference};
+  if (!result.is_kept) result.at = seen.run.healed;
+  return result;
+}
+
+} // namespace cafmq::scenario

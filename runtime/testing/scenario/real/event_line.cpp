@@ -1,0 +1,87 @@
+#include "runtime/testing/scenario/real/event_line.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+#include <vector>
+
+#include "runtime/format/time_text.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// In the order of `happening`.
+constexpr std::array<std::string_view, 22> happening_names{
+  "started", "stopped",      "killed",  "lostPower", "frozen",      "thawed",   "stepDone", "said",
+  "sent",    "acknowledged", "refused", "inDoubt",   "begun",       "consumed", "failed",   "took",
+  "gave",    "leads",        "follows", "standsIn",  "overstepped", "copied"};
+static_assert(happening_names.size() == static_cast<std::size_t>(happening::copied) + 1);
+
+void add_field(std::string& line, std::string_view text) {
+  line += '\t';
+  for (const char c : text)
+    line += c == '\t' || c == '\n' || c == '\r' ? ' ' : c;
+}
+
+std::vector<std::string_view> split(std::string_view line, char at, std::size_t count_max) {
+  std::vector<std::string_view> parts;
+  while (parts.size() + 1 < count_max && line.find(at) != std::string_view::npos) {
+    parts.push_back(line.substr(0, line.find(at)));
+    line.remove_prefix(line.find(at) + 1);
+  }
+  parts.push_back(line);
+  return parts;
+}
+
+template <class Number>
+bool read_number(std::string_view text, Number& number) {
+  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return problem == std::errc{} && end == text.data() + text.size();
+}
+
+} // namespace
+
+std::string event_line(const event& what) {
+  auto line = std::to_string(what.at.count());
+  add_field(line, happening_names[static_cast<std::size_t>(what.what)]);
+  add_field(line, what.message);
+  add_field(line, what.place.topic);
+  add_field(line, what.place.broker);
+  add_field(line, std::to_string(what.place.queue));
+  add_field(line, std::to_string(what.place.offset));
+  add_field(line, what.text);
+  return line += '\n';
+}
+
+std::optional<event> parse_event_line(std::string_view line) {
+  constexpr std::size_t field_count = 8;
+  const auto fields = split(line, '\t', field_count);
+  if (fields.size() != field_count) return std::nullopt;
+  const auto name = std::ranges::find(happening_names, fields[1]);
+  event result;
+  std::int64_t at = 0;
+  if (name == happening_names.end() || !read_number(fields[0], at)
+      || !read_number(fields[5], result.place.queue)
+      || !read_number(fields[6], result.place.offset))
+    return std::nullopt;
+  result.at = story_time{at};
+  result.what = static_cast<happening>(name - happening_names.begin());
+  result.message = fields[2];
+  result.place.topic = fields[3];
+  result.place.broker = fields[4];
+  result.text = fields[7];
+  return result;
+}
+
+std::optional<node_log_line> parse_log_line(std::string_view line) {
+  const auto parts = split(line, ' ', 3);
+  if (parts.size() != 3) return std::nullopt;
+  const auto at = parse_time(parts[0]);
+  const bool is_info = parts[1] == "info";
+  if (!at || (!is_info && parts[1] != "warning" && parts[1] != "error")) return std::nullopt;
+  return node_log_line{*at, (is_info ? "" : std::string{parts[1]} + ": ") + std::string{parts[2]}};
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <sys/types.h>
+
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+/// All connections between the processes of a story lead through here, so that links can be cut,
+/// delayed and made lossy without any rights. Clients know a node by a port of 127.0.0.1; the node
+/// itself listens at the same port of `inner_address`. Needs Linux, where the whole of 127.0.0.0/8
+/// is there.
+///
+/// A cut link holds its bytes and closes nothing, as a pulled cable does. Thread-safe.
+class link_relay {
+public:
+  static constexpr const char* outer_address = "127.0.0.1";
+  static constexpr const char* inner_address = "127.0.0.2";
+
+  /// Throws std::system_error.
+  link_relay();
+  ~link_relay();
+  link_relay(const link_relay&) = delete;
+  link_relay& operator=(const link_relay&) = delete;
+
+  /// A port for this node. Connections are refused until it is open. Throws std::system_error.
+  std::uint16_t reserve(const std::string& node);
+  /// A dead node refuses connections.
+  void open(const std::string& node);
+  void close(const std::string& node);
+  /// Which process has this name now: its connections are told by that. Call it before the process
+  /// connects to anything.
+  void set_process(const std::string& name, pid_t process);
+
+  /// Pre: `what` is a cut, a heal, a delay or a loss.
+  void apply(const step& what);
+
+private:
+  class inside;
+  std::unique_ptr<inside> inside_;
+};
+
+} // namespace cafmq::scenario

@@ -1,0 +1,35 @@
+#include "runtime/testing/scenario/real/link_rules.hpp"
+
+#include <cassert>
+
+namespace cafmq::scenario {
+
+void link_rules::apply(const step& what) {
+  if (what.who.size() < 2) { // all links
+    change(others_, what);
+    for (auto& [ends, link] : known_)
+      change(link, what);
+    return;
+  }
+  const auto& first = what.who[0];
+  const auto& second = what.who[1];
+  change(known_.try_emplace({first, second}, others_).first->second, what);
+  if (!what.one_way) change(known_.try_emplace({second, first}, others_).first->second, what);
+}
+
+link_state link_rules::between(const std::string& from, const std::string& to) const {
+  const auto found = known_.find({from, to});
+  return found == known_.end() ? others_ : found->second;
+}
+
+void link_rules::change(link_state& link, const step& what) const {
+  switch (what.what) {
+    case deed::cut: link.is_cut = true; break;
+    case deed::heal: link = {}; break;
+    case deed::delay: link.delay = what.by; break;
+    case deed::lose: link.lost_percent = what.amount; break;
+    default: assert(false && "a step that is not about links");
+  }
+}
+
+} // namespace cafmq::scenario

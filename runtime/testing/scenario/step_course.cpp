@@ -1,0 +1,116 @@
+#include "runtime/testing/scenario/step_course.hpp"
+
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/story_keys.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// `: broker-a is killed at 1s`
+std::string reason(const step* since) {
+  return since ? " (" + to_text(*since) + " at " + to_text(since->at) + ")" : "";
+}
+
+} // namespace
+
+step_course::step_course(const story& of, std::vector<config_fault>& faults)
+    : of_(of), faults_(faults) {
+  const auto add = [&](const std::string& name) {
+    processes_[name].is = is_there_at_first(of, name) ? state::running : state::dead;
+  };
+  for (const auto& name : of.name_servers)
+    add(name);
+  for (const auto& broker : of.brokers)
+    add(broker.name);
+  for (const auto& controller : controllers_of(of))
+    add(controller);
+  for (const auto& client : of.clients)
+    add(client.name);
+  for (const auto& topic : of.topics)
+    topics_[topic.name];
+}
+
+void step_course::run() {
+  for (std::size_t i = 0; i < of_.steps.size(); ++i) {
+    const auto& what = of_.steps[i];
+    const auto& form = form_of(what.what);
+    const auto path = "steps[" + std::to_string(i) + "]." + std::string{form.key};
+    if (form.of == step_object::topic)
+      follow_topic(what, path);
+    else if (form.of != step_object::groups)
+      follow(what, path);
+  }
+}
+
+std::string step_course::objection(const step& what, const std::string& name, const life& now) {
+  const auto is = [&](const std::string& how, const std::string& advice) {
+    return name + " " + how + " at " + to_text(what.at) + reason(now.since) + "; " + advice;
+  };
+  const bool is_dead = now.is == state::dead;
+  switch (what.what) {
+    case deed::start:
+      if (now.is == state::running) return is("runs already", "stop or kill it before");
+      if (now.is == state::frozen) return is("is frozen", "thaw it instead");
+      break;
+    case deed::stop:
+      if (is_dead) return is("does not run", "start it before");
+      if (now.is == state::frozen) return is("is frozen", "thaw it before, or kill it");
+      break;
+    case deed::kill:
+    case deed::promote:
+      if (is_dead) return is("does not run", "start it before");
+      break;
+    case deed::freeze:
+      if (is_dead) return is("does not run", "start it before");
+      if (now.is == state::frozen) return is("is frozen already", "thaw it before");
+      break;
+    case deed::thaw:
+      if (is_dead) return is("does not run", "start it instead");
+      if (now.is == state::running) return is("is not frozen", "freeze it before");
+      break;
+    case deed::tear_disk:
+    case deed::wipe_disk:
+      if (now.is == state::running || now.is == state::frozen)
+        return is("still runs", "kill it before, because a running process holds its files");
+      break;
+    default: break;
+  }
+  return {};
+}
+
+void step_course::follow(const step& what, const std::string& path) {
+  for (const auto& name : what.who) {
+    auto& now = processes_[name];
+    if (!what.point && now.is != state::unsure)
+      if (auto sentence = objection(what, name, now); !sentence.empty())
+        faults_.push_back({"", path, std::move(sentence), ""});
+    auto next = now.is;
+    switch (what.what) {
+      case deed::start:
+      case deed::thaw: next = state::running; break;
+      case deed::stop:
+      case deed::kill:
+      case deed::power_cut: next = state::dead; break;
+      case deed::freeze: next = state::frozen; break;
+      default: continue; // processes stay as they are
+    }
+    now = {what.point ? state::unsure : next, &what};
+  }
+}
+
+void step_course::follow_topic(const step& what, const std::string& path) {
+  auto [i, is_new] = topics_.try_emplace(what.topic, life{state::dead, nullptr});
+  auto& now = i->second;
+  const bool creates = what.what == deed::create_topic;
+  const auto when = " at " + to_text(what.at) + reason(now.since);
+  if (!what.point && creates && now.is == state::running)
+    faults_.push_back(
+      {"", path, what.topic + " is there already" + when + "; change it, or delete it before", ""});
+  if (!what.point && !creates && now.is == state::dead)
+    faults_.push_back({"", path, what.topic + " is not there" + when + "; create it before", ""});
+  if (what.what == deed::change_topic) return;
+  now = {what.point ? state::unsure : creates ? state::running : state::dead, &what};
+}
+
+} // namespace cafmq::scenario

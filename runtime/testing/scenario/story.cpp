@@ -1,0 +1,90 @@
+#include "runtime/testing/scenario/story.hpp"
+
+#include <algorithm>
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// Links, disks and clocks are there without their process, too.
+bool needs_process(deed what) {
+  return what == deed::stop || what == deed::kill || what == deed::freeze || what == deed::thaw
+         || what == deed::power_cut;
+}
+
+} // namespace
+
+bool is_there_at_first(const story& of, const std::string& process) {
+  for (const auto& one : of.steps)
+    if (std::ranges::find(one.who, process) != one.who.end()) {
+      if (one.what == deed::start) return false;
+      if (needs_process(one.what)) return true;
+    }
+  return true;
+}
+
+std::vector<std::string> controllers_of(const story& of) {
+  std::vector<std::string> names;
+  for (std::int32_t i = 1; i <= of.controllers; ++i)
+    names.push_back("controller-" + std::to_string(i));
+  return names;
+}
+
+const std::string& broker_name_of(const broker_role& broker) {
+  return broker.slave_of.empty() ? broker.name : broker.slave_of;
+}
+
+std::string broker_name_of(const story& of, std::string_view process) {
+  const auto broker = std::ranges::find(of.brokers, process, &broker_role::name);
+  return broker == of.brokers.end() ? std::string{} : broker_name_of(*broker);
+}
+
+std::chrono::milliseconds longest_delay(const story& of) {
+  std::chrono::milliseconds longest{0};
+  for (const auto& client : of.clients)
+    if (const auto* sender = std::get_if<sender_role>(&client.does))
+      longest = std::max(longest, sender->delay);
+  if (longest.count() == 0) return longest;
+  // A slave that takes over goes by its own clock, which may be far behind the master's.
+  const bool may_change = std::ranges::any_of(
+    of.brokers, [](const broker_role& broker) { return !broker.slave_of.empty(); });
+  for (const auto& step : of.steps)
+    if (step.what == deed::move_clock && (step.by.count() < 0 || may_change))
+      longest += std::chrono::abs(step.by);
+  return longest;
+}
+
+std::vector<std::string> broker_names(const story& of) {
+  std::vector<std::string> names;
+  for (const auto& broker : of.brokers)
+    if (broker.slave_of.empty()) names.push_back(broker.name);
+  return names;
+}
+
+std::vector<const broker_role*> members_of(const story& of, std::string_view broker_name) {
+  std::vector<const broker_role*> members;
+  for (const auto& broker : of.brokers)
+    if (broker.name == broker_name)
+      members.insert(members.begin(), &broker);
+    else if (broker.slave_of == broker_name)
+      members.push_back(&broker);
+  return members;
+}
+
+std::vector<std::string> settings_of(const story& of, const broker_role& broker) {
+  auto all = broker.settings;
+  const auto master = std::ranges::find(of.brokers, broker.slave_of, &broker_role::name);
+  if (master == of.brokers.end()) return all;
+  for (const auto& one : master->settings)
+    if (setting(broker.settings, one.substr(0, one.find('='))).empty()) all.push_back(one);
+  return all;
+}
+
+std::string_view setting(const std::vector<std::string>& settings, std::string_view key) {
+  for (const std::string_view one : settings)
+    if (one.starts_with(key) && one.substr(key.size()).starts_with('='))
+      return one.substr(key.size() + 1);
+  return {};
+}
+
+} // namespace cafmq::scenario

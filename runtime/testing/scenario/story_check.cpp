@@ -1,0 +1,329 @@
+#include "runtime/testing/scenario/story_check.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <set>
+
+#include "config/config_reader.hpp"
+#include "config/field_table.hpp"
+#include "config/nearest_name.hpp"
+#include "messages/errors.hpp"
+#include "messages/filter/property_filter.hpp"
+#include "messages/names.hpp"
+#include "runtime/testing/scenario/name_range.hpp"
+#include "runtime/testing/scenario/step_course.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/story_keys.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using name_list = std::vector<std::string>;
+
+bool is_process_name(const std::string& name) {
+  constexpr std::size_t length_max = 100; // it names files, too
+  return !name.empty() && name.size() <= length_max
+         && std::isalnum(static_cast<unsigned char>(name[0]))
+         && std::ranges::all_of(name, [](unsigned char c) {
+              return std::isalnum(c) || c == '-' || c == '_' || c == '.';
+            });
+}
+
+std::string joined(const name_list& of) {
+  std::string text;
+  for (const auto& name : of)
+    text += (text.empty() ? "" : ", ") + name;
+  return text;
+}
+
+class story_checker {
+public:
+  explicit story_checker(const story& of) : of_(of) {}
+
+  std::vector<config_fault> run() {
+    collect_names();
+    if (of_.name_servers.empty())
+      fault("nameServers", "is empty, but brokers and clients need a name server");
+    if (of_.brokers.empty())
+      fault("brokers", R"(has no broker; a story needs one, such as "broker-a": {})");
+    for (const auto& broker : of_.brokers) {
+      check_settings("brokers." + broker.name, broker.settings, {"broker", "store"});
+      check_role("brokers." + broker.name + ".", broker);
+    }
+    for (const auto& topic : of_.topics)
+      check_topic(topic);
+    for (const auto& client : of_.clients)
+      check_client(client);
+    for (std::size_t i = 0; i < of_.steps.size(); ++i)
+      check_step("steps[" + std::to_string(i) + "].", of_.steps[i]);
+    check_expectations();
+    return std::move(faults_);
+  }
+  bool has_wrong_steps() const { return has_wrong_steps_; }
+
+private:
+  void fault(std::string path, std::string sentence, std::string meant = "") {
+    faults_.push_back({"", std::move(path), std::move(sentence), std::move(meant)});
+  }
+
+  /// Says that there is no such thing, and which one is meant, or else which ones there are.
+  void miss(std::string path, const std::string& thing, const std::string& name,
+            const name_list& known) {
+    constexpr std::size_t listed_max = 8;
+    const auto meant = nearest_name(name, known);
+    std::string sentence = "there is no " + thing + " " + name;
+    if (meant.empty() && !known.empty() && known.size() <= listed_max)
+      sentence += "; there is " + joined(known);
+    fault(std::move(path), std::move(sentence), meant);
+  }
+
+  void add_process(const std::string& path, const std::string& name) {
+    if (name.find("..") != std::string::npos)
+      fault(path, "\"" + name + "\" is no range of names; one goes up, such as billing-1..100");
+    else if (!is_process_name(name))
+      fault(path, "the name \"" + name
+                    + "\" must be 1..100 letters, digits or -_. and begin with a letter or digit");
+    else if (name == everything)
+      fault(path, "everything cannot be a name, because \"heal\": \"everything\" means all links");
+    else if (!taken_.insert(name).second)
+      fault(path, "the name " + name + " is taken; each node and each client needs its own");
+    processes_.push_back(name);
+  }
+
+  void collect_names() {
+    for (const auto& name : of_.name_servers)
+      add_process("nameServers", name);
+    for (const auto& broker : of_.brokers) {
+      add_process("brokers." + broker.name, broker.name);
+      brokers_.push_back(broker.name);
+    }
+    disks_ = brokers_;
+    for (const auto& controller : controllers_of(of_)) {
+      add_process("controllers", controller);
+      disks_.push_back(controller);
+    }
+    for (const auto& client : of_.clients) {
+      add_process("clients." + client.name, client.name);
+      if (const auto* member = std::get_if<member_role>(&client.does))
+        groups_.push_back(member->group);
+      else
+        senders_.push_back(client.name);
+    }
+    std::ranges::sort(groups_);
+    groups_.erase(std::unique(groups_.begin(), groups_.end()), groups_.end());
+    for (const auto& topic : of_.topics)
+      topics_.push_back(topic.name);
+    for (const auto& step : of_.steps)
+      if (step.what == deed::create_topic) topics_.push_back(step.topic);
+    for (auto* list : {&processes_, &brokers_, &disks_, &senders_, &topics_})
+      std::ranges::sort(*list);
+  }
+
+  void check_settings(const std::string& path, const name_list& given, const name_list& sections) {
+    settings start;
+    start.sections.insert(sections.begin(), sections.end());
+    start.broker.namesrv_addr = {"127.0.0.1:9876"}; // the stage gives it one
+    name_list overrides;
+    for (const auto& setting : given) {
+      const auto key = setting.substr(0, setting.find('='));
+      name_list known;
+      const config_field* found = nullptr;
+      for (const auto& field : field_table()) {
+        if (std::ranges::find(sections, field.section) == sections.end()) continue;
+        known.emplace_back(field.key);
+        if (field.key == key) found = &field;
+      }
+      if (!found)
+        fault(path + "." + key, "is not a known setting of a " + sections.front(),
+              nearest_name(key, known));
+      else if (!is_setting(key))
+        fault(path + "." + key, "is chosen when the story is played; leave it out");
+      else
+        overrides.push_back(std::string{found->section} + "." + setting);
+    }
+    for (auto& wrong : override_settings(std::move(start), overrides).faults)
+      if (!wrong.path.ends_with(".brokerId")) // which a story chooses itself
+        fault(path + wrong.path.substr(wrong.path.find('.')), wrong.sentence, wrong.meant);
+  }
+
+  /// Whom a broker copies, and what only some of them can be told.
+  void check_role(const std::string& path, const broker_role& broker) {
+    const auto role = setting(broker.settings, "brokerRole");
+    const bool is_slave = !broker.slave_of.empty();
+    if (role == "SLAVE")
+      fault(path + "brokerRole", "is SLAVE, but a slave also names its master; write "
+                                 R"("slaveOf": "broker-a" instead)");
+    else if (!role.empty() && is_slave && of_.controllers == 0)
+      fault(path + "brokerRole", "says when a master answers, and " + broker.name
+                                   + " is always a slave; set it at " + broker.slave_of);
+    if (!is_slave) return;
+    const auto master = std::ranges::find(of_.brokers, broker.slave_of, &broker_role::name);
+    if (master == of_.brokers.end())
+      miss(path + "slaveOf", "broker", broker.slave_of, brokers_);
+    else if (master->name == broker.name)
+      fault(path + "slaveOf", "is the broker itself; name its master");
+    else if (!master->slave_of.empty())
+      fault(path + "slaveOf",
+            master->name + " is a slave itself; name its master, " + master->slave_of);
+    else if (const std::string key = "mappedFileSizeCommitLog";
+             setting(settings_of(of_, broker), key) != setting(master->settings, key))
+      fault(path + key, "differs from that of " + master->name
+                          + ", and a copy has files of the same size; leave it out");
+  }
+
+  void check_topic(const topic_role& topic) {
+    const auto path = "topics." + topic.name;
+    if (const auto named = check_name(topic_name{topic.name}); !named)
+      fault(path, sentence(named.error()));
+    for (const auto& broker : topic.brokers)
+      if (!std::ranges::binary_search(brokers_, broker))
+        miss(path + ".brokers", "broker", broker, brokers_);
+      else if (const auto name = broker_name_of(of_, broker); name != broker)
+        fault(path + ".brokers", broker + " has the topics of its master; name " + name);
+  }
+
+  void check_member(const std::string& path, const member_role& member) {
+    if (const auto named = check_name(group_name{member.group}); !named)
+      fault(path + "group", sentence(named.error()));
+    if (member.pops.count() > 0 && member.broadcasting)
+      fault(path + "pops", "shares messages, and a broadcasting member gets all; leave out one");
+    if (member.filter.empty()) return;
+    if (member.tags != "*") fault(path + "filter", "decides alone; leave out tags");
+    if (const auto read = property_filter::parse(member.filter); !read)
+      fault(path + "filter", sentence(read.error()));
+  }
+
+  void check_client(const client_role& client) {
+    const auto path = "clients." + client.name + ".";
+    const auto* member = std::get_if<member_role>(&client.does);
+    const auto& topic = member ? member->topic : std::get<sender_role>(client.does).topic;
+    if (!std::ranges::binary_search(topics_, topic))
+      miss(path + (member ? "consumes" : "sends"), "topic", topic, topics_);
+    if (member) {
+      check_member(path, *member);
+    } else if (const auto& asker = std::get<sender_role>(client.does);
+               asker.asks.count() > 0
+               && (asker.batch > 1 || asker.in_order || asker.transactions
+                   || asker.delay.count() > 0)) {
+      fault(path + "asks", "is for messages that are sent one by one, at once, and have no order; "
+                           "leave out batch, inOrder, transactions and delay");
+    } else if (const auto& sender = std::get<sender_role>(client.does);
+               sender.delay.count() > 0 && (sender.batch > 1 || sender.in_order)) {
+      fault(path + "delay",
+            "is for messages that are sent one by one, and have no order; leave out batch and "
+            "inOrder");
+    } else if (sender.transactions
+               && (sender.batch > 1 || sender.in_order || sender.delay.count() > 0)) {
+      fault(path + "transactions",
+            "are for messages that are sent one by one, at once, and have no order; leave out "
+            "batch, inOrder and delay");
+    } else if (std::ranges::binary_search(groups_, client.name)) {
+      fault("clients." + client.name,
+            "has the name of a group, so an expectation could mean both; give it another name");
+    }
+    check_settings(path + "settings", client.settings, {"client"});
+  }
+
+  void check_step(const std::string& path, const step& what) {
+    const auto faults_before = faults_.size();
+    const auto& form = form_of(what.what);
+    const auto key = path + std::string{form.key};
+    if (what.at > of_.lasts)
+      fault(path + (what.point ? "from" : "at"),
+            to_text(what.at) + " is after the end of the story; it lasts " + to_text(of_.lasts));
+    if (what.point && !std::ranges::binary_search(brokers_, what.point->broker))
+      miss(path + "at", "broker", what.point->broker, brokers_);
+    const bool of_processes = form.of != step_object::brokers && form.of != step_object::disks;
+    const auto& known = form.of == step_object::groups    ? groups_
+                        : of_processes                    ? processes_
+                        : form.of == step_object::brokers ? brokers_
+                                                          : disks_;
+    name_list missing;
+    for (const auto& name : what.who)
+      if (!std::ranges::binary_search(known, name)) missing.push_back(name);
+    for (const auto& range : as_ranges(missing)) { // a wrong range is one fault
+      const auto name = names_in(range).front();
+      if (form.of == step_object::groups)
+        miss(key, "group", name, known);
+      else if (of_processes)
+        miss_process(key, name);
+      else
+        miss(key, "broker", name, known);
+    }
+    if (form.of == step_object::links) {
+      if (!what.who.empty() && (what.who.size() != 2 || what.who[0] == what.who[1]))
+        fault(key,
+              R"(needs the two ends of a link, such as ["shop", "broker-a"], or "everything")");
+    } else if (form.of == step_object::topic) {
+      if (const auto named = check_name(topic_name{what.topic}); !named)
+        fault(key, sentence(named.error()));
+      else if (!std::ranges::binary_search(topics_, what.topic))
+        miss(key, "topic", what.topic, topics_);
+    } else if (what.who.empty()) {
+      fault(key, "names nobody");
+    } else if (what.what == deed::promote && of_.controllers == 0) {
+      fault(key, "needs controllers, which decide who is the master; add \"controllers\": 3");
+    }
+    has_wrong_steps_ |= faults_.size() > faults_before;
+  }
+
+  void miss_process(const std::string& key, const std::string& name) {
+    name_list members;
+    for (const auto& client : of_.clients)
+      if (const auto* member = std::get_if<member_role>(&client.does); member)
+        if (member->group == name) members.push_back(client.name);
+    if (members.empty()) return miss(key, "process", name, processes_);
+    fault(key, name + " is a group; name its members: " + and_joined(members));
+  }
+
+  void check_expectations() {
+    name_list known = groups_;
+    known.insert(known.end(), senders_.begin(), senders_.end());
+    const auto check_one = [&](const std::string& name, const name_list& of) {
+      if (std::ranges::binary_search(of, name)) return;
+      for (const auto& client : of_.clients)
+        if (const auto* member = std::get_if<member_role>(&client.does); member)
+          if (client.name == name)
+            return fault("expect." + name, "is a member of a group; what is expected of all its "
+                                           "members together stands at "
+                                             + member->group);
+      miss("expect." + name, "group or sending client", name, known);
+    };
+    for (const auto& group : of_.groups)
+      check_one(group.group, groups_);
+    for (const auto& sender : of_.senders)
+      check_one(sender.client, senders_);
+  }
+
+  const story& of_;
+  std::vector<config_fault> faults_;
+  std::set<std::string> taken_;
+  /// Sorted, since a range makes many.
+  name_list processes_, brokers_, disks_, senders_, groups_, topics_;
+  bool has_wrong_steps_ = false;
+};
+
+} // namespace
+
+std::vector<config_fault> check(const story& of) {
+  story_checker checker{of};
+  auto faults = checker.run();
+  if (!checker.has_wrong_steps()) step_course{of, faults}.run();
+  return faults;
+}
+
+std::vector<config_fault> check_names(const story& of) { return story_checker{of}.run(); }
+
+story without_senseless_steps(story of) {
+  while (true) {
+    std::vector<config_fault> faults;
+    step_course{of, faults}.run();
+    if (faults.empty()) return of;
+    const auto index = std::stol(faults.front().path.substr(std::string_view{"steps["}.size()));
+    of.steps.erase(of.steps.begin() + index);
+  }
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,191 @@
+#include "runtime/testing/scenario/story_keys.hpp"
+
+#include <algorithm>
+#include <cassert>
+#include <charconv>
+
+#include "actors/broker/dispatch/topic_table.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto required = story_key::need::required;
+constexpr auto optional = story_key::need::optional;
+constexpr std::int64_t int32_max = INT32_MAX;
+constexpr std::int64_t controllers_max = 9;
+
+struct duration_unit {
+  std::string_view name;
+  std::int64_t microseconds;
+};
+constexpr duration_unit duration_units[] = {
+  {"h", 3'600'000'000}, {"m", 60'000'000}, {"s", 1'000'000}, {"ms", 1'000}, {"us", 1}};
+constexpr std::int64_t duration_max = 100'000 * duration_units[0].microseconds;
+
+} // namespace
+
+bool is_setting(std::string_view key) {
+  constexpr std::string_view chosen[] = {
+    "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "bindAddress", "listenPort",
+    "namesrvAddr", "controllerAddr", "storePathRootDir",
+    // Of RocketMQ's protocol, which nobody speaks there.
+    "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "protocol", "accessKey",
+    "secretKey", "useTLS", "tlsTrustCertPath", "usersFile"}; // of the console
+  return std::find(std::begin(chosen), std::end(chosen), key) == std::end(chosen);
+}
+
+std::vector<story_key> keys_of(story& of) {
+  return {{"says", &of.says},
+          {"nameServers", &of.name_servers},
+          {"controllers", &of.controllers, optional, 0, controllers_max},
+          {"lasts", &of.lasts, optional, 1'000, duration_max}};
+}
+
+std::vector<story_key> keys_of(broker_role& of) { return {{"slaveOf", &of.slave_of}}; }
+
+std::vector<story_key> keys_of(topic_role& of) {
+  return {{"queues", &of.queues, optional, 1, topic_queues_max}, {"brokers", &of.brokers}};
+}
+
+std::vector<story_key> keys_of(sender_role& of) {
+  return {{"sends", &of.topic, required},
+          {"every", &of.every, optional, 1},
+          {"messages", &of.messages},
+          {"batch", &of.batch, optional, 1, 10'000},
+          {"size", &of.body_bytes, optional, 0, int32_max},
+          {"delay", &of.delay},
+          {"transactions", &of.transactions},
+          {"numbered", &of.numbered},
+          {"asks", &of.asks},
+          {"inOrder", &of.in_order}};
+}
+
+std::vector<story_key> keys_of(member_role& of) {
+  return {{"consumes", &of.topic, required},
+          {"group", &of.group, required},
+          {"tags", &of.tags},
+          {"takes", &of.takes},
+          {"inOrder", &of.in_order},
+          {"broadcasting", &of.broadcasting},
+          {"failsEvery", &of.fails_every, optional, 0, int32_max},
+          {"filter", &of.filter},
+          {"pops", &of.pops}};
+}
+
+std::vector<story_key> keys_of(client_role& of) {
+  auto keys = std::visit([](auto& role) { return keys_of(role); }, of.does);
+  keys.push_back({"settings", setting_list{&of.settings}});
+  return keys;
+}
+
+std::vector<story_key> keys_of(group_expectation& of) {
+  return {{"everything", &of.everything},
+          {"inOrder", &of.in_order},
+          {"repeatsAtMost", &of.repeats_max},
+          {"within", &of.within},
+          {"lagAtMost", &of.lag_max}};
+}
+
+std::vector<story_key> keys_of(sender_expectation& of) {
+  return {{"failedSendsAtMost", &of.failed_max},
+          {"uncopiedSendsAtMost", &of.uncopied_max},
+          {"pauseAtMost", &of.pause_max}};
+}
+
+const std::vector<step_form>& step_forms() {
+  using object = step_object;
+  static const std::vector<step_form> forms{
+    {deed::start, "start", object::processes, "", "{who} {is} started"},
+    {deed::stop, "stop", object::processes, "", "{who} {is} stopped"},
+    {deed::kill, "kill", object::processes, "", "{who} {is} killed"},
+    {deed::freeze, "freeze", object::processes, "", "{who} {is} frozen"},
+    {deed::thaw, "thaw", object::processes, "", "{who} {is} thawed"},
+    {deed::power_cut, "powerCut", object::disks, "", "the power of {who} is cut"},
+    {deed::cut, "cut", object::links, "", "{who} {is} cut"},
+    {deed::heal, "heal", object::links, "", "{who} {is} healed"},
+    {deed::delay, "delay", object::links, "by", "{who} {is} delayed by {amount}"},
+    {deed::lose, "lose", object::links, "percent", "{who} {is} losing {amount} of the packets"},
+    {deed::fill_disk, "fillDisk", object::disks, "", "the disk of {who} is full"},
+    {deed::free_disk, "freeDisk", object::disks, "", "the disk of {who} has room again"},
+    {deed::slow_disk, "slowDisk", object::disks, "by", "each sync of {who} takes {amount} more"},
+    {deed::tear_disk, "tearDisk", object::brokers, "bytes",
+     "the log of {who} loses its last {amount}"},
+    {deed::damage_disk, "damageDisk", object::brokers, "messages",
+     "the disk of {who} damages {amount}"},
+    {deed::wipe_disk, "wipeDisk", object::disks, "", "the disk of {who} is wiped"},
+    {deed::move_clock, "moveClock", object::processes, "by",
+     "the clock of {who} jumps by {amount}"},
+    {deed::promote, "promote", object::brokers, "", "{who} is promoted"},
+    {deed::replay, "replay", object::groups, "", "{who} {is} moved back to the first messages"},
+    {deed::create_topic, "createTopic", object::topic, "queues", "{who} is created with {amount}"},
+    {deed::change_topic, "changeTopic", object::topic, "queues", "{who} gets {amount}"},
+    {deed::delete_topic, "deleteTopic", object::topic, "", "{who} is deleted"},
+  };
+  return forms;
+}
+
+const step_form& form_of(deed what) {
+  const auto& form = step_forms().at(static_cast<std::size_t>(what));
+  assert(form.what == what);
+  return form;
+}
+
+std::vector<story_key> keys_of(step& of) {
+  const auto& form = form_of(of.what);
+  std::vector<story_key> keys;
+  if (form.of == step_object::links) keys.push_back({"oneWay", &of.one_way});
+  if (form.amount == "by")
+    keys.push_back({"by", &of.by, required, of.what == deed::move_clock ? -duration_max : 0});
+  else if (form.amount == "queues")
+    keys.push_back({"queues", &of.queues, required, 1, topic_queues_max});
+  else if (form.amount == "percent")
+    keys.push_back({"percent", &of.amount, required, 0, 100});
+  else if (form.amount == "bytes")
+    keys.push_back({"bytes", &of.amount, optional, 1}); // without it the seed draws
+  else if (!form.amount.empty())
+    keys.push_back({form.amount, &of.amount, required, 1});
+  return keys;
+}
+
+const std::vector<moment_name>& moment_names() {
+  static const std::vector<moment_name> names{{log_moment::before_append, "before append"},
+                                              {log_moment::after_append, "after append"},
+                                              {log_moment::after_sync, "after sync"},
+                                              {log_moment::after_answer, "after answer"},
+                                              {log_moment::before_offsets, "before offsets"}};
+  return names;
+}
+
+std::string to_text(const log_point& point) {
+  const auto& [what, name] = moment_names().at(static_cast<std::size_t>(point.what));
+  assert(what == point.what);
+  return std::string{name} + " on " + point.broker;
+}
+
+std::string to_text(story_time time) {
+  if (time == 0us) return "0s";
+  for (const auto& [name, microseconds] : duration_units)
+    if (time.count() % microseconds == 0)
+      return std::to_string(time.count() / microseconds) + std::string{name};
+  return {}; // not reached: each time is a number of microseconds
+}
+
+std::optional<story_time> parse_duration(std::string_view text) {
+  std::int64_t number = 0;
+  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (problem != std::errc{}) return std::nullopt;
+  const std::string_view unit{end, static_cast<std::size_t>(text.data() + text.size() - end)};
+  for (const auto& [name, microseconds] : duration_units)
+    if (unit == name) {
+      const auto most = duration_max / microseconds;
+      if (number < -most || number > most) return std::nullopt;
+      return story_time{number * microseconds};
+    }
+  return std::nullopt;
+}
+
+} // namespace cafmq::scenario

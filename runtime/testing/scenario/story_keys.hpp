@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+/// Settings of a process: an object of configuration keys in the file, `key=value` in the story.
+struct setting_list {
+  std::vector<std::string>* values;
+};
+
+/// Whether a story may set this configuration key. The others are chosen when it is played, because
+/// processes must find each other.
+bool is_setting(std::string_view key);
+
+/// A key of a scenario file and the member that holds its value. The lists of these drive reading
+/// and writing, so a key exists in both or in none.
+struct story_key {
+  using place =
+    std::variant<bool*, std::int32_t*, std::int64_t*, std::optional<std::int64_t>*, std::string*,
+                 std::vector<std::string>*, story_time*, std::chrono::milliseconds*,
+                 std::optional<std::chrono::milliseconds>*, setting_list>;
+  enum class need : std::uint8_t { optional, required };
+
+  std::string_view name;
+  place value;
+  need needs = need::optional;
+  std::int64_t min = 0; ///< durations: in microseconds
+  std::int64_t max = INT64_MAX;
+};
+
+/// Keys of a story that hold other named things, and are read and written apart.
+inline constexpr std::string_view story_parts[] = {"brokers", "topics", "clients", "steps",
+                                                   "expect"};
+
+std::vector<story_key> keys_of(story& of);
+std::vector<story_key> keys_of(broker_role& of); ///< beside its settings
+std::vector<story_key> keys_of(topic_role& of);
+std::vector<story_key> keys_of(sender_role& of);
+std::vector<story_key> keys_of(member_role& of);
+std::vector<story_key> keys_of(client_role& of); ///< of what it does, and its settings
+std::vector<story_key> keys_of(group_expectation& of);
+std::vector<story_key> keys_of(sender_expectation& of);
+
+/// In place of the two ends of a link: all links.
+inline constexpr std::string_view everything = "everything";
+
+/// What a step is about.
+enum class step_object : std::uint8_t {
+  processes,
+  brokers,
+  disks, ///< of brokers and controllers
+  links,
+  groups,
+  topic,
+};
+
+/// How a deed looks in a file, and in words.
+struct step_form {
+  deed what;
+  std::string_view key; ///< `kill`
+  step_object of;
+  std::string_view amount; ///< the key of a number or a duration that it needs; empty: none
+  std::string_view words;  ///< `{who} {is} killed`
+};
+
+/// Every deed, in the order of `deed`.
+const std::vector<step_form>& step_forms();
+const step_form& form_of(deed what);
+/// The keys of such a step beside the deed itself, `at` and `from`.
+std::vector<story_key> keys_of(step& of);
+
+struct moment_name {
+  log_moment what;
+  std::string_view name; ///< `after append`
+};
+const std::vector<moment_name>& moment_names();
+
+/// `after append on broker-a`
+std::string to_text(const log_point& point);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,62 @@
+#include "runtime/testing/scenario/story_message.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <system_error>
+
+#include "messages/delay.hpp"
+#include "messages/message.hpp"
+
+namespace cafmq::scenario {
+
+std::string message_body(const std::string& sender, std::int64_t number, std::int32_t bytes) {
+  auto body = sender + " " + std::to_string(number);
+  if (const auto size = static_cast<std::size_t>(bytes); size > body.size() + 1)
+    (body += ' ').resize(size, '.');
+  return body;
+}
+
+message message_for(const std::string& sender, const sender_role& role, std::int64_t number) {
+  message one{{role.topic}, message_body(sender, number, role.body_bytes)};
+  if (role.delay.count() > 0) {
+    const auto [name, value] = delay_property(role.delay);
+    one.set(name, value);
+  }
+  if (role.numbered) one.set("number", std::to_string(number));
+  return one;
+}
+
+std::pair<std::string_view, std::string> delay_property(std::chrono::milliseconds delay) {
+  const delay_levels levels;
+  for (std::int32_t level = 1; level <= levels.count(); ++level)
+    if (levels.delay(level) == delay) return {property::delay, std::to_string(level)};
+  return {property::delay_milliseconds, std::to_string(delay.count())};
+}
+
+transaction_state end_of(std::int64_t number) {
+  return number % 5 == 4 ? transaction_state::rollback : transaction_state::commit;
+}
+
+std::string answer_for(const std::string& message) { return "about " + message; }
+
+bool is_forgotten(std::int64_t number) { return number % 7 == 6; }
+
+std::string message_of(std::string_view body) {
+  body = body.substr(0, body.find('\n'));
+  const auto blank = body.find(' ');
+  if (blank == 0 || blank == std::string_view::npos) return {};
+  const auto end = std::min(body.find(' ', blank + 1), body.size());
+  std::int64_t number = 0;
+  const auto read = std::from_chars(body.data() + blank + 1, body.data() + end, number);
+  if (read.ec != std::errc{} || read.ptr != body.data() + end) return {};
+  return std::string{body.substr(0, end)};
+}
+
+std::int64_t number_of(std::string_view message) {
+  const auto digits = message.substr(message.rfind(' ') + 1);
+  std::int64_t number = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  return number;
+}
+
+} // namespace cafmq::scenario

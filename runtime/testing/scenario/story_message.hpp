@@ -1,0 +1,35 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "messages/message.hpp"
+#include "messages/transactions.hpp"
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+// How the messages of a story are told apart: each begins with its sender and its number.
+
+/// The body of a sender's message: `shop 17`, filled up to `bytes` if it is shorter.
+std::string message_body(const std::string& sender, std::int64_t number, std::int32_t bytes);
+/// A sender's message, as its role says.
+message message_for(const std::string& sender, const sender_role& role, std::int64_t number);
+/// The property that delays a message: a level where there is one of this time. Broker settings may
+/// say otherwise.
+std::pair<std::string_view, std::string> delay_property(std::chrono::milliseconds delay);
+/// How the transaction of a message ends: every fifth is rolled back.
+transaction_state end_of(std::int64_t number);
+/// What a consumer answers to the question `message`.
+std::string answer_for(const std::string& message);
+/// Whether the sender forgets to say so: every seventh time. Then its broker asks.
+bool is_forgotten(std::int64_t number);
+/// The message that a body is of: `shop 17`; empty: it begins otherwise.
+std::string message_of(std::string_view body);
+/// The number in it; 0: there is none.
+std::int64_t number_of(std::string_view message);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,254 @@
+#include "runtime/testing/scenario/virtual/cluster_look.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "actors/rules/name_rules.hpp"
+#include "messages/batch_messages.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using simulation::deterministic_system;
+using namespace std::chrono_literals;
+
+constexpr auto answer_limit = 3s;
+
+message_place place_of(const std::string& broker, const local_queue& queue, queue_offset offset) {
+  return {queue.topic.value, broker, queue.id.value, offset.value};
+}
+
+bool is_of_users(const topic_name& topic, const std::string& broker) {
+  return !is_system_topic(topic, {broker_config{}.broker_cluster_name}, {broker})
+         && !is_retry_topic(topic) && !is_dead_letter_topic(topic);
+}
+
+std::vector<topic_config> topics_of(deterministic_system& system, const broker_handle& broker,
+                                    const std::string& name) {
+  auto configs = system.await<topic_configs>(broker, get_topic_configs{}, answer_limit);
+  if (!configs) return {};
+  std::erase_if(configs->topics, [&](const auto& one) { return !is_of_users(one.topic, name); });
+  return std::move(configs->topics);
+}
+
+std::vector<group_summary> groups_of(deterministic_system& system, const broker_handle& broker) {
+  auto list = system.await<group_list>(broker, list_groups{}, answer_limit);
+  if (!list) return {};
+  std::erase_if(list->groups, [](const auto& one) { return !one.consumers; });
+  return std::move(list->groups);
+}
+
+/// Every message of a queue, with a place for each that is damaged.
+void add_messages(deterministic_system& system, const broker_handle& broker,
+                  const std::string& name, const local_queue& queue, const queue_bounds& bounds,
+                  std::vector<stored_message>& found) {
+  pull_messages pull;
+  pull.group = {std::string{tools_group}};
+  pull.client = {"the end of the story"};
+  pull.topic = queue.topic;
+  pull.queue = queue.id;
+  pull.count_max = pull_count_limit;
+  pull.bytes_max = pull_bytes_limit;
+  auto next = bounds.min;
+  const auto pass_damaged = [&](queue_offset to) {
+    for (; next < to; next = next + 1)
+      found.push_back({place_of(name, queue, next), {}});
+  };
+  for (pull.from = bounds.min; pull.from < bounds.max;) {
+    const auto answer = system.await<pulled_messages>(broker, pull, answer_limit);
+    if (!answer || answer->next <= pull.from) break;
+    const auto records = answer->records.span();
+    for (auto rest = records; !rest.empty();) {
+      const auto checked = check_record(rest);
+      if (checked.kind != record_kind::valid) break;
+      pass_damaged(checked.record.offset);
+      const auto at = static_cast<std::uint32_t>(rest.data() - records.data());
+      const received_message message{answer->records, at, nullptr}; // unpacks large bodies
+      found.push_back({place_of(name, queue, next), message_of(message.body())});
+      next = next + 1;
+      rest = rest.subspan(static_cast<std::size_t>(checked.size));
+    }
+    pass_damaged(answer->next);
+    pull.from = answer->next;
+  }
+}
+
+std::string text_of(const std::string& broker, const local_queue& queue) {
+  return queue.topic.value + " " + broker + "/" + std::to_string(queue.id.value);
+}
+
+} // namespace
+
+std::optional<broker_status> status_of(deterministic_system& system, const broker_handle& broker) {
+  auto status = system.await<broker_status>(broker, get_broker_status{}, answer_limit);
+  return status ? std::optional{std::move(*status)} : std::nullopt;
+}
+
+std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
+                            const std::string& name) {
+  if (!slave) return name + " does not answer";
+  if (slave->replication.duty != broker_duty::following)
+    return name + " is not a slave yet, but " + name_of(slave->replication.duty);
+  const auto behind = master.store.log_max - slave->store.log_max;
+  if (behind != 0) return name + " is " + std::to_string(behind) + " bytes behind its master";
+  if (slave->store.problems.empty() != master.store.problems.empty())
+    return name + " and its master have not given each other yet what a disk has damaged";
+  const auto& copies = master.replication.copies;
+  const bool is_known = std::ranges::any_of(copies, [&](const copy_status& one) {
+    return one.member == slave->replication.member && one.is_in_sync;
+  });
+  return is_known ? "" : name + " does not count as in sync with its master yet";
+}
+
+std::string unfinished_group(deterministic_system& system, const broker_handle& broker,
+                             const std::string& name, const story& of) {
+  // First, since they may come while the groups are asked.
+  const auto status = status_of(system, broker);
+  if (!status) return name + " does not answer";
+  if (status->delayed > 0)
+    return std::to_string(status->delayed) + " messages wait on " + name + " for their time";
+  if (status->transactions > 0)
+    return std::to_string(status->transactions) + " transactions are open on " + name;
+  std::set<std::pair<std::string, std::string>> groups;
+  for (const auto& client : of.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does);
+        member && !member->broadcasting) {
+      groups.emplace(member->group, member->topic);
+      groups.emplace(member->group, retry_topic_of({member->group}).value);
+    }
+  for (const auto& [group, topic] : groups) {
+    const auto stats = system.await<topic_stats>(broker, get_topic_stats{{topic}}, answer_limit);
+    if (!stats && code_of(stats.error()) == errc::topic_not_exist) continue;
+    const auto now =
+      system.await<group_description>(broker, describe_group{{group}, true}, answer_limit);
+    if (!stats || !now)
+      return name + " does not describe group " + group + ": "
+             + sentence(stats ? now.error() : stats.error());
+    for (const auto& [id, bounds] : stats->queues) {
+      const local_queue queue{{topic}, id};
+      const auto known = std::find_if(now->queues.begin(), now->queues.end(),
+                                      [&](const auto& one) { return one.queue == queue; });
+      const auto lag = known != now->queues.end() ? known->lag() : bounds.max - bounds.min;
+      if (lag > 0)
+        return "group " + group + " has " + std::to_string(lag) + " messages to consume in queue "
+               + std::to_string(id.value) + " of topic " + topic + " on " + name;
+    }
+  }
+  return {};
+}
+
+std::string unfinished_member(deterministic_system& system, const consumer_handle& member,
+                              const std::string& name, const broker_handle& broker,
+                              const std::string& broker_name, const std::string& topic) {
+  const auto stats = system.await<topic_stats>(broker, get_topic_stats{{topic}}, answer_limit);
+  if (!stats) return {}; // deleted
+  const auto now = system.await<consumer_status>(member, get_consumer_status{}, answer_limit);
+  if (!now) return name + " does not answer";
+  for (const auto& [id, bounds] : stats->queues) {
+    if (bounds.max == bounds.min) continue;
+    const message_queue queue{{topic}, {broker_name}, id};
+    const auto known = std::ranges::find(now->queues, queue, &consumed_queue::queue);
+    if (known == now->queues.end() || known->committable < bounds.max || known->messages > 0)
+      return name + " has messages to consume in queue " + std::to_string(id.value) + " of topic "
+             + topic + " on " + broker_name;
+  }
+  return {};
+}
+
+std::string untold_topic(deterministic_system& system, const name_server_handle& server,
+                         const std::string& name, const broker_handle& broker,
+                         const std::string& broker_name) {
+  std::map<std::string, std::int32_t> told;
+  if (const auto all = system.await<topic_overview>(server, describe_topics{}, answer_limit))
+    for (const auto& topic : all->topics)
+      for (const auto& queues : topic.queues)
+        if (queues.broker.value == broker_name && is_of_users(topic.topic, broker_name))
+          told[topic.topic.value] = queues.write_queues;
+  std::map<std::string, std::int32_t> there;
+  for (const auto& topic : topics_of(system, broker, broker_name))
+    there[topic.topic.value] = topic.write_queues;
+  return told == there ? "" : name + " does not know yet what topics " + broker_name + " has";
+}
+
+void look_at(deterministic_system& system, const broker_handle& broker, const std::string& name,
+             last_look& result) {
+  broker_topics table{name, {}};
+  for (const auto& topic : topics_of(system, broker, name)) {
+    table.topics.push_back({topic.topic.value, topic.write_queues, {}});
+    const auto stats =
+      system.await<topic_stats>(broker, get_topic_stats{topic.topic}, answer_limit);
+    if (!stats) continue;
+    for (const auto& [id, bounds] : stats->queues) {
+      const local_queue queue{topic.topic, id};
+      result.queues.push_back({place_of(name, queue, bounds.min), bounds.max.value});
+      add_messages(system, broker, name, queue, bounds, result.messages);
+    }
+  }
+  result.topics.push_back(std::move(table));
+  for (const auto& group : groups_of(system, broker)) {
+    const auto now =
+      system.await<group_description>(broker, describe_group{group.group}, answer_limit);
+    if (!now) continue;
+    for (const auto& queue : now->queues)
+      if (queue.committed != no_offset)
+        result.positions.push_back(
+          {group.group.value, place_of(name, queue.queue, queue.committed)});
+  }
+}
+
+void look_at(deterministic_system& system, const name_server_handle& server,
+             const std::string& name, last_look& result) {
+  const auto told = system.await<topic_overview>(server, describe_topics{}, answer_limit);
+  if (!told) return;
+  broker_topics table{name, {}};
+  for (const auto& topic : told->topics)
+    for (const auto& queues : topic.queues)
+      if (is_of_users(topic.topic, queues.broker.value))
+        table.topics.push_back({topic.topic.value, queues.write_queues, {queues.broker.value}});
+  result.topics.push_back(std::move(table));
+}
+
+std::string description_of(deterministic_system& system, const broker_handle& broker,
+                           const std::string& name) {
+  std::string result = name + "\n";
+  for (const auto& topic : topics_of(system, broker, name)) {
+    const auto stats =
+      system.await<topic_stats>(broker, get_topic_stats{topic.topic}, answer_limit);
+    if (!stats) continue;
+    for (const auto& [id, bounds] : stats->queues)
+      result += "  queue " + text_of(name, {topic.topic, id}) + ": offsets "
+                + std::to_string(bounds.min.value) + " to " + std::to_string(bounds.max.value)
+                + "\n";
+  }
+  for (const auto& group : groups_of(system, broker)) {
+    const auto now =
+      system.await<group_description>(broker, describe_group{group.group}, answer_limit);
+    if (!now) continue;
+    result +=
+      "  group " + group.group.value + ", " + std::to_string(now->members.size()) + " members\n";
+    for (const auto& queue : now->queues)
+      result += "    " + text_of(name, queue.queue) + ": committed "
+                + (queue.committed == no_offset ? "nothing" : std::to_string(queue.committed.value))
+                + ", lag " + std::to_string(queue.lag()) + ", owner "
+                + (queue.owner.value.empty() ? "nobody" : queue.owner.value) + "\n";
+  }
+  return result;
+}
+
+std::string description_of(deterministic_system& system, const consumer_handle& consumer,
+                           const std::string& name) {
+  const auto now = system.await<consumer_status>(consumer, get_consumer_status{}, answer_limit);
+  if (!now) return name + " does not answer\n";
+  std::string result = name + (now->problem.empty() ? "" : ": " + now->problem) + "\n";
+  for (const auto& one : now->queues)
+    result += "  " + text_of(one.queue.broker.value, {one.queue.topic, one.queue.id})
+              + ": next offset " + std::to_string(one.next.value) + ", "
+              + std::to_string(one.messages) + " messages fetched and not finished"
+              + (one.running ? "" : ", not running") + "\n";
+  return result;
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "messages/client_consuming.hpp"
+#include "runtime/testing/scenario/chronicle.hpp"
+#include "runtime/testing/simulation/deterministic_system.hpp"
+
+namespace cafmq::scenario {
+
+// What the processes of a virtual cluster say when they are asked. Time may pass meanwhile.
+
+/// What a broker says of itself; nullopt: it does not answer.
+std::optional<broker_status> status_of(simulation::deterministic_system& system,
+                                       const broker_handle& broker);
+/// What a slave lacks of what its master has, in a sentence; empty: nothing.
+std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
+                            const std::string& name);
+
+/// Which group of the story has messages to consume on this broker, in a sentence; empty: none.
+std::string unfinished_group(simulation::deterministic_system& system, const broker_handle& broker,
+                             const std::string& name, const story& of);
+
+/// The same for a member that gets everything for itself, which no broker keeps count of.
+std::string unfinished_member(simulation::deterministic_system& system,
+                              const consumer_handle& member, const std::string& name,
+                              const broker_handle& broker, const std::string& broker_name,
+                              const std::string& topic);
+/// What a name server does not know yet of a broker's topics, in a sentence; empty: nothing.
+std::string untold_topic(simulation::deterministic_system& system, const name_server_handle& server,
+                         const std::string& name, const broker_handle& broker,
+                         const std::string& broker_name);
+
+/// Adds everything that a broker holds.
+void look_at(simulation::deterministic_system& system, const broker_handle& broker,
+             const std::string& name, last_look& result);
+/// Adds what a name server tells of topics.
+void look_at(simulation::deterministic_system& system, const name_server_handle& server,
+             const std::string& name, last_look& result);
+
+/// What a broker, its queues and its groups hold, for people.
+std::string description_of(simulation::deterministic_system& system, const broker_handle& broker,
+                           const std::string& name);
+/// The same of a consumer.
+std::string description_of(simulation::deterministic_system& system,
+                           const consumer_handle& consumer, const std::string& name);
+
+} // namespace cafmq::scenario

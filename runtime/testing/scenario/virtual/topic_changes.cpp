@@ -1,0 +1,113 @@
+#include "runtime/testing/scenario/virtual/topic_changes.hpp"
+
+#include <utility>
+
+#include "messages/admin.hpp"
+#include "messages/names.hpp"
+#include "runtime/admin/unread_queues.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A change is answered when the slaves know of it, too, or are given up.
+constexpr auto change_limit = 3s;
+
+/// Time stops at the answer: what happens then belongs to the topic as it is now.
+template <class Reply, class Request>
+caf::expected<Reply> answer_to(simulation::deterministic_system& system,
+                               const broker_handle& broker, Request request) {
+  const auto answer = system.request<Reply>(broker, std::move(request));
+  system.advance_until([&] { return answer.done(); }, change_limit);
+  return answer.get();
+}
+
+} // namespace
+
+caf::error topic_changes::set_queues(const std::string& broker, topic_config config) {
+  const auto master = master_of_(broker);
+  if (master.empty())
+    return make_error(errc::broker_not_exist, "nobody is the master of " + broker);
+  auto done = answer_to<topic_changed>(cluster_.system, cluster_.broker(master),
+                                       update_topic{std::move(config), false});
+  return done ? caf::error{} : done.error();
+}
+
+caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
+                              const std::string& broker, reach how) {
+  topic_config config;
+  config.topic = {topic};
+  config.read_queues = config.write_queues = queues;
+  if (how == reach::cluster) config.attributes[whole_cluster_attribute] = "true";
+  return set_queues(broker, std::move(config));
+}
+
+caf::error topic_changes::carry_out(const step& what, const std::vector<std::string>& brokers) {
+  std::erase_if(shrinking_, [&](const shrinking_topic& one) { return one.name == what.topic; });
+  for (const auto& broker : brokers) {
+    const auto master = master_of_(broker);
+    if (master.empty()) continue;
+    const auto handle = cluster_.broker(master);
+    if (what.what == deed::delete_topic) {
+      auto done = answer_to<topic_deleted>(cluster_.system, handle, delete_topic{{what.topic}});
+      if (!done && code_of(done.error()) != errc::topic_not_exist) return done.error();
+      continue;
+    }
+    const auto known = cluster_.system.ask<topic_configs>(handle, get_topic_configs{{what.topic}});
+    if (!known || known->topics.empty()) {
+      if (what.what != deed::create_topic) continue;
+      if (auto problem = put(what.topic, what.queues, broker, reach::cluster)) return problem;
+      continue;
+    }
+    auto config = known->topics.front();
+    if (config.read_queues > what.queues) {
+      shrinking_.push_back({what.topic, broker, what.queues});
+      continue;
+    }
+    config.read_queues = config.write_queues = what.queues;
+    if (auto problem = set_queues(broker, std::move(config))) return problem;
+  }
+  go_on();
+  return {};
+}
+
+void topic_changes::go_on() {
+  std::erase_if(shrinking_, [this](const shrinking_topic& one) { return is_shrunk(one); });
+}
+
+/// As `cafmq topic update` does it: first nobody writes to the queues that go, and when all groups
+/// have consumed them, nobody reads them any more.
+bool topic_changes::is_shrunk(const shrinking_topic& one) {
+  const auto master = master_of_(one.broker);
+  if (master.empty()) return false;
+  auto& system = cluster_.system;
+  const auto broker = cluster_.broker(master);
+  const auto known = system.ask<topic_configs>(broker, get_topic_configs{{one.name}});
+  if (!known) return code_of(known.error()) == errc::topic_not_exist;
+  if (known->topics.empty()) return true;
+  auto config = known->topics.front();
+  if (config.write_queues > one.queues) {
+    config.write_queues = one.queues;
+    (void)set_queues(one.broker, config); // else at the next look
+    return false;                         // until all clients have heard of it
+  }
+  const administration::queue_range going{one.queues, config.read_queues};
+  const auto stored = system.ask<topic_stats>(broker, get_topic_stats{{one.name}, going.end});
+  const auto summaries = system.ask<group_list>(broker, list_groups{});
+  if (!stored || !summaries) return false;
+  std::vector<group_description> groups;
+  for (const auto& summary : summaries->groups) {
+    if (!summary.consumers || summary.model == message_model::broadcasting) continue;
+    auto group = system.ask<group_description>(broker, describe_group{summary.group});
+    if (!group) return false;
+    groups.push_back(std::move(*group));
+  }
+  if (!administration::unread_messages_in({one.name}, {one.broker}, *stored, groups, going).empty())
+    return false;
+  config.read_queues = one.queues;
+  return !set_queues(one.broker, config);
+}
+
+} // namespace cafmq::scenario

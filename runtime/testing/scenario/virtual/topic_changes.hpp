@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "runtime/testing/scenario/story.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
+
+namespace cafmq::scenario {
+
+/// What the steps of a story do to topics, on each master that answers.
+class topic_changes {
+public:
+  /// The process that is the master of a broker name now; empty: none.
+  using master_finder = std::function<std::string(const std::string& broker)>;
+
+  topic_changes(simulation::simulated_cluster& cluster, master_finder master_of)
+      : cluster_(cluster), master_of_(std::move(master_of)) {}
+
+  enum class reach {
+    broker,  ///< it stays where it is put
+    cluster, ///< brokers that come later get it, too
+  };
+
+  /// Creates a topic under a broker name, or gives it more queues.
+  caf::error put(const std::string& topic, std::int32_t queues, const std::string& broker,
+                 reach how);
+  /// Pre: `what` creates, changes or deletes a topic; `brokers`: broker names.
+  caf::error carry_out(const step& what, const std::vector<std::string>& brokers);
+
+  /// Queues that go are read until they are empty; `go_on` looks whether they are.
+  bool is_complete() const { return shrinking_.empty(); }
+  void go_on();
+
+private:
+  struct shrinking_topic {
+    std::string name;
+    std::string broker;
+    std::int32_t queues;
+  };
+
+  caf::error set_queues(const std::string& broker, topic_config config);
+  bool is_shrunk(const shrinking_topic& one);
+
+  simulation::simulated_cluster& cluster_;
+  master_finder master_of_;
+  std::vector<shrinking_topic> shrinking_;
+};
+
+} // namespace cafmq::scenario

@@ -1,0 +1,171 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/client/consumer/consumer_actor.hpp"
+#include "actors/client/simple_consumer/simple_consumer_actor.hpp"
+#include "actors/support/log_redirection.hpp"
+#include "config/config_reader.hpp"
+#include "runtime/testing/scenario/virtual/virtual_performance.hpp"
+
+// The clients of a story on virtual time.
+
+namespace cafmq::scenario {
+
+namespace {
+
+constexpr std::uint32_t loopback = 0x7F000001;
+
+subscription subscription_of(const member_role& role) {
+  if (role.filter.empty()) return {{role.topic}, role.tags, 0};
+  return {{role.topic}, role.filter, 0, expression_type::sql92};
+}
+
+} // namespace
+
+caf::expected<settings> configured(settings defaults, const std::string& name,
+                                   const std::vector<std::string>& overrides) {
+  auto read = override_settings(std::move(defaults), overrides);
+  if (!read.faults.empty())
+    return make_error(errc::config_invalid,
+                      "the settings of " + name + ": " + to_lines(read.faults));
+  return std::move(read.values);
+}
+
+caf::error virtual_performance::add_clients() {
+  for (const auto& client : story_.clients) {
+    auto values = configured(standalone_settings(), client.name, client.settings);
+    if (!values) return values.error();
+    cluster_.add_client(client.name, values->client);
+    clients_[client.name].role = client;
+    processes_.push_back(client.name);
+  }
+  return {};
+}
+
+caf::error virtual_performance::start_client(const std::string& name, running_client& client) {
+  auto defaults = standalone_settings();
+  defaults.consumer.from = consume_from::first_offset; // a story may say otherwise
+  auto values = configured(std::move(defaults), name, client.role.settings);
+  if (!values) return values.error();
+  ++client.lives;
+  const auto& instance = values->client.instance_name;
+  client.id = instance == client_config{}.instance_name ? name : instance;
+  if (const auto* member = std::get_if<member_role>(&client.role.does)) {
+    auto config = client.own ? client.own->settings : std::move(values->consumer);
+    config.consumer_group = member->group;
+    config.orderly = member->in_order;
+    config.model = member->broadcasting ? message_model::broadcasting : message_model::clustering;
+    return start_member(name, client, std::move(config));
+  }
+  auto config = values->producer;
+  config.producer_group = name;
+  cluster_.inside(name, [&] { start_sender(name, client, config); });
+  return {};
+}
+
+producer_handle virtual_performance::make_producer(const std::string& name,
+                                                   const running_client& client,
+                                                   const producer_config& config) {
+  return spawn_producer(
+    cluster_.system.system(),
+    {.config = config,
+     .client = cluster_.client(name),
+     .id = {client.id},
+     .encoder = {config, loopback,
+                 unique_key_source{loopback, static_cast<std::uint32_t>(cluster_.process(name)),
+                                   client.lives, 0}},
+     .clock = cluster_.clock(name),
+     .random = cluster_.system.random(),
+     .outbox = client.own ? client.own->outbox : outbox_port{}});
+}
+
+void virtual_performance::start_sender(const std::string& name, running_client& client,
+                                       const producer_config& config) {
+  client.producer = make_producer(name, client, config);
+  if (client.own) return;
+  client.sent->open = 0; // its former life is over
+  client.sender =
+    spawn_sender(cluster_.system.system(), name, std::get<sender_role>(client.role.does),
+                 client.producer, client.sent, [this](event what) { tell(std::move(what)); });
+}
+
+caf::error virtual_performance::start_popping(const std::string& name, running_client& client,
+                                              const consumer_config& config) {
+  const auto& role = std::get<member_role>(client.role.does);
+  auto& system = cluster_.system.system();
+  auto made = cluster_.inside(name, [&] {
+    auto consumer =
+      spawn_simple_consumer(system, {.config = {role.group, config.from, role.in_order},
+                                     .client = cluster_.client(name),
+                                     .id = {client.id},
+                                     .subscriptions = {subscription_of(role)}});
+    if (consumer)
+      client.popping = spawn_popping_member(system, name, role, *consumer,
+                                            [this](event what) { tell(std::move(what)); });
+    return consumer;
+  });
+  if (!made) return made.error();
+  client.consumer = caf::actor_cast<consumer_handle>(*made); // it answers the same questions
+  return {};
+}
+
+caf::error virtual_performance::start_member(const std::string& name, running_client& client,
+                                             consumer_config config) {
+  const auto& role = std::get<member_role>(client.role.does);
+  if (role.pops.count() > 0) return start_popping(name, client, config);
+  auto& system = cluster_.system.system();
+  const bool has_askers = std::ranges::any_of(story_.clients, [](const client_role& one) {
+    const auto* sender = std::get_if<sender_role>(&one.does);
+    return sender != nullptr && sender->asks.count() > 0;
+  });
+  const auto tell_queues = [this, name](const client_event& what) {
+    const auto note_all = [&](happening change, const std::vector<message_queue>& queues) {
+      for (const auto& queue : queues)
+        tell({{}, change, name, {}, {queue.topic.value, queue.broker.value, queue.id.value}});
+    };
+    if (const auto* gained = std::get_if<queues_gained>(&what))
+      note_all(happening::took_queue, gained->queues);
+    else if (const auto* lost = std::get_if<queues_lost>(&what))
+      note_all(happening::gave_queue, lost->queues);
+    else
+      log_event(what);
+  };
+  auto made = cluster_.inside(name, [&] {
+    if (has_askers) client.producer = make_producer(name, client, {.producer_group = name});
+    auto listener = client.own ? client.own->make_listener()
+                               : spawn_listener(
+                                 system, name, role, [this](event what) { tell(std::move(what)); },
+                                 client.producer);
+    return spawn_consumer(system,
+                          {.config = std::move(config),
+                           .client = cluster_.client(name),
+                           .id = {client.id},
+                           .subscriptions = {subscription_of(role)},
+                           .listener = std::move(listener),
+                           .listen = {},
+                           .recall = {},
+                           .listener_threads = 20,
+                           .local_offsets = spawn_offset_keeper(system, client.kept_offsets),
+                           .tell = tell_queues,
+                           .clock = cluster_.clock(name)});
+  });
+  if (!made) return made.error();
+  client.consumer = *made;
+  return {};
+}
+
+caf::error virtual_performance::add_client(const client_role& role, own_code code) {
+  const log::redirection logging{log_};
+  auto values = configured(standalone_settings(), role.name, role.settings);
+  if (!values) return values.error();
+  cluster_.add_client(role.name, values->client);
+  auto& client = clients_[role.name];
+  client.role = role;
+  client.own = std::move(code);
+  story_.clients.push_back(role);
+  processes_.push_back(role.name);
+  return start(role.name);
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,385 @@
+#include "runtime/testing/scenario/virtual/virtual_performance.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/client/consumer/consumer_actor.hpp"
+#include "actors/client/simple_consumer/simple_consumer_actor.hpp"
+#include "actors/support/log_redirection.hpp"
+#include "config/config_reader.hpp"
+#include "messages/codec/message_id.hpp"
+#include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/log_comparison.hpp"
+#include "runtime/testing/scenario/virtual/cluster_look.hpp"
+#include "runtime/testing/scenario/virtual/virtual_stage.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Which member of its broker name a broker is. The controllers say who is the master.
+void assign_member(const story& of, const broker_role& broker, broker_config& config) {
+  const auto members = members_of(of, broker_name_of(broker));
+  config.broker_name = broker_name_of(broker);
+  config.broker_id = std::ranges::find(members, &broker) - members.begin();
+  if (of.controllers > 0)
+    ++config.broker_id;
+  else if (!broker.slave_of.empty())
+    config.broker_role = broker_role_type::slave;
+}
+
+} // namespace
+
+virtual_performance::virtual_performance(std::uint64_t seed)
+    : cluster_(seed), random_(cluster_.system.random()),
+      log_(std::make_shared<const log::sink>([this](const log::line& line) {
+        if (line.severity < log::level::info) return;
+        const auto who = cluster_.system.scheduler().name_of(cluster_.system.scheduler().running());
+        if (!who.empty()) tell({{}, happening::said, who, {}, {}, line.sentence});
+      })) {
+  cluster_.keeps_sectors = true;
+  cluster_.network.watch = [this](auto from, auto to, const caf::message& what) {
+    const auto& who = cluster_.system.scheduler().name_of(from);
+    // A broker that is alone is always the master.
+    const auto tell_if_new = [&](std::optional<event> news) {
+      if (news && members_of(story_, broker_name_of(story_, who)).size() > 1)
+        tell(std::move(*news));
+    };
+    if (what.match_elements<register_broker>())
+      tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
+    else if (what.match_elements<copy_log>())
+      tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
+    else if (what.match_elements<member_told>())
+      duties_.told(cluster_.system.scheduler().name_of(to), what.get_as<member_told>(0).reign);
+    else if (what.match_elements<reign_changed>())
+      duties_.told(cluster_.system.scheduler().name_of(to), what.get_as<reign_changed>(0).reign);
+    if (!what.match_elements<send_receipt>()) return;
+    tell_if_new(duties_.acknowledged(who, what.get_as<send_receipt>(0)));
+    if (!points_.empty()) reached(log_moment::after_answer, who);
+  };
+}
+
+void virtual_performance::pass_until(story_time time) {
+  const log::redirection logging{log_};
+  for (; !topics_.is_complete() && now() + 1s < time; topics_.go_on())
+    cluster_.system.advance(1s);
+  if (time > now()) cluster_.system.advance(time - now());
+}
+
+void virtual_performance::tell(event what) {
+  what.at = now();
+  if (what.what == happening::acknowledged && what.position >= 0)
+    what.member = duties_.acknowledged_by(what.place.broker, what.position);
+  if (what.step < 0) what.step = step_;
+  events_.push_back(std::move(what));
+}
+
+// -- beginning ------------------------------------------------------------------------------------
+
+caf::error virtual_performance::open(const story& of) {
+  const log::redirection logging{log_};
+  story_ = of;
+  begun_ = cluster_.system.now();
+  for (const auto step : {&virtual_performance::add_nodes, &virtual_performance::add_clients,
+                          &virtual_performance::start_nodes, &virtual_performance::make_topics})
+    if (auto problem = (this->*step)()) return problem;
+  cluster_.system.advance(10ms);
+  for (const auto& client : story_.clients)
+    if (is_there_at_first(story_, client.name))
+      if (auto problem = start(client.name)) return problem;
+  begun_ = cluster_.system.now();
+  for (auto& one : events_)
+    one.at = {};
+  return {};
+}
+
+caf::error virtual_performance::add_nodes() {
+  for (const auto& name : story_.name_servers) {
+    cluster_.add_name_server(name);
+    processes_.push_back(name);
+  }
+  for (const auto& name : controllers_of(story_)) {
+    cluster_.add_controller(name);
+    processes_.push_back(name);
+  }
+  for (const auto& broker : broker_names(story_))
+    for (const auto* member : members_of(story_, broker)) {
+      auto defaults = standalone_settings();
+      defaults.broker.store = simulation::small_store();
+      auto values = configured(std::move(defaults), member->name, settings_of(story_, *member));
+      if (!values) return values.error();
+      assign_member(story_, *member, values->broker);
+      cluster_.add_broker(member->name, values->broker);
+      processes_.push_back(member->name);
+    }
+  return {};
+}
+
+/// The first member of each broker name becomes the master before the others are there.
+caf::error virtual_performance::start_nodes() {
+  const auto is_there = [&](const std::string& name) { return is_there_at_first(story_, name); };
+  for (const auto& name : processes_)
+    if (clients_.count(name) == 0 && broker_name_of(story_, name).empty() && is_there(name))
+      if (auto problem = start(name)) return problem;
+  for (const auto& broker : broker_names(story_)) {
+    const auto has_begun = [&] {
+      return master_of(broker).empty() ? "nobody becomes the master of " + broker : std::string{};
+    };
+    for (const auto* member : members_of(story_, broker)) {
+      if (!is_there(member->name)) continue;
+      if (auto problem = start(member->name)) return problem;
+      if (!cluster_.runs(member->name)) break; // it is told why
+      if (member->name == broker || story_.controllers > 0)
+        if (auto problem = await(has_begun)) return problem;
+    }
+  }
+  return {};
+}
+
+caf::error virtual_performance::make_topics() {
+  for (const auto& topic : story_.topics) {
+    const bool is_everywhere = topic.brokers.empty();
+    const auto how = is_everywhere ? topic_changes::reach::cluster : topic_changes::reach::broker;
+    for (const auto& broker : is_everywhere ? broker_names(story_) : topic.brokers)
+      if (!master_of(broker).empty())
+        if (auto problem = topics_.put(topic.name, topic.queues, broker, how)) return problem;
+  }
+  return await([&] {
+    for (const auto& broker : broker_names(story_))
+      if (auto problem = master_of(broker).empty() ? "" : unfinished_copies(broker);
+          !problem.empty())
+        return problem;
+    return std::string{};
+  });
+}
+
+caf::error virtual_performance::await(const std::function<std::string()>& problem) {
+  constexpr auto limit = 60s;
+  const auto deadline = now() + limit;
+  auto left = problem();
+  for (; !left.empty() && now() < deadline; left = problem())
+    cluster_.system.advance(10ms);
+  return left.empty() ? caf::error{} : make_error(errc::request_timeout, left);
+}
+
+std::string virtual_performance::master_of(const std::string& broker) {
+  std::string master;
+  std::int64_t newest = -1;
+  for (const auto* member : members_of(story_, broker)) {
+    if (!answers(member->name)) continue;
+    const auto now = status_of(cluster_.system, cluster_.broker(member->name));
+    if (!now || now->replication.duty != broker_duty::leading || now->epoch <= newest) continue;
+    master = member->name;
+    newest = now->epoch;
+  }
+  return master;
+}
+
+caf::error virtual_performance::start(const std::string& name) {
+  if (cluster_.runs(name)) return {};
+  damage(name);
+  duties_.ended(name);
+  if (auto problem = cluster_.start(name)) {
+    not_started_ = name + " does not start: " + sentence(problem);
+    tell({{}, happening::said, name, {}, {}, not_started_});
+    return {};
+  }
+  tell({{}, happening::started, name});
+  if (const auto client = clients_.find(name); client != clients_.end())
+    return start_client(name, client->second);
+  if (!points_.empty()) watch_log(name);
+  return {};
+}
+
+// -- the end --------------------------------------------------------------------------------------
+
+caf::error virtual_performance::heal() {
+  const log::redirection logging{log_};
+  points_.clear();
+  for (auto& [name, client] : clients_)
+    client.sent->is_done = true;
+  step all_links;
+  all_links.what = deed::heal;
+  change_links(all_links);
+  auto disks = controllers_of(story_);
+  for (const auto& broker : story_.brokers)
+    disks.push_back(broker.name);
+  for (const auto& name : disks)
+    for (const auto sound : {deed::free_disk, deed::slow_disk}) {
+      step disk;
+      disk.what = sound;
+      if (auto problem = change_disk(disk, name)) return problem;
+    }
+  for (const auto& name : processes_) {
+    if (cluster_.is_frozen(name)) {
+      tell({{}, happening::thawed, name});
+      cluster_.freeze(name, false);
+    }
+    if (auto problem = start(name)) return problem;
+  }
+  return {};
+}
+
+bool virtual_performance::is_quiet(std::string& problem) {
+  for (const auto& name : processes_)
+    if (!cluster_.runs(name)) {
+      problem = not_started_;
+      return false;
+    }
+  for (const auto& [name, client] : clients_)
+    if (client.sent->open > 0) {
+      problem =
+        name + " still waits for the outcome of " + std::to_string(client.sent->open) + " messages";
+      return false;
+    }
+  for (const auto& broker : broker_names(story_))
+    if (!(problem = unfinished_at(broker)).empty()) return false;
+  return true;
+}
+
+/// What a broker's messages and topics still wait for.
+std::string virtual_performance::unfinished_at(const std::string& broker) {
+  auto& system = cluster_.system;
+  const auto master = master_of(broker);
+  if (master.empty()) return "nobody is the master of " + broker;
+  const auto handle = cluster_.broker(master);
+  auto problem = unfinished_group(system, handle, broker, story_);
+  for (const auto& [name, client] : clients_)
+    if (const auto* role = std::get_if<member_role>(&client.role.does);
+        role && role->broadcasting && client.consumer && problem.empty())
+      problem = unfinished_member(system, client.consumer, name, handle, broker, role->topic);
+  for (const auto& server : story_.name_servers)
+    if (problem.empty())
+      problem = untold_topic(system, cluster_.name_server(server), server, handle, broker);
+  return problem.empty() ? unfinished_copies(broker) : problem;
+}
+
+/// What the slaves of a broker name do not have yet.
+std::string virtual_performance::unfinished_copies(const std::string& broker) {
+  const auto members = members_of(story_, broker);
+  if (members.size() == 1) return {};
+  const auto master = master_of(broker);
+  if (master.empty()) return "nobody is the master of " + broker;
+  const auto own = status_of(cluster_.system, cluster_.broker(master));
+  if (!own) return master + " does not answer";
+  for (const auto* member : members) {
+    if (member->name == master || !answers(member->name)) continue;
+    if (is_left_to_operator(member->name)) continue;
+    const auto copy = status_of(cluster_.system, cluster_.broker(member->name));
+    if (auto problem = unfinished_copy(*own, copy, member->name); !problem.empty()) return problem;
+  }
+  return {};
+}
+
+/// The master has begun with an empty disk, or a log that a power cut has emptied, since its slaves
+/// were away for longer than it waits for them. They keep their messages, and take none of its own.
+bool virtual_performance::is_left_to_operator(const std::string& slave) {
+  const auto status = status_of(cluster_.system, cluster_.broker(slave));
+  const bool may_be_empty = std::ranges::any_of(story_.steps, [](const step& one) {
+    return one.what == deed::wipe_disk || one.what == deed::power_cut;
+  });
+  return status && may_be_empty
+         && std::ranges::any_of(status->replication.problems,
+                                [](const std::string& one) {
+                                  return one.find("nothing in common") != std::string::npos;
+                                })
+         && was_away(slave, 30s, story_, {events_, now(), now()});
+}
+
+bool virtual_performance::has_damaged_copies() {
+  return std::ranges::any_of(broker_names(story_), [this](const std::string& broker) {
+    const auto master = master_of(broker);
+    if (master.empty() || members_of(story_, broker).size() == 1) return false;
+    const auto status = status_of(cluster_.system, cluster_.broker(master));
+    return status && !status->store.problems.empty();
+  });
+}
+
+last_look virtual_performance::settle(std::chrono::milliseconds limit) {
+  const log::redirection logging{log_};
+  last_look result;
+  constexpr auto longest_wait = 5'000ms;
+  auto wait = 300ms;
+  const auto delay = longest_delay(story_);
+  const auto deadline = now() + limit + delay;
+  // News of what was healed are on their way. Members that get everything for themselves look every
+  // 3 s whether a topic is back, connect with the next look, and nobody else knows what they lack.
+  const auto is_alone = [](const client_role& client) {
+    const auto* role = std::get_if<member_role>(&client.does);
+    return role && role->broadcasting;
+  };
+  cluster_.system.advance(std::ranges::any_of(story_.clients, is_alone) ? 7'000ms : 100ms);
+  // A broker whose disk was full looks every few seconds whether it can write again.
+  if (delay > 0ms) cluster_.system.advance(11s);
+  const auto await_quiet = [&] {
+    while (!(result.is_quiet = is_quiet(result.problem)) && now() < deadline) {
+      cluster_.system.advance(wait);
+      wait = std::min(2 * wait, longest_wait);
+      topics_.go_on();
+      for (const auto& name : processes_) // some may have been about to stop
+        static_cast<void>(start(name));
+    }
+  };
+  await_quiet();
+  if (has_damaged_copies()) { // members look every 5 s whether they can mend each other's logs
+    cluster_.system.advance(2 * longest_wait);
+    await_quiet();
+  }
+  if (result.is_quiet) result.problem.clear();
+  for (const auto& broker : broker_names(story_)) {
+    const auto master = master_of(broker);
+    if (master.empty()) continue;
+    look_at(cluster_.system, cluster_.broker(master), broker, result);
+    for (const auto* member : members_of(story_, broker))
+      if (member->name != master && !is_left_to_operator(member->name))
+        result.copies.push_back(
+          {member->name, log_difference(cluster_.disk(master), cluster_.disk(member->name))});
+  }
+  for (const auto& server : story_.name_servers)
+    look_at(cluster_.system, cluster_.name_server(server), server, result);
+  return result;
+}
+
+/// A frozen process is not asked: time would pass until the answer is given up.
+std::string virtual_performance::describe() {
+  std::string result;
+  const auto why_silent = [this](const std::string& name) -> std::string {
+    if (!cluster_.runs(name)) return name + " does not run\n";
+    return cluster_.is_frozen(name) ? name + " is frozen\n" : "";
+  };
+  for (const auto& broker : story_.brokers) {
+    const auto silence = why_silent(broker.name);
+    result += silence.empty() ? description_of_broker(broker) : silence;
+  }
+  for (const auto& [name, client] : clients_) {
+    if (const auto silence = why_silent(name); !silence.empty())
+      result += silence;
+    else if (client.consumer)
+      result += description_of(cluster_.system, client.consumer, name);
+    else
+      result += name + " has sent " + std::to_string(client.sent->next) + " messages; "
+                + std::to_string(client.sent->open) + " have no outcome yet\n";
+  }
+  return result;
+}
+
+/// A slave has the same queues, so only how it stands to its master is of interest.
+std::string virtual_performance::description_of_broker(const broker_role& broker) {
+  const auto handle = cluster_.broker(broker.name);
+  const auto now = status_of(cluster_.system, handle);
+  if (!now) return broker.name + " does not answer\n";
+  const auto duty = now->replication.duty;
+  const bool has_others = members_of(story_, broker_name_of(broker)).size() > 1;
+  const auto as = has_others ? " (" + std::string{name_of(duty)} + ")" : "";
+  if (duty == broker_duty::leading || duty == broker_duty::acting)
+    return description_of(cluster_.system, handle, broker.name + as);
+  return broker.name + as + ": its log ends at " + std::to_string(now->store.log_max.value) + "\n";
+}
+
+std::unique_ptr<stage> make_virtual_stage(std::uint64_t seed) {
+  return std::make_unique<virtual_performance>(seed);
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,143 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/client/producer/producer_actor.hpp"
+#include "actors/support/log.hpp"
+#include "config/config_reader.hpp"
+#include "runtime/testing/scenario/stage.hpp"
+#include "runtime/testing/scenario/virtual/duty_watch.hpp"
+#include "runtime/testing/scenario/virtual/topic_changes.hpp"
+#include "runtime/testing/scenario/virtual/virtual_clients_actor.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
+
+namespace cafmq::scenario {
+
+/// A program's own code, which a client runs in place of what its role says.
+struct own_code {
+  outbox_port outbox{};       ///< of a sender: where its sends are left
+  consumer_config settings{}; ///< of a member
+  /// Spawns what hears a member's messages: at each start, inside its process.
+  std::function<listener_handle()> make_listener{};
+};
+
+/// The settings of a story's broker or client, over the defaults of a simulation.
+caf::expected<settings> configured(settings defaults, const std::string& name,
+                                   const std::vector<std::string>& overrides);
+
+/// A story that is played on virtual time now.
+class virtual_performance : public stage {
+public:
+  explicit virtual_performance(std::uint64_t seed);
+
+  caf::error open(const story& of) override;
+  story_time now() const override {
+    return std::chrono::duration_cast<story_time>(cluster_.system.now() - begun_);
+  }
+  void pass_until(story_time time) override;
+  caf::error act(const step& what) override;
+  caf::error heal() override;
+  last_look settle(std::chrono::milliseconds limit) override;
+  std::string describe() override;
+  std::vector<event> take_events() override { return std::exchange(events_, {}); }
+  std::uint64_t trace() const override { return cluster_.system.trace(); }
+
+  /// One more client, which runs `code`. It starts at once.
+  caf::error add_client(const client_role& role, own_code code);
+  /// Null when this client does not run, or sends nothing.
+  producer_handle producer(const std::string& client) const { return clients_.at(client).producer; }
+  simulation::simulated_cluster& cluster() { return cluster_; }
+  /// Everything that it was opened with, and the clients that were added.
+  const story& played() const { return story_; }
+  /// The process that is the master of a broker name now, as the brokers say; empty: none that runs
+  /// and is not frozen.
+  std::string master_of(const std::string& broker);
+  topic_changes& topics() { return topics_; }
+  /// The last process that did not start, and why.
+  const std::string& not_started() const { return not_started_; }
+  /// Adds to what happened; the time is filled in.
+  void tell(event what);
+  /// Where everything is logged while time passes.
+  const std::shared_ptr<const log::sink>& log() const { return log_; }
+
+private:
+  struct waiting_step {
+    step what;
+    int index;
+  };
+
+  /// What a client process runs.
+  struct running_client {
+    client_role role{};
+    std::optional<own_code> own{};
+    std::shared_ptr<sender_progress> sent = std::make_shared<sender_progress>();
+    std::shared_ptr<std::vector<consumed_position>> kept_offsets =
+      std::make_shared<std::vector<consumed_position>>();
+    caf::actor sender{};
+    producer_handle producer{};
+    consumer_handle consumer{};
+    caf::actor popping{}; ///< the program that uses `consumer`, where it pops
+    std::uint32_t lives = 0;
+    std::string id{}; ///< its instance name if it has one, else its name in the story
+  };
+
+  caf::error add_nodes();
+  caf::error add_clients();
+  caf::error start_nodes();
+  caf::error make_topics();
+  /// Lets time pass until there is no `problem` any more.
+  caf::error await(const std::function<std::string()>& problem);
+  int index_of(const step& what) const;
+  caf::error start(const std::string& name);
+  caf::error start_client(const std::string& name, running_client& client);
+  producer_handle make_producer(const std::string& name, const running_client& client,
+                                const producer_config& config);
+  void start_sender(const std::string& name, running_client& client, const producer_config& config);
+  caf::error start_popping(const std::string& name, running_client& client,
+                           const consumer_config& config);
+  caf::error start_member(const std::string& name, running_client& client, consumer_config config);
+  void stop(const std::string& name);
+  caf::error carry_out(const step& what);
+  caf::error change_process(const step& what, const std::string& name);
+  void promote(const std::string& member, int index);
+  void replay(const std::string& group);
+  caf::error change_disk(const step& what, const std::string& broker);
+  void change_links(const step& what);
+  void damage(const std::string& broker);
+  void watch_log(const std::string& broker);
+  void reached(log_moment what, const std::string& broker);
+  bool answers(const std::string& process) const {
+    return cluster_.runs(process) && !cluster_.is_frozen(process);
+  }
+  bool is_quiet(std::string& problem);
+  std::string unfinished_at(const std::string& broker);
+  std::string unfinished_copies(const std::string& broker);
+  bool is_left_to_operator(const std::string& slave);
+  bool has_damaged_copies();
+  std::string description_of_broker(const broker_role& broker);
+
+  simulation::simulated_cluster cluster_;
+  topic_changes topics_{cluster_, [this](const std::string& broker) { return master_of(broker); }};
+  duty_watch duties_;
+  random_source random_;
+  std::shared_ptr<const log::sink> log_;
+  story story_;
+  std::map<std::string, running_client> clients_;
+  std::vector<std::string> processes_; // all of the story
+  std::vector<waiting_step> points_;
+  /// Messages on the disks of brokers that are to be damaged before the next start.
+  std::map<std::string, std::int64_t> damaged_;
+  std::vector<event> events_;
+  caf::actor_clock::time_point begun_{};
+  int step_ = -1;
+  std::string not_started_;
+};
+
+} // namespace cafmq::scenario

@@ -1,0 +1,305 @@
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/metadata_store/metadata_files.hpp"
+#include "actors/support/log_redirection.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/disk_wounds.hpp"
+#include "runtime/testing/scenario/virtual/virtual_performance.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using simulation::faulty_directory;
+using simulation::link_state;
+
+} // namespace
+
+int virtual_performance::index_of(const step& what) const {
+  const auto found = std::find(story_.steps.begin(), story_.steps.end(), what);
+  return found == story_.steps.end() ? -1 : static_cast<int>(found - story_.steps.begin());
+}
+
+caf::error virtual_performance::act(const step& what) {
+  const log::redirection logging{log_};
+  const auto index = index_of(what);
+  if (what.point) {
+    points_.push_back({what, index});
+    watch_log(what.point->broker);
+    return {};
+  }
+  step_ = index;
+  auto problem = carry_out(what);
+  step_ = -1;
+  return problem;
+}
+
+caf::error virtual_performance::carry_out(const step& what) {
+  switch (what.what) {
+    case deed::power_cut:
+      for (const auto& name : what.who)
+        if (cluster_.runs(name)) tell({{}, happening::lost_power, name});
+      cluster_.power_cut(what.who);
+      return {};
+    case deed::cut:
+    case deed::heal:
+    case deed::delay:
+    case deed::lose: change_links(what); break;
+    case deed::create_topic:
+    case deed::change_topic:
+    case deed::delete_topic:
+      if (const auto problem = topics_.carry_out(what, broker_names(story_))) {
+        tell({{}, happening::step_done, "", {}, {}, to_text(what) + ", but: " + sentence(problem)});
+        return {};
+      }
+      break;
+    case deed::promote:
+      for (const auto& name : what.who)
+        promote(name, step_);
+      return {};
+    case deed::replay:
+      for (const auto& group : what.who)
+        replay(group);
+      break;
+    case deed::move_clock:
+      for (const auto& name : what.who)
+        cluster_.move_clock(name, what.by);
+      break;
+    case deed::fill_disk:
+    case deed::free_disk:
+    case deed::slow_disk:
+    case deed::tear_disk:
+    case deed::damage_disk:
+    case deed::wipe_disk:
+      for (const auto& name : what.who)
+        if (const auto problem = change_disk(what, name)) {
+          tell({{},
+                happening::step_done,
+                name,
+                {},
+                {},
+                to_text(what) + ", but: " + sentence(problem)});
+          return {};
+        }
+      break;
+    default:
+      for (const auto& name : what.who)
+        if (auto problem = change_process(what, name)) return problem;
+      return {};
+  }
+  tell({{}, happening::step_done, what.who.empty() ? "" : what.who.front(), {}, {}, to_text(what)});
+  return {};
+}
+
+caf::error virtual_performance::change_process(const step& what, const std::string& name) {
+  if (what.what == deed::start) return start(name);
+  if (!cluster_.runs(name)) return {};
+  switch (what.what) {
+    case deed::stop: stop(name); break;
+    case deed::kill:
+      tell({{}, happening::killed, name});
+      cluster_.kill(name);
+      break;
+    case deed::freeze:
+      tell({{}, happening::frozen, name});
+      cluster_.freeze(name);
+      break;
+    case deed::thaw:
+      tell({{}, happening::thawed, name});
+      cluster_.freeze(name, false);
+      break;
+    default: break;
+  }
+  return {};
+}
+
+/// A client says goodbye first, which takes time, while everybody else goes on.
+void virtual_performance::stop(const std::string& name) {
+  const auto found = clients_.find(name);
+  if (found == clients_.end()) {
+    cluster_.stop(name);
+    return tell({{}, happening::stopped, name});
+  }
+  const auto index = step_;
+  const auto end = [this, name, index] {
+    if (!cluster_.runs(name)) return;
+    cluster_.stop(name);
+    tell({{}, happening::stopped, name, {}, {}, {}, index});
+  };
+  cluster_.freeze(name, false);
+  auto& client = found->second;
+  if (client.popping)
+    cluster_.system.request_then(client.popping, close_consumer{}, end);
+  else if (client.consumer)
+    cluster_.system.request_then(client.consumer, close_consumer{}, end);
+  else
+    cluster_.system.request_then(client.producer, close_producer{}, end);
+}
+
+/// Each master moves it, as soon as the members have given their queues back.
+void virtual_performance::replay(const std::string& group) {
+  std::string topic;
+  for (const auto& client : story_.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does);
+        member && member->group == group)
+      topic = member->topic;
+  for (const auto& broker : broker_names(story_)) {
+    const auto master = master_of(broker);
+    if (master.empty()) continue;
+    const auto stats = cluster_.system.await<topic_stats>(
+      cluster_.broker(master), get_topic_stats{{topic}}, std::chrono::seconds{1});
+    if (!stats) continue;
+    reset_offsets back{{group}, {}};
+    for (const auto& [id, bounds] : stats->queues)
+      back.positions.push_back({local_queue{{topic}, id}, bounds.min, {}});
+    cluster_.system.request_then(cluster_.broker(master), back, [] {});
+  }
+}
+
+/// The leading controller sees to it, while everybody goes on.
+void virtual_performance::promote(const std::string& member, int index) {
+  const auto end = [this, member, index](const std::string& problem) {
+    tell({{},
+          happening::step_done,
+          member,
+          {},
+          {},
+          member + (problem.empty() ? " was promoted" : " was not promoted: " + problem),
+          index});
+  };
+  const auto broker = broker_name_of(story_, member);
+  const auto members = members_of(story_, broker);
+  const auto is_member = [&](const broker_role* one) { return one->name == member; };
+  const promote_member wanted{{broker},
+                              1 + (std::ranges::find_if(members, is_member) - members.begin())};
+  for (const auto& name : controllers_of(story_)) {
+    if (!answers(name)) continue;
+    const auto controller = cluster_.controller(name);
+    const auto now = cluster_.system.ask<controller_status>(controller, get_controller_status{});
+    if (now && now->id == now->leader)
+      return cluster_.system.request_then<reign>(
+        controller, wanted,
+        [end](const caf::expected<reign>& done) { end(done ? "" : sentence(done.error())); });
+  }
+  end("no controller leads");
+}
+
+void virtual_performance::change_links(const step& what) {
+  const auto& usual = cluster_.network.usual;
+  const auto how = [&](link_state& state) {
+    switch (what.what) {
+      case deed::cut: state.is_cut = true; break;
+      case deed::delay: state.latency = usual.latency + what.by; break;
+      case deed::lose: state.lost_percent = static_cast<int>(what.amount); break;
+      default: state = usual; break;
+    }
+  };
+  const auto change = [&](const std::string& from, const std::string& to) {
+    cluster_.change_link(from, to, how);
+    if (!what.one_way) cluster_.change_link(to, from, how);
+  };
+  if (what.who.size() == 2) return change(what.who[0], what.who[1]);
+  for (auto one = processes_.begin(); one != processes_.end(); ++one)
+    for (auto other = one + 1; other != processes_.end(); ++other)
+      change(*one, *other);
+}
+
+caf::error virtual_performance::change_disk(const step& what, const std::string& broker) {
+  auto& disk = cluster_.disk(broker);
+  const bool is_broker = !broker_name_of(story_, broker).empty();
+  switch (what.what) {
+    case deed::fill_disk:
+      disk.now.bytes_left = 0;
+      disk.now.used_percent = 100;
+      if (is_broker) cluster_.metadata(broker).is_failing = true;
+      break;
+    case deed::free_disk:
+      disk.now.bytes_left = -1;
+      disk.now.used_percent = 0;
+      if (is_broker) cluster_.metadata(broker).is_failing = false;
+      break;
+    case deed::slow_disk:
+      disk.now.on_sync = nullptr;
+      if (what.by.count() > 0)
+        disk.now.on_sync = [this, by = what.by] { cluster_.system.pass_under_way(by); };
+      break;
+    case deed::damage_disk:
+      damaged_[broker] += what.amount;
+      if (!cluster_.runs(broker)) damage(broker);
+      break;
+    case deed::tear_disk:
+      if (!cluster_.runs(broker)) return tear_log(disk, what.amount, random_);
+      break;
+    default:
+      if (!cluster_.runs(broker)) cluster_.wipe(broker);
+      break;
+  }
+  return {};
+}
+
+/// What a broker has in memory stays sound, whatever the disk does: it meets the damage at its next
+/// start.
+void virtual_performance::damage(const std::string& broker) {
+  const auto messages = std::exchange(damaged_[broker], 0);
+  if (messages == 0) return;
+  if (const auto problem = damage_log(cluster_.disk(broker), messages, random_))
+    tell({{}, happening::step_done, broker, {}, {}, "nothing is damaged: " + sentence(problem)});
+}
+
+// -- moments in a broker's work -------------------------------------------------------------------
+
+void virtual_performance::watch_log(const std::string& broker) {
+  const bool is_awaited = std::any_of(points_.begin(), points_.end(), [&](const auto& one) {
+    return one.what.point->broker == broker;
+  });
+  if (!is_awaited || !cluster_.runs(broker)) return;
+  cluster_.disk(broker).now.on_work = [this, broker](faulty_directory::moment what,
+                                                     const std::string& path) {
+    if (!path.starts_with("commitlog")) return;
+    switch (what) {
+      case faulty_directory::moment::before_write:
+        return reached(log_moment::before_append, broker);
+      case faulty_directory::moment::after_write: return reached(log_moment::after_append, broker);
+      case faulty_directory::moment::after_sync: return reached(log_moment::after_sync, broker);
+    }
+  };
+  cluster_.metadata(broker).on_replace = [this, broker](const std::string& name) {
+    if (name == offsets_file) reached(log_moment::before_offsets, broker);
+  };
+}
+
+void virtual_performance::reached(log_moment what, const std::string& broker) {
+  const auto due = std::find_if(points_.begin(), points_.end(), [&](const auto& one) {
+    return one.what.point->what == what && one.what.point->broker == broker && now() >= one.what.at;
+  });
+  if (due == points_.end()) return;
+  const auto waiting = *due;
+  points_.erase(due);
+  auto others = waiting.what;
+  others.point.reset();
+  const auto self = std::find(others.who.begin(), others.who.end(), broker);
+  const bool dies =
+    self != others.who.end() && (others.what == deed::kill || others.what == deed::power_cut);
+  if (dies) {
+    const bool loses_power = others.what == deed::power_cut;
+    others.who.erase(self);
+    tell({{},
+          loses_power ? happening::lost_power : happening::killed,
+          broker,
+          {},
+          {},
+          {},
+          waiting.index});
+    cluster_.kill_at_this_point(broker, loses_power);
+  }
+  if (dies && others.who.empty()) return;
+  cluster_.system.later({}, [this, others, index = waiting.index] {
+    step_ = index;
+    if (const auto problem = carry_out(others))
+      tell({{}, happening::step_done, "", {}, {}, "a step failed: " + sentence(problem)});
+    step_ = -1;
+  });
+}
+
+} // namespace cafmq::scenario

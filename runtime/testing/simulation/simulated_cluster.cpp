@@ -1,0 +1,376 @@
+#include "runtime/testing/simulation/simulated_cluster.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <cassert>
+#include <variant>
+
+#include "actors/client/routing/client_actor.hpp"
+#include "actors/controller/controller_actor.hpp"
+#include "actors/name_server/name_server_actor.hpp"
+#include "runtime/node/broker_assembly.hpp"
+
+namespace cafmq::simulation {
+
+namespace {
+
+struct broker_machine {
+  broker_config config;
+  std::unique_ptr<faulty_directory> disk;
+  std::shared_ptr<memory_files> metadata;
+  std::int64_t disks = 0; ///< that it has had
+  broker_assembly parts{};
+};
+
+struct controller_machine {
+  controller_config config;
+  std::unique_ptr<faulty_directory> disk;
+  controller_handle handle{};
+};
+
+struct name_server_machine {
+  name_server_config config;
+  name_server_handle handle{};
+};
+
+struct client_machine {
+  client_config config;
+  client_handle handle{};
+};
+
+} // namespace
+
+struct simulated_cluster::machine {
+  std::string name;
+  process_number process = outside_all;
+  std::chrono::milliseconds clock_offset{0};
+  bool runs = false;
+  bool is_frozen = false;
+  std::int64_t lives = 0;
+  std::int64_t power_cuts = 0;
+  std::variant<name_server_machine, broker_machine, controller_machine, client_machine> role{};
+
+  std::string address() const {
+    return name
+           + (std::holds_alternative<broker_machine>(role)       ? ":10911"
+              : std::holds_alternative<controller_machine>(role) ? ":9878"
+                                                                 : ":9876");
+  }
+};
+
+namespace {
+
+/// The broker name that a process has by its configuration.
+broker_config named(broker_config config, const std::string& process) {
+  if (config.broker_id == 0) config.broker_name = process;
+  return config;
+}
+
+} // namespace
+
+store_config small_store() {
+  store_config config;
+  config.mapped_file_size_commit_log = 1 << 20;
+  config.mapped_file_size_consume_queue = 20'000;
+  config.max_hash_slot_num = 1'000;
+  config.max_index_num = 4'000;
+  return config;
+}
+
+simulated_cluster::simulated_cluster(std::optional<std::uint64_t> seed)
+    : system(seed), network(system, system.random()) {}
+
+/// Processes end before the disks that they work on.
+simulated_cluster::~simulated_cluster() {
+  for (const auto& [name, one] : machines_)
+    if (one->runs) system.scheduler().kill_process(one->process);
+}
+
+simulated_cluster::machine& simulated_cluster::at(const std::string& name) const {
+  const auto found = machines_.find(name);
+  assert(found != machines_.end());
+  return *found->second;
+}
+
+simulated_cluster::machine& simulated_cluster::add(const std::string& name) {
+  auto& slot = machines_[name];
+  assert(!slot);
+  slot = std::make_shared<machine>();
+  slot->name = name;
+  slot->process = system.scheduler().process_of(name);
+  return *slot;
+}
+
+void simulated_cluster::add_name_server(const std::string& name, const name_server_config& config) {
+  add(name).role = name_server_machine{config};
+}
+
+void simulated_cluster::add_broker(const std::string& name, broker_config config) {
+  add(name).role = broker_machine{named(std::move(config), name), nullptr, nullptr};
+  wipe(name);
+}
+
+void simulated_cluster::add_controller(const std::string& name, const controller_config& config) {
+  add(name).role = controller_machine{config, nullptr};
+  wipe(name);
+}
+
+void simulated_cluster::configure_broker(const std::string& name, broker_config config) {
+  std::get<broker_machine>(at(name).role).config = named(std::move(config), name);
+}
+
+void simulated_cluster::add_client(const std::string& name, const client_config& config) {
+  add(name).role = client_machine{config};
+}
+
+void simulated_cluster::wipe(const std::string& name) {
+  auto disk = std::make_unique<faulty_directory>();
+  disk->clock = clock(name);
+  auto& role = at(name).role;
+  if (auto* controller = std::get_if<controller_machine>(&role)) {
+    controller->disk = std::move(disk);
+    return;
+  }
+  auto& broker = std::get<broker_machine>(role);
+  broker.disk = std::move(disk);
+  broker.metadata = std::make_shared<memory_files>();
+  ++broker.disks;
+}
+
+std::vector<std::string> simulated_cluster::name_servers() const {
+  std::vector<std::string> result;
+  for (const auto& [name, one] : machines_)
+    if (std::holds_alternative<name_server_machine>(one->role)) result.push_back(one->address());
+  return result;
+}
+
+std::vector<std::string> simulated_cluster::controllers() const {
+  std::vector<std::string> result;
+  for (const auto& [name, one] : machines_)
+    if (std::holds_alternative<controller_machine>(one->role)) result.push_back(one->address());
+  return result;
+}
+
+caf::error simulated_cluster::start(const std::string& name) {
+  auto& one = at(name);
+  if (one.runs) return {};
+  ++one.lives;
+  caf::error problem;
+  if (auto* server = std::get_if<name_server_machine>(&one.role)) {
+    server->handle =
+      inside(name, [&] { return spawn_name_server(system.system(), server->config); });
+    network.publish(one.address(), one.process, caf::actor_cast<caf::actor>(server->handle));
+  } else if (auto* client = std::get_if<client_machine>(&one.role)) {
+    auto config = client->config;
+    config.namesrv_addr = name_servers();
+    client->handle = inside(name, [&] {
+      return spawn_client(system.system(), std::move(config), network.spawn_connector(one.process),
+                          system.random(), tell);
+    });
+  } else if (std::holds_alternative<controller_machine>(one.role)) {
+    start_controller(one);
+  } else {
+    problem = start_broker(one);
+  }
+  if (problem) return problem;
+  network.wake_process(one.process);
+  one.runs = true;
+  system.settle();
+  return {};
+}
+
+/// It ends by itself when its disk fails, and its process with it.
+void simulated_cluster::start_controller(machine& one) {
+  auto& role = std::get<controller_machine>(one.role);
+  auto config = role.config;
+  config.controller_peers = controllers();
+  const auto own = std::ranges::find(config.controller_peers, one.address());
+  config.controller_id = 1 + (own - config.controller_peers.begin());
+  role.disk->now.is_deaf = false;
+  role.handle = inside(one.name, [&] {
+    return spawn_controller(system.system(), placement::shared_thread, config,
+                            {*role.disk, network.spawn_connector(one.process), system.random()});
+  });
+  const auto handle = caf::actor_cast<caf::actor>(role.handle);
+  const std::weak_ptr<machine> self = machines_.at(one.name); // gone with the cluster
+  handle->attach_functor([this, self, life = one.lives] {
+    system.later({}, [this, self, life] {
+      if (const auto ended = self.lock(); ended && ended->lives == life) kill(ended->name);
+    });
+  });
+  network.publish(one.address(), one.process, handle);
+}
+
+caf::error simulated_cluster::start_broker(machine& one) {
+  auto& role = std::get<broker_machine>(one.role);
+  auto config = role.config;
+  config.namesrv_addr = name_servers();
+  config.controller_addr = controllers();
+  role.disk->now.is_deaf = role.metadata->is_deaf = false;
+  auto made = inside(one.name, [&] {
+    return broker_assembly::make(
+      system.system(), config,
+      {.store = *role.disk,
+       .metadata = memory_files::port(role.metadata),
+       .clock = clock(one.name),
+       .local_hour = [](wall_time_ms) { return 12; },
+       .where = placement::shared_thread,
+       .home = nullptr,
+       .connector = network.spawn_connector(one.process),
+       .address = one.address(),
+       .port = 10'911,
+       .process = std::to_string(one.lives),
+       .machine_run = std::to_string(one.power_cuts),
+       .new_store_id = "disk " + std::to_string(role.disks) + " of " + one.name});
+  });
+  if (!made) {
+    system.scheduler().kill_process(one.process);
+    return made.error();
+  }
+  role.parts = std::move(*made);
+  network.publish(one.address(), one.process, caf::actor_cast<caf::actor>(role.parts.broker()));
+  return {};
+}
+
+/// Everything in the process is dead.
+void simulated_cluster::ended(machine& one, simulated_network::farewell how) {
+  network.end_process(one.process, how);
+  if (auto* broker = std::get_if<broker_machine>(&one.role)) {
+    broker->parts = {};
+    broker->disk->now.on_work = nullptr;
+    broker->metadata->on_replace = nullptr;
+  } else if (auto* server = std::get_if<name_server_machine>(&one.role)) {
+    server->handle = nullptr;
+  } else if (auto* controller = std::get_if<controller_machine>(&one.role)) {
+    controller->handle = nullptr;
+    controller->disk->now.on_work = nullptr;
+  } else {
+    std::get<client_machine>(one.role).handle = nullptr;
+  }
+  one.runs = one.is_frozen = false;
+}
+
+void simulated_cluster::stop(const std::string& name) {
+  auto& one = at(name);
+  if (!one.runs) return;
+  freeze(name, false);
+  if (!one.runs) return; // it has died as soon as it woke
+  if (auto* broker = std::get_if<broker_machine>(&one.role)) {
+    static_cast<void>(
+      system.await<group_list>(broker->parts.broker(), last_commits_request, last_commits_limit));
+    if (!one.runs) return;
+    broker->parts.stop([&](const caf::actor& who, std::string_view) {
+      system.kill(who, caf::exit_reason::user_shutdown);
+      return true;
+    });
+  }
+  kill(name); // what would end with a real process
+}
+
+void simulated_cluster::kill(const std::string& name) {
+  auto& one = at(name);
+  if (!one.runs) return;
+  system.scheduler().kill_process(one.process);
+  ended(one, simulated_network::farewell::closed);
+  system.settle();
+}
+
+void simulated_cluster::kill_at_this_point(const std::string& name, bool loses_power) {
+  auto& one = at(name);
+  if (!one.runs) return;
+  if (auto* disk = disk_of(one)) disk->now.is_deaf = true;
+  if (auto* broker = std::get_if<broker_machine>(&one.role)) broker->metadata->is_deaf = true;
+  system.scheduler().end_at_this_point(one.process);
+  system.later({}, [this, &one, loses_power] {
+    ended(one,
+          loses_power ? simulated_network::farewell::silent : simulated_network::farewell::closed);
+    if (loses_power) lose_power(one);
+    if (auto* disk = disk_of(one)) disk->now.is_deaf = false;
+    if (auto* broker = std::get_if<broker_machine>(&one.role)) broker->metadata->is_deaf = false;
+  });
+}
+
+/// What was not synced is lost, or is on the disk in part.
+void simulated_cluster::lose_power(machine& one) {
+  ++one.power_cuts;
+  auto* disk = disk_of(one);
+  if (disk == nullptr) return;
+  if (!keeps_sectors) return disk->lose_unsynced();
+  const auto percent = random_() % 101;
+  disk->lose_unsynced([&] { return random_() % 100 < percent; });
+}
+
+void simulated_cluster::power_cut(const std::vector<std::string>& names,
+                                  simulated_network::farewell how) {
+  for (const auto& name : names)
+    if (at(name).runs) system.scheduler().kill_process(at(name).process);
+  for (const auto& name : names) {
+    auto& one = at(name);
+    if (one.runs) ended(one, how);
+    lose_power(one);
+  }
+  system.settle();
+}
+
+void simulated_cluster::freeze(const std::string& name, bool frozen) {
+  auto& one = at(name);
+  if (!one.runs || one.is_frozen == frozen) return;
+  one.is_frozen = frozen;
+  system.scheduler().freeze(one.process, frozen);
+  if (frozen) return network.freeze_process(one.process);
+  network.wake_process(one.process);
+  system.settle();
+}
+
+bool simulated_cluster::runs(const std::string& name) const { return at(name).runs; }
+bool simulated_cluster::is_frozen(const std::string& name) const { return at(name).is_frozen; }
+
+void simulated_cluster::change_link(const std::string& from, const std::string& to,
+                                    const std::function<void(link_state&)>& how) {
+  network.change(at(from).process, at(to).process, how);
+}
+
+/// Null: it has none.
+faulty_directory* simulated_cluster::disk_of(machine& one) {
+  if (auto* broker = std::get_if<broker_machine>(&one.role)) return broker->disk.get();
+  if (auto* controller = std::get_if<controller_machine>(&one.role)) return controller->disk.get();
+  return nullptr;
+}
+
+faulty_directory& simulated_cluster::disk(const std::string& name) { return *disk_of(at(name)); }
+
+memory_files& simulated_cluster::metadata(const std::string& broker) {
+  return *std::get<broker_machine>(at(broker).role).metadata;
+}
+
+void simulated_cluster::move_clock(const std::string& name, std::chrono::milliseconds by) {
+  at(name).clock_offset += by;
+}
+
+wall_clock simulated_cluster::clock(const std::string& name) {
+  return [this, &one = at(name)] { return system.wall_now() + one.clock_offset.count(); };
+}
+
+broker_handle simulated_cluster::broker(const std::string& name) const {
+  return std::get<broker_machine>(at(name).role).parts.broker();
+}
+
+controller_handle simulated_cluster::controller(const std::string& name) const {
+  return std::get<controller_machine>(at(name).role).handle;
+}
+
+name_server_handle simulated_cluster::name_server(const std::string& name) const {
+  return std::get<name_server_machine>(at(name).role).handle;
+}
+
+client_handle simulated_cluster::client(const std::string& name) const {
+  return std::get<client_machine>(at(name).role).handle;
+}
+
+std::string simulated_cluster::address(const std::string& name) const { return at(name).address(); }
+
+process_number simulated_cluster::process(const std::string& name) const {
+  return at(name).process;
+}
+
+} // namespace cafmq::simulation

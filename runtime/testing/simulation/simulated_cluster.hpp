@@ -1,0 +1,115 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/client/client_news.hpp"
+#include "config/broker_config.hpp"
+#include "config/client_config.hpp"
+#include "config/controller_config.hpp"
+#include "config/name_server_config.hpp"
+#include "runtime/testing/simulation/deterministic_system.hpp"
+#include "runtime/testing/simulation/faulty_directory.hpp"
+#include "runtime/testing/simulation/memory_files.hpp"
+#include "runtime/testing/simulation/simulated_network.hpp"
+
+namespace cafmq::simulation {
+
+/// A store whose files are so small that a thousand messages meet every border, and that costs
+/// little memory.
+store_config small_store();
+
+/// Name servers, controllers, brokers and clients on virtual time, each a process with a clock of
+/// its own. Every broker is assembled as a real node does it, on a disk that can fail. One seed
+/// gives one history.
+///
+/// A process is added once, by name, and can then be started, killed and started again. Whatever is
+/// done to a process that does not run has no effect.
+class simulated_cluster {
+public:
+  explicit simulated_cluster(std::optional<std::uint64_t> seed = std::nullopt);
+  ~simulated_cluster();
+  simulated_cluster(const simulated_cluster&) = delete;
+
+  void add_name_server(const std::string& name, const name_server_config& config = {});
+  /// Name servers and controllers are filled in, and the broker name is `name`; but a broker with
+  /// an id above 0 is a member of the broker name that the configuration says.
+  void add_broker(const std::string& name, broker_config config);
+  /// All that are added are the controllers of all brokers, which they know in the order of their
+  /// names.
+  void add_controller(const std::string& name, const controller_config& config = {});
+  void add_client(const std::string& name, const client_config& config = {});
+  /// For its next start. What is filled in is as above.
+  void configure_broker(const std::string& name, broker_config config);
+  bool has(const std::string& name) const { return machines_.contains(name); }
+
+  /// Starts a process, a broker again from what its disk holds. Error: why its store does not open.
+  caf::error start(const std::string& name);
+  /// The clean stop of a node. Clients say goodbye through their producers and consumers.
+  void stop(const std::string& name);
+  /// As SIGKILL does: what was not written is lost, and whoever was connected learns it.
+  void kill(const std::string& name);
+  /// The process dies at the very point where it is at work, or its machine loses its power there.
+  void kill_at_this_point(const std::string& name, bool loses_power = false);
+  /// The machines of these processes lose their power at one moment: disks keep what was synced.
+  /// (Files of config/ are synced as they are replaced.)
+  void power_cut(const std::vector<std::string>& names,
+                 simulated_network::farewell how = simulated_network::farewell::silent);
+  void freeze(const std::string& name, bool frozen = true);
+  bool runs(const std::string& name) const;
+  bool is_frozen(const std::string& name) const;
+
+  /// How `from` reaches `to`; both directions are changed apart.
+  void change_link(const std::string& from, const std::string& to,
+                   const std::function<void(link_state&)>& how);
+
+  /// Of a broker or a controller.
+  faulty_directory& disk(const std::string& name);
+  memory_files& metadata(const std::string& broker);
+  /// An empty disk. Pre: the broker does not run.
+  void wipe(const std::string& name);
+  void move_clock(const std::string& name, std::chrono::milliseconds by);
+  wall_clock clock(const std::string& name);
+
+  /// Null while it does not run.
+  broker_handle broker(const std::string& name) const;
+  controller_handle controller(const std::string& name) const;
+  name_server_handle name_server(const std::string& name) const;
+  client_handle client(const std::string& name) const;
+  std::string address(const std::string& name) const;
+  process_number process(const std::string& name) const;
+
+  /// Spawns something inside a process.
+  template <class F>
+  auto inside(const std::string& name, F make) {
+    return system.in_process(name, std::move(make));
+  }
+
+  deterministic_system system;
+  simulated_network network;
+  /// Disks that lose their power have some of the sectors that were never synced.
+  bool keeps_sectors = false;
+  event_port tell = log_event; ///< of clients that are started from now on
+
+private:
+  struct machine;
+
+  machine& at(const std::string& name) const;
+  machine& add(const std::string& name);
+  void lose_power(machine& one);
+  void ended(machine& one, simulated_network::farewell how);
+  caf::error start_broker(machine& one);
+  void start_controller(machine& one);
+  static faulty_directory* disk_of(machine& one);
+  std::vector<std::string> name_servers() const;
+  std::vector<std::string> controllers() const;
+
+  random_source random_ = system.random();
+  std::map<std::string, std::shared_ptr<machine>> machines_;
+};
+
+} // namespace cafmq::simulation

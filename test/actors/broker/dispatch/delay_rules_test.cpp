@@ -1,0 +1,108 @@
+#include <doctest/doctest.h>
+#include <string>
+#include <vector>
+
+#include "actors/broker/dispatch/delay_rules.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
+
+using namespace cafmq;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr wall_time_ms now = 1'800'000'000'000;
+
+byte_block::bytes draft_with(const property_map& properties) {
+  std::string block;
+  for (const auto& [name, value] : properties)
+    append_property(block, name, value);
+  draft d;
+  d.topic = "orders";
+  d.body = "body";
+  d.properties = block;
+  byte_block::bytes drafts;
+  encode_draft(drafts, d);
+  return drafts;
+}
+
+send_batch batch_with(const property_map& properties) {
+  send_batch batch;
+  batch.topic = {"orders"};
+  batch.queue = {3};
+  batch.count = 1;
+  batch.drafts = byte_block{draft_with(properties)};
+  return batch;
+}
+
+auto put_off(send_batch& batch, const store_config& store = {}) {
+  return put_off_delayed(batch, delay_levels{}, store, now);
+}
+
+} // namespace
+
+TEST_CASE("delay_rules: a delayed message goes to the queue of its level, the last one at most") {
+  for (const auto& [wanted, index] :
+       {std::pair{"1", 0}, std::pair{"18", 17}, std::pair{"99", 17}}) {
+    auto batch = batch_with({{"DELAY", wanted}});
+    const auto level = put_off(batch);
+    REQUIRE(level);
+    CHECK(*level == index);
+    CHECK(batch.topic.value == schedule_topic);
+    CHECK(batch.queue.value == index);
+    CHECK(own_topic_of(check_record(batch.drafts.span()).record.properties) == "orders");
+  }
+}
+
+TEST_CASE("delay_rules: one with a time of its own waits with the others that have one") {
+  auto batch = batch_with({{"TIMER_DELAY_MS", "5000"}});
+  const auto level = put_off(batch);
+  REQUIRE(level);
+  CHECK(*level == timer_level);
+  CHECK(batch.topic.value == timer_topic);
+  CHECK(batch.queue.value == 0);
+  CHECK(timer_code(check_record(batch.drafts.span()).record.properties) == now + 5'000);
+}
+
+TEST_CASE("delay_rules: what is due, has no delay, or comes with others stays where it is") {
+  auto due = batch_with({{"TIMER_DELIVER_MS", std::to_string(now - 1)}});
+  auto plain = batch_with({{"KEYS", "1"}});
+  auto several = batch_with({{"DELAY", "1"}});
+  several.count = 2;
+  for (auto* batch : {&due, &plain, &several}) {
+    const auto level = put_off(*batch);
+    REQUIRE(level);
+    CHECK_FALSE(*level);
+    CHECK(batch->topic.value == "orders");
+    CHECK(batch->queue.value == 3);
+  }
+}
+
+TEST_CASE("delay_rules: nobody waits longer than the log keeps messages") {
+  store_config store;
+  store.timer_max_delay = 72h;
+  store.file_reserved_time = 2h;
+  auto late = batch_with({{"TIMER_DELAY_MS", "7200001"}});
+  const auto refused = put_off(late, store);
+  REQUIRE_FALSE(refused);
+  CHECK(code_of(refused.error()) == errc::message_illegal);
+  auto last = batch_with({{"TIMER_DELAY_MS", "7200000"}});
+  CHECK(put_off(last, store));
+}
+
+TEST_CASE("delay_rules: of messages with one key the last that waits is found") {
+  found_messages found;
+  byte_block::bytes records;
+  for (const auto* delay : {"1000", "9000", "5000"}) {
+    auto batch = batch_with({{"UNIQ_KEY", "k"}, {"TIMER_DELAY_MS", delay}});
+    REQUIRE(put_off(batch));
+    const auto bytes = batch.drafts.span();
+    records.insert(records.end(), bytes.begin(), bytes.end());
+  }
+  found.records = byte_block{std::move(records)};
+  const auto waiting = find_waiting(found, "k", now);
+  REQUIRE(waiting);
+  CHECK(timer_code(waiting->properties) == now + 9'000);
+  CHECK_FALSE(find_waiting(found, "k", now + 9'000)); // due already
+  CHECK_FALSE(find_waiting(found, "other", now));
+}

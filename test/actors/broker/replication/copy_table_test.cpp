@@ -1,0 +1,162 @@
+#include <doctest/doctest.h>
+
+#include "actors/broker/replication/copy_plan.hpp"
+#include "actors/broker/replication/copy_table.hpp"
+
+using namespace cafmq;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct table_stage {
+  copy_table table{{20s, 15s, 1000}};
+  copy_table::time_point now{100s};
+
+  void follow(std::int64_t member) {
+    table.follow(member, "10.0.0." + std::to_string(member) + ":1", "disk", now);
+  }
+  void hear(std::int64_t member, std::int64_t position, std::int64_t end) {
+    REQUIRE(table.hear(member, {position}, {end}, now));
+  }
+};
+
+log_extent log_of(std::int64_t begin, std::int64_t end, std::vector<log_epoch> epochs) {
+  return {{begin}, {end}, std::move(epochs)};
+}
+
+followed_log other_log(log_extent log, std::int64_t common_end) {
+  followed_log result;
+  result.log = std::move(log);
+  result.common_end = {common_end};
+  return result;
+}
+
+} // namespace
+
+TEST_CASE_FIXTURE(table_stage, "D6: a synchronous master counts the slave that is the furthest") {
+  table.require(copy_rule::one_copy, {});
+  CHECK_FALSE(table.progress({500}).has_copies);
+  follow(1);
+  follow(2);
+  hear(1, 300, 500);
+  hear(2, 450, 500);
+  CHECK(table.progress({500}).copied.value == 450);
+  CHECK(table.progress({500}).has_copies);
+  CHECK_FALSE(table.progress({5000}).has_copies); // too far behind to be waited for
+}
+
+TEST_CASE_FIXTURE(table_stage,
+                  "a synchronous master does not wait for a slave that refuses its log") {
+  table.require(copy_rule::one_copy, {});
+  follow(1); // and finds that its own log is another one
+  CHECK_FALSE(table.progress({500}).has_copies);
+  hear(1, 0, 500);
+  CHECK(table.progress({500}).has_copies);
+}
+
+TEST_CASE_FIXTURE(table_stage,
+                  "D18: with controllers every member in sync has what was confirmed") {
+  table.require(copy_rule::all_copies, {1, 2});
+  follow(1);
+  hear(1, 500, 500);
+  CHECK(table.progress({500}).copied.value == 0); // member 2 may be the next master, and lacks it
+  follow(2);
+  hear(2, 400, 500);
+  CHECK(table.progress({500}).copied.value == 400);
+}
+
+TEST_CASE_FIXTURE(table_stage,
+                  "D18: a slave is in sync only with all that was confirmed before it was waited "
+                  "for") {
+  table.require(copy_rule::all_copies, {});
+  follow(1);
+  hear(1, 500, 500);
+  CHECK(table.take_newcomers() == std::vector<std::int64_t>{1});
+  CHECK(table.in_sync(now).empty());
+  table.admit(1, {700}); // the log had grown before anybody waited for it
+  CHECK(table.in_sync(now).empty());
+  hear(1, 700, 700);
+  CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
+}
+
+TEST_CASE_FIXTURE(table_stage,
+                  "a slave under load stays in sync though it never has the very end") {
+  follow(1);
+  hear(1, 100, 100);
+  table.admit(1, {100});
+  for (int i = 2; i < 100; ++i) {
+    now += 1s;
+    hear(1, i * 100 - 100, i * 100);
+  }
+  CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
+  now += 16s;
+  CHECK(table.in_sync(now).empty());
+  CHECK(table.expire(now).empty());
+  now += 5s;
+  CHECK(table.expire(now) == std::vector<std::int64_t>{1});
+  CHECK_FALSE(table.hear(1, {0}, {0}, now));
+}
+
+TEST_CASE_FIXTURE(table_stage, "a slave that hangs is not waited for until it has caught up anew") {
+  auto pass = [&](std::chrono::milliseconds time) {
+    for (const auto end = now + time; now < end; table.drop_slow(now))
+      now += 250ms;
+  };
+  follow(1);
+  hear(1, 100, 100);
+  table.take_newcomers();
+  table.admit(1, {100});
+  pass(4s); // it waits for news
+  CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
+  table.serve(1, now);
+  pass(2s);
+  CHECK(table.in_sync(now).size() == 1);
+  pass(500ms);
+  CHECK(table.in_sync(now).empty());
+  table.require(copy_rule::one_copy, {});
+  CHECK_FALSE(table.progress({200}).has_copies);
+  table.require(copy_rule::all_copies, {1}); // the controllers have not agreed yet
+  CHECK(table.progress({200}).copied.value == 100);
+  table.require(copy_rule::all_copies, {});
+  CHECK_FALSE(table.progress({200}).has_copies);
+  hear(1, 200, 200);
+  CHECK(table.take_newcomers() == std::vector<std::int64_t>{1});
+}
+
+TEST_CASE_FIXTURE(table_stage, "a master that was halted itself gives its slaves another chance") {
+  follow(1);
+  hear(1, 100, 100);
+  table.admit(1, {100});
+  table.drop_slow(now);
+  table.serve(1, now);
+  now += 10s;
+  table.drop_slow(now);
+  CHECK(table.in_sync(now).size() == 1);
+}
+
+TEST_CASE("a log without common messages is kept until an operator or a reign says otherwise") {
+  const auto own = log_of(0, 900, {{1, {0}}});
+  const auto other = other_log(log_of(0, 500, {{7, {0}}}), -1);
+  const auto plan = plan_copy(own, other, follow_mode::follow, false);
+  CHECK(plan.next == copy_plan::how::refuse);
+  CHECK(plan.problem.find("delete the slave's store") != std::string::npos);
+  CHECK(plan_copy(own, other, follow_mode::follow, true).next == copy_plan::how::begin_anew);
+}
+
+TEST_CASE("a master that returns takes what continues its log, and nothing else") {
+  using enum copy_plan::how;
+  const auto own = log_of(0, 900, {{1, {0}}});
+  const auto longer = other_log(log_of(0, 950, {{1, {0}}}), 900);
+  const auto shorter = other_log(log_of(0, 800, {{1, {0}}}), 800);
+  const auto empty = other_log(log_of(0, 0, {}), -1);
+  CHECK(plan_copy(own, longer, follow_mode::catch_up, false).next == go_on);
+  CHECK(plan_copy(own, shorter, follow_mode::catch_up, false).next == nothing_more);
+  CHECK(plan_copy(own, empty, follow_mode::catch_up, false).next == nothing_more);
+  auto torn = own;
+  torn.doubtful_bytes = 200;
+  const auto as_long = [&](std::int64_t end) { return other_log(log_of(0, end, {{1, {0}}}), 700); };
+  CHECK(plan_copy(torn, as_long(900), follow_mode::catch_up, false).next == go_on);
+  CHECK(plan_copy(torn, as_long(899), follow_mode::catch_up, false).next == nothing_more);
+  const auto lost_disk = log_of(0, 0, {});
+  CHECK(plan_copy(lost_disk, longer, follow_mode::catch_up, false).next == begin_anew);
+}

@@ -1,0 +1,99 @@
+#include <doctest/doctest.h>
+
+#include "actors/broker/store/earlier_send.hpp"
+#include "messages/codec/properties.hpp"
+#include "runtime/storage/memory_directory.hpp"
+#include "support/store_stage.hpp"
+
+using namespace cafmq;
+
+namespace {
+
+/// Messages with these unique keys, as a client sends them again.
+send_batch repeated_batch(int queue, const std::vector<std::string>& unique_keys) {
+  byte_block::bytes drafts;
+  for (const auto& key : unique_keys) {
+    std::string properties;
+    append_property(properties, property::unique_key, key);
+    const auto body = "body of " + key;
+    draft d;
+    d.topic = "orders";
+    d.born_timestamp = 1'700'000'000'000;
+    d.body = body;
+    d.properties = properties;
+    encode_draft(drafts, d);
+  }
+  send_batch batch;
+  batch.topic = {"orders"};
+  batch.queue = {queue};
+  batch.count = static_cast<std::int32_t>(unique_keys.size());
+  batch.drafts = byte_block{std::move(drafts)};
+  batch.repeated = true;
+  return batch;
+}
+
+} // namespace
+
+TEST_CASE("D13: a batch that an earlier attempt has stored is found, and nothing else is") {
+  for (const bool indexed : {true, false}) {
+    CAPTURE(indexed);
+    test::store_stage<memory_directory> s;
+    s.config.message_index_enable = indexed;
+    s.open();
+    const auto one = s.send(repeated_batch(0, {"a"}));
+    const auto many = s.send(repeated_batch(0, {"b", "c", "d"}));
+    for (int i = 0; i < 100; ++i)
+      s.send(repeated_batch(i % 2, {"later " + std::to_string(i)}));
+    const auto check_found = [&](const send_receipt& stored, const send_batch& again) {
+      const auto found = s.store->find_earlier(again);
+      REQUIRE(found);
+      CHECK(found->receipt.first_offset == stored.first_offset);
+      CHECK(found->receipt.first_position == stored.first_position);
+      CHECK(found->receipt.store_timestamp == stored.store_timestamp);
+      CHECK(found->stored_bytes == again.drafts.size());
+    };
+    check_found(one, repeated_batch(0, {"a"}));
+    check_found(many, repeated_batch(0, {"b", "c", "d"}));
+    for (const auto& other :
+         {repeated_batch(0, {"e"}), repeated_batch(1, {"a"}), repeated_batch(0, {"b", "d"}),
+          repeated_batch(0, {"b", "c", "d", "e"})})
+      CHECK_FALSE(s.store->find_earlier(other));
+    s.open(); // a crash
+    check_found(many, repeated_batch(0, {"b", "c", "d"}));
+    REQUIRE(s.store->remove_topic({"orders"}));
+    CHECK_FALSE(s.store->find_earlier(repeated_batch(0, {"a"})));
+    s.send(repeated_batch(0, {"new"}));
+    CHECK_FALSE(s.store->find_earlier(repeated_batch(0, {"a"})));
+  }
+}
+
+TEST_CASE("D13: a message that waited in a broker for hours is found, too") {
+  test::store_stage<memory_directory> s;
+  const auto delivered = s.send(repeated_batch(0, {"a"}));
+  s.now += 5 * 3'600'000; // the broker was away
+  s.send(repeated_batch(0, {"b"}));
+  const auto found = s.store->find_earlier(repeated_batch(0, {"a"}));
+  REQUIRE(found);
+  CHECK(found->receipt.first_offset == delivered.first_offset);
+}
+
+TEST_CASE("D13: a batch that a crash has torn is completed, while nothing came behind it") {
+  test::store_stage<memory_directory> s;
+  s.send(repeated_batch(0, {"before"}));
+  const auto begun = s.send(repeated_batch(0, {"a", "b"})); // all that is left of four messages
+  const auto whole = repeated_batch(0, {"a", "b", "c", "d"});
+  const auto found = s.store->find_earlier(whole);
+  REQUIRE(found);
+  CHECK(found->receipt.first_offset == begun.first_offset);
+  const auto rest = rest_of(whole, found->stored_bytes);
+  CHECK(rest.count == 2);
+  const auto completed = s.send(rest);
+  CHECK(completed.first_offset == begun.first_offset + 2);
+  CHECK(s.bodies("orders", 0, begun.first_offset.value)
+        == std::vector<std::string>{"body of a", "body of b", "body of c", "body of d"});
+  CHECK(s.store->find_earlier(whole)->stored_bytes == whole.drafts.size());
+
+  s.send(repeated_batch(0, {"x"}));
+  s.send(repeated_batch(1, {"behind it"}));
+  CHECK_FALSE(s.store->find_earlier(repeated_batch(0, {"x", "y"})));
+}

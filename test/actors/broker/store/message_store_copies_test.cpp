@@ -1,0 +1,279 @@
+#include <doctest/doctest.h>
+#include <random>
+
+#include "actors/broker/replication/copy_plan.hpp"
+#include "support/faulty_directory.hpp"
+#include "support/store_stage.hpp"
+
+using namespace cafmq;
+using cafmq::test::batch_of;
+using cafmq::test::numbered;
+using stage = cafmq::test::store_stage<cafmq::test::faulty_directory>;
+
+namespace {
+
+/// A slave's store, which takes what another store has.
+struct copying_stage : stage {
+  copying_stage() { open_copy(); }
+
+  /// As the start of a broker that may become a slave: no epoch begins.
+  void open_copy() {
+    store.reset();
+    auto opened =
+      message_store::open(directory, config, {0x7F000001, 10912}, "1", now, store_writer::open);
+    REQUIRE(opened);
+    store = std::move(*opened);
+  }
+  copy_plan::how begin(const stage& master) {
+    const auto own = store->extent();
+    const auto other = master.store->view()->compare(own);
+    const auto plan = plan_copy(own, other, follow_mode::follow, true);
+    if (plan.next == copy_plan::how::refuse) return plan.next;
+    begin_copy how;
+    how.keep_until = std::min(other.common_end, own.end);
+    how.common_bytes = other.common_bytes;
+    how.common_crc = other.common_crc;
+    how.epochs = other.log.epochs;
+    how.deletions = other.deletions;
+    how.is_anew = plan.next == copy_plan::how::begin_anew;
+    if (how.is_anew) {
+      how.begin = other.log.begin;
+      how.queue_starts = other.queue_starts;
+    }
+    const auto begun = store->begin_copy(how);
+    if (!begun) FAIL(sentence(begun.error()));
+    return plan.next;
+  }
+  /// One piece; false: there was nothing more.
+  bool take(const stage& master, std::int32_t bytes_max) {
+    const auto next = master.store->view()->read_log(store->end(), bytes_max);
+    REQUIRE(next);
+    if (next->bytes.empty()) return false;
+    const auto taken = store->append_copy(*next, now);
+    if (!taken) FAIL(sentence(taken.error()));
+    REQUIRE(store->commit());
+    store->publish(now);
+    return true;
+  }
+  void follow(const stage& master, std::int32_t bytes_max = 1000) {
+    begin(master);
+    while (take(master, bytes_max)) {
+    }
+  }
+};
+
+/// Every byte from the later beginning on; blanks have an end that nobody reads.
+void check_same(const stage& one, const stage& other) {
+  REQUIRE(one.store->end() == other.store->end());
+  auto at = std::max(one.store->begin(), other.store->begin());
+  while (at < one.store->end()) {
+    const auto here = one.store->view()->read_log(at, 1);
+    const auto there = other.store->view()->read_log(at, 1);
+    REQUIRE(here);
+    REQUIRE(there);
+    REQUIRE(std::ranges::equal(here->bytes.span(), there->bytes.span()));
+    at = at + std::ssize(here->bytes.span());
+    if (std::ssize(here->bytes.span()) == 8)
+      at = {(at.value / one.config.mapped_file_size_commit_log + 1)
+            * one.config.mapped_file_size_commit_log};
+  }
+  CHECK(one.store->extent().epochs == other.store->extent().epochs);
+  for (const auto& queue : one.store->view()->queues()) {
+    CHECK(one.store->view()->bounds(queue).max == other.store->view()->bounds(queue).max);
+    CHECK(test::bodies_in(*one.store->view(), queue.topic.value, queue.id.value)
+          == test::bodies_in(*other.store->view(), queue.topic.value, queue.id.value));
+  }
+}
+
+} // namespace
+
+TEST_CASE("D8: a copy has every byte, offset and epoch of the log, whatever the pieces' sizes") {
+  stage master;
+  for (int i = 0; i < 200; ++i)
+    master.send(batch_of("orders", i % 3, numbered(i, i + 1 + i % 5)));
+  for (const auto bytes_max : {1, 700, 100'000}) {
+    copying_stage slave;
+    slave.follow(master, bytes_max);
+    check_same(master, slave);
+  }
+}
+
+TEST_CASE("D8: a slave goes on where it was, after a clean stop and after a crash") {
+  stage master;
+  copying_stage slave;
+  for (int round = 0; round < 6; ++round) {
+    for (int i = 0; i < 30; ++i)
+      master.send(batch_of("orders", i % 2, {"round " + std::to_string(round)}));
+    if (round % 3 == 1) REQUIRE(slave.store->close());
+    if (round % 3 > 0) slave.open_copy();
+    CHECK(slave.begin(master) == (round == 0 ? copy_plan::how::begin_anew : copy_plan::how::go_on));
+    while (slave.take(master, 900)) {
+    }
+    check_same(master, slave);
+  }
+}
+
+TEST_CASE("a slave goes on though the disk has damaged a message that it and its master have") {
+  for (const auto damages_master : {true, false}) {
+    stage master;
+    copying_stage slave;
+    for (int i = 10; i < 40; ++i)
+      master.send(batch_of("orders", 0, {"common " + std::to_string(i)}));
+    slave.follow(master);
+    const auto damaged = master.store->end().value / 30 * 12 + 90; // in its body
+    auto& one = damages_master ? master : static_cast<stage&>(slave);
+    one.directory.flip_bit("commitlog/" + segment_name(0), damaged, 4);
+    master.send(batch_of("orders", 0, {"new"}));
+    slave.follow(master);
+    CHECK(slave.store->end() == master.store->end());
+    CHECK(one.store->damage().all().size() == 1); // so that it is mended
+  }
+}
+
+TEST_CASE("D18: a log that has diverged is cut back to the common part, and goes on from there") {
+  copying_stage old_master;
+  REQUIRE(old_master.store->lead(0));
+  for (int i = 0; i < 50; ++i)
+    old_master.send(batch_of("orders", 0, {"common " + std::to_string(i)}));
+  copying_stage next;
+  next.follow(old_master);
+  for (int i = 0; i < 20; ++i) // never copied
+    old_master.send(batch_of("orders", i % 2, {"lost " + std::to_string(i)}));
+  REQUIRE(next.store->lead(0));
+  for (int i = 0; i < 40; ++i)
+    next.send(batch_of("orders", i % 3, {"new " + std::to_string(i)}));
+
+  old_master.open_copy();
+  CHECK(old_master.begin(next) == copy_plan::how::go_on);
+  while (old_master.take(next, 900)) {
+  }
+  check_same(next, old_master);
+  CHECK(old_master.bodies("orders", 0).size() == 50 + 14);
+}
+
+TEST_CASE(
+  "D18: many changes of the master, each with an end that was not copied, leave equal logs") {
+  for (unsigned seed = 1; seed <= 20; ++seed) {
+    std::mt19937 chance{seed};
+    std::vector<std::unique_ptr<copying_stage>> members;
+    for (int i = 0; i < 3; ++i)
+      members.push_back(std::make_unique<copying_stage>());
+    std::size_t master = 0;
+    REQUIRE(members[0]->store->lead(0));
+    for (int change = 0; change < 8; ++change) {
+      for (std::size_t i = 0; i < members.size(); ++i)
+        if (i != master && chance() % 3 > 0)
+          members[i]->begin(*members[master]);
+        else if (i != master)
+          members[i]->follow(*members[master]);
+      const auto messages = chance() % 60;
+      for (unsigned i = 0; i < messages; ++i)
+        members[master]->send(
+          batch_of("orders", static_cast<int>(chance() % 3), numbered(0, 1 + chance() % 4)));
+      const auto next = chance() % members.size();
+      if (next == master) continue;
+      members[next]->begin(*members[master]);
+      const auto pieces = chance() % 20;
+      for (unsigned i = 0; i < pieces && members[next]->take(*members[master], 500); ++i) {
+      }
+      if (chance() % 2 == 0) members[next]->open_copy();
+      master = next;
+      REQUIRE(members[master]->store->lead(0));
+    }
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      if (i == master) continue;
+      members[i]->follow(*members[master]);
+      check_same(*members[master], *members[i]);
+    }
+  }
+}
+
+TEST_CASE("a slave that was away for longer than messages are kept begins where the log begins") {
+  stage master;
+  master.config.file_reserved_time = std::chrono::hours{0};
+  master.open();
+  copying_stage slave;
+  master.send(batch_of("orders", 0, numbered(0, 5)));
+  slave.follow(master);
+  for (int i = 5; i < 200; ++i)
+    master.send(batch_of("orders", 0, numbered(i, i + 1)));
+  REQUIRE(master.store->clean(master.now, 4));
+  master.flush(true);
+  REQUIRE(master.store->clean(master.now, 4));
+  REQUIRE(master.store->begin().value > 0);
+  master.send(batch_of("orders", 0, {"last"}));
+  CHECK(slave.begin(master) == copy_plan::how::begin_anew);
+  while (slave.take(master, 900)) {
+  }
+  check_same(master, slave);
+  const local_queue queue{{"orders"}, {0}};
+  CHECK(slave.store->view()->bounds(queue).min == master.store->view()->bounds(queue).min);
+}
+
+TEST_CASE("a topic that was deleted at the master is deleted at the slave, and may come again") {
+  stage master;
+  copying_stage slave;
+  master.send(batch_of("orders", 0, numbered(0, 30)));
+  master.send(batch_of("bills", 0, numbered(0, 5)));
+  slave.follow(master);
+  REQUIRE(master.store->remove_topic({"orders"}));
+  master.send(batch_of("orders", 0, {"new life"}));
+  slave.follow(master);
+  CHECK(slave.bodies("orders", 0) == std::vector<std::string>{"new life"});
+  CHECK(slave.bodies("bills", 0).size() == 5);
+  copying_stage late;
+  late.follow(master);
+  check_same(master, late);
+}
+
+TEST_CASE("what the master holds back is seen by its consumers when it is confirmed, not before") {
+  stage master;
+  master.store->hold_back(true);
+  master.send(batch_of("orders", 0, numbered(0, 3)));
+  const auto first = master.store->end();
+  master.send(batch_of("orders", 0, numbered(3, 5)));
+  const auto queue = local_queue{{"orders"}, {0}};
+  CHECK(master.bodies("orders", 0).empty());
+  CHECK(master.store->view()->bounds(queue).max.value == 0);
+  master.store->confirm(first);
+  CHECK(master.bodies("orders", 0) == numbered(0, 3));
+  CHECK(master.store->view()->bounds(queue).max.value == 3);
+  copying_stage slave;
+  slave.follow(master); // a slave copies what is not confirmed: else nothing ever would be
+  CHECK(slave.bodies("orders", 0) == numbered(0, 5));
+  master.store->confirm(master.store->end());
+  CHECK(master.bodies("orders", 0) == numbered(0, 5));
+}
+
+TEST_CASE(
+  "a consumer that is ahead of what a new master may show waits, and goes on where it was") {
+  stage master;
+  master.store->hold_back(true);
+  master.send(batch_of("orders", 0, numbered(0, 3)));
+  pull_messages pull;
+  pull.topic = {"orders"};
+  pull.count_max = 10;
+  pull.from = {2};
+  const auto waits = master.store->view()->read(pull);
+  REQUIRE(waits);
+  CHECK(waits->status == pull_status::no_new_message);
+  CHECK(waits->next.value == 2);
+  pull.from = {4}; // the log has never had these
+  CHECK(master.store->view()->read(pull)->status == pull_status::offset_illegal);
+  master.store->confirm(master.store->end());
+  pull.from = {2};
+  CHECK(master.store->view()->read(pull)->count == 1);
+}
+
+TEST_CASE("M6: consumers of old messages are sent to the slave, those of new ones stay") {
+  stage master;
+  master.store->send_old_reads_to(1, 5000);
+  for (int i = 0; i < 100; ++i)
+    master.send(batch_of("orders", 0, numbered(i, i + 1)));
+  pull_messages pull;
+  pull.topic = {"orders"};
+  pull.count_max = 1;
+  CHECK(master.store->view()->read(pull)->suggested_member == 1);
+  pull.from = {99};
+  CHECK(master.store->view()->read(pull)->suggested_member == 0);
+}

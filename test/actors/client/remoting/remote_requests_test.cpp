@@ -1,0 +1,109 @@
+#include <doctest/doctest.h>
+
+#include "actors/client/remoting/remote_requests.hpp"
+#include "actors/gateway/remoting/pull_translation.hpp"
+#include "actors/gateway/remoting/send_translation.hpp"
+#include "messages/codec/record.hpp"
+
+using namespace cafmq;
+using namespace cafmq::remote;
+
+namespace {
+
+/// What the other side reads.
+struct sent_call {
+  explicit sent_call(const call& what) {
+    remoting::append_request(frame, remoting::header_format::json, what.code, 1, 0, what.fields,
+                             what.body);
+    command = *reader.read(frame);
+  }
+  std::vector<char> frame;
+  remoting::command_reader reader;
+  remoting::command command;
+};
+
+send_batch batch_of(std::initializer_list<const char*> bodies) {
+  send_batch batch;
+  batch.producer_group.value = "senders";
+  batch.topic.value = "orders";
+  batch.queue.value = 3;
+  std::vector<std::uint8_t> drafts;
+  for (const auto* body : bodies) {
+    draft d;
+    d.topic = "orders";
+    d.body = body;
+    d.born_timestamp = 9;
+    d.properties = "UNIQ_KEY\x01k\x02";
+    encode_draft(drafts, d);
+  }
+  batch.count = static_cast<std::int32_t>(bodies.size());
+  batch.drafts = byte_block{std::move(drafts)};
+  return batch;
+}
+
+std::vector<std::string> bodies_in(const byte_block& records) {
+  std::vector<std::string> result;
+  for_each_record(records.span(),
+                  [&](const record_view& record) { result.emplace_back(record.body); });
+  return result;
+}
+
+} // namespace
+
+TEST_CASE("remote_requests: our gateway reads what our client sends") {
+  unique_key_source keys{1, 2, 3, 4};
+  for (const auto& batch : {batch_of({"one"}), batch_of({"one", "two"})}) {
+    const sent_call sent{call_of(batch)};
+    const auto read = gateway::read_send(sent.command, {}, keys, 1);
+    REQUIRE(read);
+    const auto& letter = std::get<send_batch>(read->letter);
+    CHECK(letter.topic == batch.topic);
+    CHECK(letter.queue == batch.queue);
+    CHECK(letter.count == batch.count);
+    CHECK(bodies_in(byte_block{read->drafts}) == bodies_in(batch.drafts));
+    CHECK_FALSE(letter.half);
+  }
+  auto half = batch_of({"one"});
+  half.half = true;
+  const sent_call sent{call_of(half)};
+  CHECK(std::get<send_batch>(gateway::read_send(sent.command, {}, keys, 1)->letter).half);
+}
+
+TEST_CASE("remote_requests: a pull with its filter") {
+  pull_messages pull;
+  pull.group.value = "billing";
+  pull.topic.value = "orders";
+  pull.from.value = 7;
+  pull.suspend = std::chrono::seconds{15};
+  const sent_call sent{call_of(pull, {{"orders"}, "a"})};
+  const auto read = gateway::read_pull(sent.command);
+  REQUIRE(read);
+  CHECK(read->letter.from == pull.from);
+  CHECK(read->letter.suspend == pull.suspend);
+  CHECK(read->filter.codes == std::vector<std::int32_t>{'a'});
+}
+
+TEST_CASE("remote_requests: answers, and refusals") {
+  remoting::command answer;
+  answer.fields = {{"msgId", "7F00000100002A9F0000000000000100"},
+                   {"queueId", "2"},
+                   {"queueOffset", "5"},
+                   {"nextBeginOffset", "8"},
+                   {"minOffset", "1"},
+                   {"maxOffset", "9"},
+                   {"offset", "4"}};
+  const auto receipt = receipt_in(answer);
+  REQUIRE(receipt);
+  CHECK(receipt->first_offset == queue_offset{5});
+  CHECK(receipt->first_position == log_position{256});
+  CHECK(offset_in(answer) == queue_offset{4});
+  answer.code = 19;
+  CHECK(pulled_in(answer)->status == pull_status::no_new_message);
+  CHECK(pulled_in(answer)->next == queue_offset{8});
+  answer.code = 22;
+  CHECK(offset_in(answer) == no_offset);
+  answer.code = 17;
+  answer.remark = "no such topic";
+  CHECK(code_of(receipt_in(answer).error()) == errc::topic_not_exist);
+  CHECK(sentence(pulled_in(answer).error()) == "no such topic");
+}

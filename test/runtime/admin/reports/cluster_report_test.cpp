@@ -1,0 +1,108 @@
+#include <doctest/doctest.h>
+
+#include "runtime/admin/reports/cluster_report.hpp"
+
+using namespace cafmq;
+
+namespace {
+
+constexpr wall_time_ms now = 1'766'000'000'000;
+
+broker_report member(std::int64_t id, broker_duty duty, std::int64_t behind_bytes = 0) {
+  const auto address = "127.0.0.1:1091" + std::to_string(id);
+  broker_status status;
+  status.replication.member = id;
+  status.replication.duty = duty;
+  status.replication.behind_bytes = behind_bytes;
+  const auto route_id = duty == broker_duty::leading ? 0 : id;
+  return {{{"shops"}, {"broker-a"}, route_id, address}, status};
+}
+
+broker_report controlled(broker_report report) {
+  report.status->controllers = {"127.0.0.1:9886"};
+  return report;
+}
+
+controller_report leading_controller(std::vector<std::int64_t> in_sync) {
+  controller_status status;
+  status.id = status.leader = 1;
+  status.reigns = {{{"broker-a"}, 1, 1, "127.0.0.1:10911", std::move(in_sync), 1}};
+  return {"127.0.0.1:9886", status};
+}
+
+bool holds(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
+std::string all_problems(const cluster_report& report) {
+  std::string text;
+  for (const auto& problem : problems_of(report))
+    text += problem + "\n";
+  return text;
+}
+
+} // namespace
+
+TEST_CASE("cluster report: slaves stand below their master, with how far behind they are") {
+  const cluster_report report{{member(2, broker_duty::following, 3 << 20),
+                               member(0, broker_duty::leading), member(1, broker_duty::following)},
+                              {}};
+  CHECK(replication_drawing(report, now)
+        == "broker-a  master 0    127.0.0.1:10910  takes messages\n"
+           "          ├─ slave 1  127.0.0.1:10911  in step\n"
+           "          └─ slave 2  127.0.0.1:10912  3.0 MiB behind\n");
+  CHECK(is_well(report));
+  CHECK(problems_of(report).empty());
+}
+
+TEST_CASE("cluster report: without copies there is nothing to draw") {
+  CHECK(replication_drawing({{member(0, broker_duty::leading)}, {}}, now).empty());
+}
+
+TEST_CASE("cluster report: a missing master is named, and who stands in for it") {
+  const cluster_report report{{member(1, broker_duty::acting)},
+                              {{{"shops"}, {"broker-a"}, 0, "127.0.0.1:10910", 4'000}}};
+  const auto drawing = replication_drawing(report, now);
+  CHECK(holds(drawing, "broker-a  master 0    127.0.0.1:10910  missing since"));
+  CHECK(holds(drawing, "└─ slave 1  127.0.0.1:10911  stands in for the master"));
+  CHECK_FALSE(is_well(report));
+  CHECK(holds(all_problems(report), "broker-a has no master, so it takes no messages; consumers go "
+                                    "on at 127.0.0.1:10911. Start its master again."));
+  CHECK(holds(way_back_of(report.missing[0], report), "Start broker-a at 127.0.0.1:10910 again."));
+}
+
+TEST_CASE("cluster report: a slave that no name server knows any more is missing, too") {
+  auto master = member(0, broker_duty::leading);
+  master.status->replication.copies = {{1, "127.0.0.1:10911", 100, 65'000, false}};
+  CHECK(holds(replication_drawing({{master}, {}}, now), "└─ slave 1  127.0.0.1:10911  missing"));
+}
+
+TEST_CASE("cluster report: who lacks acknowledged messages cannot become the master") {
+  const auto slave = controlled(member(2, broker_duty::following, 1'024));
+  const cluster_report report{
+    {controlled(member(1, broker_duty::leading)), slave}, {}, {leading_controller({1})}};
+  const auto drawing = replication_drawing(report, now);
+  CHECK(holds(drawing, "1.0 KiB behind, cannot become the master yet"));
+  CHECK(holds(drawing, "controllers  controller 1  127.0.0.1:9886   leads"));
+  CHECK(is_well(report));
+}
+
+TEST_CASE("cluster report: controllers without a leader are a problem, and the dead one is named") {
+  controller_status alone;
+  alone.id = 1;
+  const cluster_report report{{controlled(member(1, broker_duty::leading))},
+                              {},
+                              {{"127.0.0.1:9886", alone},
+                               {"127.0.0.1:9887", failure{errc::request_timeout, "no answer"}},
+                               {"127.0.0.1:9888", failure{errc::request_timeout, "no answer"}}}};
+  CHECK_FALSE(is_well(report));
+  CHECK(holds(all_problems(report), "More than half of the 3 controllers must run."));
+  CHECK(holds(all_problems(report), "The controller at 127.0.0.1:9888 does not answer."));
+}
+
+TEST_CASE("cluster report: problems of a broker come with its name") {
+  auto master = member(0, broker_duty::leading);
+  master.status->replication.problems = {"no slave has copied for a minute"};
+  CHECK(all_problems({{master}, {}}) == "broker-a: no slave has copied for a minute\n");
+  CHECK_FALSE(is_well({{master}, {}}));
+}

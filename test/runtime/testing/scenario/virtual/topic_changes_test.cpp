@@ -1,0 +1,36 @@
+#include <doctest/doctest.h>
+
+#include "runtime/testing/scenario/play.hpp"
+#include "runtime/testing/scenario/virtual/virtual_stage.hpp"
+
+using namespace cafmq;
+using namespace cafmq::scenario;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A topic loses three of its four queues at 1 s, with unread messages in them; a group comes at
+/// `reads_from`.
+played_story shrunk(std::chrono::seconds reads_from, std::chrono::milliseconds lasts) {
+  story told;
+  told.brokers = {{"broker-a"}};
+  told.topics = {{.name = "orders", .queues = 4}};
+  told.clients = {{"shop", {}, sender_role{.topic = "orders", .messages = 100}},
+                  {"billing-1", {}, member_role{.group = "billing", .topic = "orders"}}};
+  told.steps = {{.at = 1s, .what = deed::change_topic, .topic = "orders", .queues = 1},
+                {.at = reads_from, .what = deed::start, .who = {"billing-1"}}};
+  told.lasts = lasts;
+  auto played = play(told, *make_virtual_stage(1));
+  REQUIRE(played);
+  return std::move(*played);
+}
+
+std::size_t queues_in_the_end(const played_story& of) { return of.run.end.queues.size(); }
+
+} // namespace
+
+TEST_CASE("topic_changes: queues that go are read until they are empty") {
+  CHECK(shrunk(5s, 20s).kept_all());
+  CHECK(queues_in_the_end(shrunk(5s, 20s)) == 1);
+  CHECK(queues_in_the_end(shrunk(5s, 6s)) == 4); // nothing is committed yet
+}
