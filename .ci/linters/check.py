@@ -1,0 +1,64 @@
+"""Checks the format of all C++ files, and lints new files."""
+
+import argparse
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+
+import clang_tidy
+import sources
+
+Linter = Callable[[list[str]], bool]
+
+
+def command(*words: str) -> Linter:
+    return lambda files: subprocess.run([*words, *files], check=False).returncode == 0
+
+
+def mypy(files: list[str]) -> bool:
+    """One file at a time, because scripts in different folders may have the same module name."""
+    check = command("mypy", "--strict", "--follow-imports=silent", "--no-error-summary", "--cache-dir=.cache/mypy")
+    return all([check([path]) for path in files])
+
+
+def linters() -> dict[str, tuple[Linter, list[str]]]:
+    languages = {path: sources.language(path) for path in sources.all_files()}
+    exempt = sources.exempt_files()
+
+    def new(language: str) -> list[str]:
+        return [path for path in languages if languages[path] == language and path not in exempt]
+
+    return {
+        "clang-format": (command("clang-format", "--dry-run", "--Werror"), [path for path in languages if languages[path] == "c++"]),
+        "ruff": (command("ruff", "check", "--quiet", "--no-cache", "--config=.ci/linters/ruff.toml"), new("python")),
+        "mypy": (mypy, [path for path in new("python") if not path.startswith("test/")]),
+        "shellcheck": (command("shellcheck", "--external-sources"), new("shell")),
+        "eslint": (command("eslint", "--max-warnings=0", "--config=.ci/linters/eslint.config.cjs"), new("javascript")),
+        "clang-tidy": (clang_tidy.check, new("c++")),
+    }
+
+
+def main() -> int:
+    known = linters()
+    parser = argparse.ArgumentParser(prog=".ci/lint", description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="LINTER", help=f"some of: {', '.join(known)}")
+    parser.add_argument("--list", action="store_true", help="only list the files of each linter")
+    options = parser.parse_args()
+    if unknown := set(options.names) - set(known):
+        parser.error(f"unknown linter: {', '.join(sorted(unknown))}")
+    failed = False
+    for name in options.names or known:
+        linter, files = known[name]
+        if options.list or not files:
+            print(f"{name}:", *(files or ["no files to check"]), sep="\n  ", flush=True)
+            continue
+        start = time.monotonic()
+        passed = linter(files)
+        print(f"{'PASS' if passed else 'FAIL'} {name}: {len(files)} files, {time.monotonic() - start:.0f} s", flush=True)
+        failed |= not passed
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

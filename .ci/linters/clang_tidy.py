@@ -1,0 +1,66 @@
+"""Runs clang-tidy on batches of files, because most of its time goes into the headers that they share."""
+
+import hashlib
+import json
+import os
+import re
+import subprocess
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
+FLAGS = ["-std=c++20", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", "-w"]
+BATCH_FILES_MAX = 40
+
+
+def run(*command: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
+
+
+def fingerprint(unit: str, files: list[str], flags: list[str]) -> str:
+    """Covers everything that the result depends on, including all headers with their comments."""
+    source = run("clang++", *flags, "-E", "-frewrite-includes", unit).stdout.replace(unit, "")
+    settings = [run("clang-tidy", "--version").stdout, Path(".clang-tidy").read_text(), Path(__file__).read_text()]
+    return hashlib.sha256(json.dumps([source, settings, files, flags]).encode()).hexdigest()
+
+
+def findings(files: list[str], flags: list[str]) -> str:
+    """The diagnostics for these files only; empty if they are clean."""
+    with tempfile.NamedTemporaryFile("w", suffix=".cpp") as batch:
+        batch.writelines(f"#include <{path}> // NOLINT\n" for path in files)
+        batch.flush()
+        unit = files[0] if len(files) == 1 and files[0].endswith(".cpp") else batch.name
+        clean_marker = CACHE / fingerprint(unit, files, flags)
+        if clean_marker.exists():
+            return ""
+        names = "|".join(map(re.escape, files))
+        done = run("clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({names})$", unit, "--", *flags)
+    if done.returncode == 0:
+        clean_marker.touch()
+        return ""
+    if "[clang-diagnostic-error]" in done.stdout and len(files) > 1:  # file-local names may collide in a batch
+        middle = len(files) // 2
+        return findings(files[:middle], flags) + findings(files[middle:], flags)
+    return done.stdout or f"clang-tidy exited with {done.returncode}\n"
+
+
+def batches(files: list[str]) -> list[list[str]]:
+    groups: dict[str, list[str]] = {}
+    for path in files:
+        # A program has its own main(), and misc-unused-using-decls only examines the main file.
+        alone = path.endswith(".cpp") and re.search(r"^int main\(|LLVMFuzzerTestOneInput|^using [\w:]+;", Path(path).read_text(), re.M)
+        groups.setdefault(path if alone else Path(path).parts[0], []).append(path)
+    return [group[at:at + BATCH_FILES_MAX] for group in groups.values() for at in range(0, len(group), BATCH_FILES_MAX)]
+
+
+def check(files: list[str]) -> bool:
+    CACHE.mkdir(parents=True, exist_ok=True)
+    flags = list(FLAGS)
+    if any(re.search(r'#include [<"]cafmq/', Path(path).read_text()) for path in files):  # CMake generates the public headers
+        subprocess.run(["cmake", "-S.", "-Bbuild/lint", "-GNinja", "-DCAFMQ_TESTS=OFF"], stdout=subprocess.DEVNULL, check=True)
+        flags += ["-isystem", "build/lint/include"]
+    with ThreadPoolExecutor(min(len(os.sched_getaffinity(0)), 4)) as pool:
+        report = "".join(pool.map(lambda batch: findings(batch, flags), batches(files)))
+    print(report, end="")
+    return not report
