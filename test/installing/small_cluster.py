@@ -191,6 +191,9 @@ def run_in_namespaces():
     """Starts this program again, where networks, mounts and processes end with it. Returns its temporary folder."""
     if "CAFMQ_CLUSTER" in os.environ:
         return os.environ.pop("CAFMQ_CLUSTER")
+    probe = subprocess.run(["bash", "-c", 'source "$0"; require_containers Kubernetes', Path(__file__).with_name("privileges")], check=False)
+    if probe.returncode != 0:
+        sys.exit(probe.returncode)
     groups = Path("/sys/fs/cgroup")
     if any(pods.read_text(encoding="utf-8") for pods in groups.glob("**/kubepods/**/cgroup.procs")):
         sys.exit("kubernetes: this machine runs a Kubernetes already, and a second one would disturb it")
