@@ -7,6 +7,7 @@ import shutil
 import tempfile
 
 from selenium import webdriver
+from selenium.common.exceptions import StaleElementReferenceException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
@@ -62,7 +63,8 @@ class Browser:
                                     {"headers": {"Authorization": f"Basic {words}"} if name else {}})
 
     def until(self, is_so, what, seconds=WAIT_SECONDS):
-        return WebDriverWait(self.driver, seconds, poll_frequency=0.05).until(lambda _: is_so(), what)
+        wait = WebDriverWait(self.driver, seconds, poll_frequency=0.05, ignored_exceptions=[StaleElementReferenceException])
+        return wait.until(lambda _: is_so(), what)
 
     def run(self, script, *arguments):
         return self.driver.execute_script(script, *arguments)
@@ -103,7 +105,9 @@ class Browser:
 
     def fill(self, label, value, where="dialog"):
         """The field with this label."""
-        field = self.driver.find_element(By.XPATH, f"//{where}//label[{words_are(label)}]/following-sibling::*")
+        path = f"//{where}//label[{words_are(label)}]/following-sibling::*"
+        field = self.until(lambda: self.driver.find_element(By.XPATH, path), f'there is no field "{label}"')
+        self.until(field.is_displayed, f'the field "{label}" is hidden')
         field.clear()
         field.send_keys(value)
 

@@ -227,7 +227,8 @@ var trials = []struct {
 			r.start(topic, consumer.MessageSelector{}, consumer.WithGroupName(group), consumer.WithConsumerModel(consumer.BroadCasting))
 			defer r.consumer.Shutdown()
 		}
-		time.Sleep(3 * time.Second)
+		one.await("x")
+		other.await("x")
 		send(p, topic, "a1", "a2")
 		one.await("a1", "a2")
 		other.await("a1", "a2")
@@ -260,7 +261,18 @@ var trials = []struct {
 		fmt.Println("KILL THE BROKER")
 		sent := []string{}
 		begin := time.Now()
-		for i := 0; time.Since(begin) < time.Minute && (len(sent) < 100 || time.Since(begin) < 3*time.Second); i++ {
+		killed := make(chan struct{}) // the harness answers with a line
+		go func() {
+			os.Stdin.Read(make([]byte, 1))
+			close(killed)
+		}()
+		beforeKill := 0
+		for i := 0; time.Since(begin) < time.Minute && len(sent) < beforeKill+100; i++ {
+			select {
+			case <-killed:
+			default:
+				beforeKill = len(sent)
+			}
 			body := fmt.Sprint("r", i)
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			if _, err := p.SendSync(ctx, primitive.NewMessage(topic, []byte(body))); err == nil {
@@ -269,7 +281,7 @@ var trials = []struct {
 			cancel()
 			time.Sleep(10 * time.Millisecond)
 		}
-		if len(sent) < 100 {
+		if len(sent) < beforeKill+100 {
 			panic(fmt.Errorf("only %d messages could be sent", len(sent)))
 		}
 		r.await(sent...)

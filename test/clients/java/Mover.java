@@ -8,6 +8,16 @@ import org.apache.rocketmq.common.message.*;
 
 /** `send TOPIC FROM TO`, or `consume TOPIC GROUP COUNT`, which prints what came. */
 public class Mover {
+  /** A broker opens its port before it registers with the name server. */
+  static void awaitBroker(DefaultMQProducer producer) throws Exception {
+    long deadline = System.currentTimeMillis() + 90_000;
+    while (true) {
+      try { producer.fetchPublishMessageQueues(producer.getCreateTopicKey()); return; }
+      catch (org.apache.rocketmq.client.exception.MQClientException e) { if (System.currentTimeMillis() > deadline) throw e; }
+      Thread.sleep(100);
+    }
+  }
+
   public static void main(String[] args) throws Exception {
     String topic = args[1];
     if (args[0].equals("send")) {
@@ -15,6 +25,7 @@ public class Mover {
       producer.setNamesrvAddr(System.getenv("NAME_SERVER"));
       producer.setSendMsgTimeout(10_000);
       producer.start();
+      awaitBroker(producer);
       for (int i = Integer.parseInt(args[2]); i < Integer.parseInt(args[3]); ++i)
         if (producer.send(new Message(topic, "", "key-" + i, String.valueOf(i).getBytes())).getSendStatus() != SendStatus.SEND_OK)
           throw new IllegalStateException("message " + i + " is not stored");
@@ -37,7 +48,7 @@ public class Mover {
       });
       consumer.start();
       if (!open.await(90, TimeUnit.SECONDS)) System.out.println("MISSING " + open.getCount());
-      Thread.sleep(500);
+      consumer.setAwaitTerminationMillisWhenShutdown(30_000); // until the listener's last offset is recorded
       consumer.shutdown();
     }
     System.exit(0);

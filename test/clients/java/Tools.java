@@ -1,13 +1,15 @@
 import java.io.*;
-import java.nio.file.*;
+import java.util.Base64;
 import java.util.regex.*;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.listener.*;
+import org.apache.rocketmq.client.producer.DefaultMQProducer;
 
-/** Runs commands of Apache's mqadmin, one after another, and prints a line for each. */
+/** Runs commands of Apache's mqadmin, one per line of input, and prints the outcome and the output of each. */
 public class Tools {
   static final long LIMIT_MS = 20_000;
 
-  static String outcome(String command) throws Exception {
-    ByteArrayOutputStream said = new ByteArrayOutputStream();
+  static String outcome(String command, ByteArrayOutputStream said) throws Exception {
     PrintStream out = System.out, err = System.err, here = new PrintStream(said, true);
     System.setOut(here);
     System.setErr(here);
@@ -24,19 +26,36 @@ public class Tools {
     String text = said.toString();
     Matcher answer = Pattern.compile("CODE: (\\d+) +DESC: ([^\\n]*?)(?: BROKER: .*)?\\n").matcher(text);
     if (answer.find()) return (answer.group(1).equals("3") ? "not supported: " : "refused: ") + answer.group(2);
-    return text.contains("Exception") ? "failed: " + text.replaceAll("\\s+", " ").substring(0, Math.min(300, text.length())) : "works";
+    return text.contains("Exception") ? String.format("failed: %.300s", text.replaceAll("\\s+", " ")) : "success";
   }
 
-  /** What a command says in capitals is known when it runs. */
-  static String filled(String command) {
-    for (String name : new String[] {"BROKER", "MESSAGE_ID", "MESSAGE_PLACE", "TOPICS_FILE", "GROUPS_FILE", "DIRECTORY"})
-      command = command.replace(name, System.getenv(name));
-    return command;
+  /** For the commands that list clients. */
+  static void connectClients() throws Exception {
+    DefaultMQPushConsumer consumer = new DefaultMQPushConsumer("online");
+    consumer.setNamesrvAddr(System.getenv("NAME_SERVER"));
+    consumer.subscribe("adm", "*");
+    consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> ConsumeConcurrentlyStatus.CONSUME_SUCCESS);
+    consumer.start();
+    DefaultMQProducer producer = new DefaultMQProducer("connected");
+    producer.setNamesrvAddr(System.getenv("NAME_SERVER"));
+    producer.start();
+    producer.getDefaultMQProducerImpl().getMqClientFactory().updateTopicRouteInfoFromNameServer("adm");
+    producer.getDefaultMQProducerImpl().getMqClientFactory().sendHeartbeatToAllBrokerWithLock();
   }
 
   public static void main(String[] args) throws Exception {
-    for (String command : Files.readAllLines(Paths.get(args[0])))
-      System.out.println("RESULT\t" + command + "\t" + outcome(filled(command)));
+    try {
+      connectClients();
+      BufferedReader commands = new BufferedReader(new InputStreamReader(System.in));
+      for (String command; (command = commands.readLine()) != null; ) {
+        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        String outcome = outcome(command, said);
+        System.out.println("RESULT\t" + outcome + "\t" + Base64.getEncoder().encodeToString(said.toByteArray()));
+      }
+    } catch (Exception e) {
+      e.printStackTrace();
+      System.exit(1); // the client's threads would keep the JVM alive
+    }
     System.exit(0);
   }
 }

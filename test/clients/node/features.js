@@ -86,12 +86,14 @@ const trials = {
       await r.wait(sent[0]);
       console.log('KILL THE BROKER');
       const begin = Date.now();
-      while (Date.now() < begin + 60000 && (sent.length < 100 || Date.now() < begin + 3000)) {
+      let wanted = Infinity; // until the harness answers with a line
+      process.stdin.once('data', () => { wanted = sent.length + 100; });
+      while (Date.now() < begin + 60000 && sent.length < wanted) {
         const body = fresh('r');
         try { await send(p, topic, 'a', body); sent.push(body); } catch (e) { await sleep(50); }
         await sleep(10);
       }
-      if (sent.length < 100) throw new Error(`only ${sent.length} messages could be sent`);
+      if (sent.length < wanted) throw new Error(`only ${sent.length} messages could be sent`);
       await r.wait(...sent);
     } finally { await r.close().catch(() => {}); } // it says goodbye to the dead broker, too
   }),

@@ -1,6 +1,7 @@
 """Tries one feature after another with rocketmq, a client for Python on top of Apache's for C++, and prints a line for each."""
 
 import os
+import select
 import sys
 import threading
 import time
@@ -113,7 +114,10 @@ def try_restart():
         reader.wait(*sent)
         print("KILL THE BROKER", flush=True)
         begin = time.monotonic()
-        while time.monotonic() < begin + 60 and (len(sent) < 100 or time.monotonic() < begin + 3):
+        before_kill = 0
+        while time.monotonic() < begin + 60 and len(sent) < before_kill + 100:
+            if not select.select([sys.stdin], [], [], 0)[0]:  # the harness answers with a line
+                before_kill = len(sent)
             try:
                 body = f"r{len(sent)}"
                 sender.send(topic, body)
@@ -121,7 +125,7 @@ def try_restart():
             except Exception:
                 time.sleep(0.05)
             time.sleep(0.01)
-        if len(sent) < 100:
+        if len(sent) < before_kill + 100:
             raise RuntimeError(f"only {len(sent)} messages could be sent")
         reader.wait(*sent)
 
