@@ -12,6 +12,7 @@ from pathlib import Path
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
 FLAGS = ["-std=c++20", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", "-w"]
 BATCH_FILES_MAX = 40
+NAME_COLLISION = re.compile(r"(redefinition|redeclar|ambiguous|overloaded \[|conflicts).*clang-diagnostic-error")
 
 
 def run(*command: str) -> subprocess.CompletedProcess[str]:
@@ -39,7 +40,7 @@ def findings(files: list[str], flags: list[str]) -> str:
     if done.returncode == 0:
         clean_marker.touch()
         return ""
-    if "[clang-diagnostic-error]" in done.stdout and len(files) > 1:  # file-local names may collide in a batch
+    if NAME_COLLISION.search(done.stdout) and len(files) > 1:  # file-local names may collide in a batch
         middle = len(files) // 2
         return findings(files[:middle], flags) + findings(files[middle:], flags)
     return done.stdout or f"clang-tidy exited with {done.returncode}\n"
