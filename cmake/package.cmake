@@ -14,6 +14,14 @@ set_target_properties(cafmq_library PROPERTIES OUTPUT_NAME cafmq EXPORT_NAME caf
                       VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 target_compile_features(cafmq_library INTERFACE cxx_std_20)
 target_include_directories(cafmq_library SYSTEM INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
+# The include paths of version 0.1. They are searched last, so they never hide a header of the program.
+target_compile_options(cafmq_library INTERFACE "$<BUILD_INTERFACE:-idirafter${PROJECT_BINARY_DIR}/include/cafmq/tree>")
+if(IS_ABSOLUTE "${CMAKE_INSTALL_INCLUDEDIR}")
+  set(installed_headers "${CMAKE_INSTALL_INCLUDEDIR}")
+else()
+  set(installed_headers "$<INSTALL_PREFIX>/${CMAKE_INSTALL_INCLUDEDIR}")
+endif()
+target_compile_options(cafmq_library INTERFACE "$<INSTALL_INTERFACE:-idirafter${installed_headers}/cafmq/tree>")
 target_link_libraries(cafmq_library PUBLIC CAF::core CAF::io PRIVATE Codecs::isal Codecs::lz4 Codecs::zstd OpenSSL::Crypto OpenSSL::SSL
                       Raft::raft ZLIB::ZLIB simdjson::simdjson spdlog::spdlog yaml-cpp $<BUILD_INTERFACE:cafmq_warnings>)
 if(NOT CAFMQ_INSTALL)
@@ -47,7 +55,7 @@ endif()
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/cafmq)
 install(EXPORT cafmq NAMESPACE cafmq:: DESTINATION ${package_dir} FILE cafmqTargets.cmake)
 configure_file(cmake/cafmqConfig.cmake.in cafmqConfig.cmake @ONLY)
-write_basic_package_version_file("${PROJECT_BINARY_DIR}/cafmqConfigVersion.cmake" COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file("${PROJECT_BINARY_DIR}/cafmqConfigVersion.cmake" COMPATIBILITY AnyNewerVersion)
 install(FILES cmake/FindCAF.cmake cmake/FindCodecs.cmake cmake/FindRaft.cmake "${PROJECT_BINARY_DIR}/cafmqConfig.cmake"
         "${PROJECT_BINARY_DIR}/cafmqConfigVersion.cmake" DESTINATION ${package_dir})
 

@@ -21,6 +21,8 @@ namespace cafmq {
 struct update_topic {
   topic_config config;
   bool must_be_new = false;
+  /// Where set, it takes the place of `config.attributes`. It stays in the process.
+  std::optional<attribute_changes> changes{};
 };
 CAFMQ_INSPECT(update_topic, config, must_be_new)
 
@@ -189,6 +191,9 @@ struct message_counts {
   std::int64_t hour = 0;
   std::int64_t day = 0;
   std::int64_t total = 0;
+
+  /// Programs written for version 0.1 use it as a number.
+  operator std::int64_t() const { return total; }
 };
 CAFMQ_INSPECT(message_counts, minute, hour, day, total)
 
@@ -212,6 +217,7 @@ CAFMQ_INSPECT(view_message, position)
 /// is due within a second.
 struct recall_message {
   std::string unique_key;
+  topic_name topic{}; ///< only a message for this topic; empty: any. It stays in the process
 };
 CAFMQ_INSPECT(recall_message, unique_key)
 

@@ -23,6 +23,7 @@ struct message_filter {
   bool operator==(const message_filter&) const = default;
 };
 CAFMQ_INSPECT(message_filter, codes, properties)
+using tag_filter = message_filter; ///< its name in version 0.1
 
 /// Most that one pull may ask for; a broker takes larger wishes for these. The bytes of a pull are
 /// copied, framed and parsed as one piece on both sides: 64 times the usual pull, and far below the

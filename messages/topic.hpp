@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,9 @@ struct topic_config {
 };
 CAFMQ_INSPECT(topic_config, topic, read_queues, write_queues, perm, sys_flag, order, attributes,
               created)
+
+/// Attributes to set, and without a value to remove. Those that are not named stay.
+using attribute_changes = std::map<std::string, std::optional<std::string>>;
 
 /// The version of a broker's topic table: a name server replaces what it knows when it differs
 /// (RocketMQ: DataVersion.java).

@@ -12,6 +12,7 @@
 #include "messages/admin.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/controlling.hpp"
+#include "messages/group_target.hpp"
 #include "messages/message_type.hpp"
 #include "messages/name_server.hpp"
 #include "messages/received_message.hpp"
@@ -125,6 +126,19 @@ struct unreachable_broker {
 struct group_overview {
   std::vector<group_summary> groups; ///< sorted by name
   std::vector<unreachable_broker> unreachable;
+
+  // Programs written for version 0.1 use it as the vector of groups.
+  operator std::vector<group_summary>() const { return groups; }
+  auto begin() { return groups.begin(); }
+  auto end() { return groups.end(); }
+  auto begin() const { return groups.begin(); }
+  auto end() const { return groups.end(); }
+  bool empty() const { return groups.empty(); }
+  std::size_t size() const { return groups.size(); }
+  const group_summary& front() const { return groups.front(); }
+  const group_summary& back() const { return groups.back(); }
+  const group_summary& at(std::size_t index) const { return groups.at(index); }
+  const group_summary& operator[](std::size_t index) const { return groups[index]; }
 };
 
 /// A consumer group, as the masters that answer know it.
@@ -138,6 +152,10 @@ struct consumer_group {
   std::map<client_id, member> members;
   std::map<message_queue, group_queue> queues;
   std::vector<unreachable_broker> unreachable;
+
+  using position = group_queue; ///< its name in version 0.1
+  /// Messages that the group has not consumed yet.
+  std::int64_t lag() const { return summary.lag; }
 };
 
 struct deleted_group {
@@ -149,22 +167,6 @@ struct deleted_group {
 struct group_alteration {
   std::optional<std::int32_t> retries{}; ///< how often a failed message comes again
   std::optional<bool> may_consume{};     ///< false: its members get nothing
-};
-
-/// Where a group shall go on in a topic.
-struct group_target {
-  enum class to : std::uint8_t {
-    first,  ///< at the oldest messages: all come again
-    last,   ///< at the end: what waits is skipped
-    time,   ///< at the first message that was stored then, `value` in ms since 1970, or later
-    offset, ///< at `value`, or as near as the queue has it
-    group,  ///< where `group` is
-  };
-  to place = to::last;
-  std::int64_t value = 0;
-  group_name group{};
-  std::optional<queue_id> queue{};     ///< only in the queues with this id
-  std::optional<broker_name> broker{}; ///< only in those of this broker
 };
 
 /// What was changed, or would be.

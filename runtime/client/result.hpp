@@ -20,6 +20,10 @@ class [[nodiscard]] result {
 public:
   result(T value) : content_(std::move(value)) {}
   result(failure why) : content_(std::move(why)) {}
+  /// From the result of a class that converts to `T`.
+  template <class Other, class = decltype(std::declval<Other>().operator T())>
+  result(result<Other> other)
+      : result(other ? result{other->operator T()} : result{other.error()}) {}
 
   explicit operator bool() const { return content_.index() == 0; }
   bool has_value() const { return content_.index() == 0; }
