@@ -14,6 +14,8 @@ option(CAFMQ_WERROR "Show all warnings and treat them as errors" ${standalone})
 option(CAFMQ_INSTALL "Install CafMQ with cmake --install" ${standalone})
 option(CAFMQ_STRIP "Install without debug information; the build directory keeps it" ON)
 option(CAFMQ_UNITY "Compile the files of a room together" ON)
+option(CAFMQ_PRECOMPILE "Precompile the headers of CAF and of the standard library" ON)
+option(CAFMQ_SANITIZE_THREADS "Build with ThreadSanitizer" OFF)
 option(CAFMQ_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(CAFMQ_FUZZ "Build the fuzzers; needs clang, best with CAFMQ_SANITIZE" OFF)
 set(CAFMQ_PLANTED_BUG "" CACHE STRING "Build with this bug, to see that it is found: docs/exploring.md. Never install the result")
@@ -30,7 +32,8 @@ if(standalone)
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
   find_program(CCACHE ccache)
   if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+    # These settings let ccache work with a precompiled header, and spare it a run of the preprocessor.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
   endif()
   find_program(MOLD mold)
   if(MOLD)
@@ -69,26 +72,17 @@ if(CAFMQ_SANITIZE)
                          -fno-sanitize-recover=all -fno-omit-frame-pointer)
   target_link_options(cafmq_warnings INTERFACE -fsanitize=address,undefined)
 endif()
+if(CAFMQ_SANITIZE_THREADS)
+  target_compile_options(cafmq_warnings INTERFACE -fsanitize=thread)
+  target_link_options(cafmq_warnings INTERFACE -fsanitize=thread)
+endif()
 
 if(CAFMQ_FUZZ)
   target_compile_options(cafmq_warnings INTERFACE -fsanitize=fuzzer-no-link
                          -fsanitize-coverage-allowlist=${PROJECT_SOURCE_DIR}/test/fuzz/instrumented.txt)
 endif()
 
-# Files of one room are compiled together, its actors apart from the rest: each reads the same large headers. It halves the
-# compile time of a first build.
-function(cafmq_compile_together target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ${CAFMQ_UNITY} UNITY_BUILD_MODE GROUP UNITY_BUILD_UNIQUE_ID unity_id)
-  foreach(source ${ARGN})
-    file(RELATIVE_PATH path "${CMAKE_CURRENT_SOURCE_DIR}" "${source}")
-    get_filename_component(room "${path}" DIRECTORY)
-    string(REGEX REPLACE "[^a-z]" "_" group "${room}")
-    if(path MATCHES "_actor.cpp$")
-      string(APPEND group "_actors")
-    endif()
-    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${group})
-  endforeach()
-endfunction()
+include(cmake/compile_time.cmake)
 
 # One library per folder; the order of these lines is the order of dependence. Only CafMQ's own programs and tests link to
 # them: cmake/package.cmake makes the library for others of the same objects.
@@ -97,6 +91,7 @@ function(cafmq_folder name)
   list(FILTER sources EXCLUDE REGEX "/runtime/(cli/|testing/|console/|metrics/metrics_text)")
   add_library(cafmq_${name} STATIC ${sources})
   cafmq_compile_together(cafmq_${name} ${sources})
+  cafmq_use_precompiled(cafmq_${name})
   target_include_directories(cafmq_${name} PUBLIC "${PROJECT_SOURCE_DIR}")
   target_link_libraries(cafmq_${name} PRIVATE cafmq_warnings)
 endfunction()
@@ -117,20 +112,11 @@ cafmq_folder(runtime)
 target_link_libraries(cafmq_runtime PUBLIC cafmq_actors CAF::io
                       PRIVATE nlohmann_json::nlohmann_json OpenSSL::SSL spdlog::spdlog)
 
-# What waits for people, files or whole processes gains nothing from the last optimisations, and they take a fifth of its
-# compile time.
-function(cafmq_compile_quickly target)
-  if(standalone AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
-    target_compile_options(${target} PRIVATE -O1)
-  endif()
-endfunction()
-cafmq_compile_quickly(cafmq_config)
-
 # Clusters on virtual time, scenarios and the explorer. Nothing that serves messages depends on it.
 file(GLOB_RECURSE simulator_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/testing/*.cpp")
 add_library(cafmq_simulator STATIC ${simulator_sources})
 cafmq_compile_together(cafmq_simulator ${simulator_sources})
-cafmq_compile_quickly(cafmq_simulator)
+cafmq_use_precompiled(cafmq_simulator)
 target_link_libraries(cafmq_simulator PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json)
 add_library(cafmq_scenario ALIAS cafmq_simulator)
 
@@ -145,7 +131,7 @@ if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
   file(GLOB page_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/console/page/*")
   add_library(cafmq_web STATIC ${web_sources})
   cafmq_compile_together(cafmq_web ${web_sources})
-  cafmq_compile_quickly(cafmq_web)
+  cafmq_use_precompiled(cafmq_web)
   set_source_files_properties(runtime/console/page_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     OBJECT_DEPENDS "${page_files}"
     COMPILE_DEFINITIONS "CAFMQ_PAGE_DIR=\"${PROJECT_SOURCE_DIR}/runtime/console/page\";CAFMQ_CHART_JS=\"${CAFMQ_CHART_JS}\"")
@@ -156,7 +142,7 @@ if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
   file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/cli/*.cpp")
   add_library(cafmq_cli STATIC ${cli_sources})
   cafmq_compile_together(cafmq_cli ${cli_sources})
-  cafmq_compile_quickly(cafmq_cli)
+  cafmq_use_precompiled(cafmq_cli)
   set_source_files_properties(runtime/cli/events_page.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     OBJECT_DEPENDS "${PROJECT_SOURCE_DIR}/docs/events.md"
     COMPILE_DEFINITIONS "CAFMQ_EVENTS_PAGE=\"${PROJECT_SOURCE_DIR}/docs/events.md\"")
@@ -166,7 +152,7 @@ endif()
 if(CAFMQ_PROGRAM)
   add_executable(cafmq_program $<TARGET_OBJECTS:cafmq_cli>)
   set_target_properties(cafmq_program PROPERTIES OUTPUT_NAME cafmq RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
-  target_link_libraries(cafmq_program PRIVATE cafmq_cli)
+  target_link_libraries(cafmq_program PRIVATE cafmq_cli cafmq_warnings)
 endif()
 
 include(cmake/package.cmake)

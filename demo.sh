@@ -8,7 +8,7 @@ cd "$(dirname "$0")"
 source .ci/setup
 
 install "${build_packages[@]}"
-build build -- cafmq_program
+build build -- cafmq_program cafmq_library # the same objects; cmake --install needs both
 python3 .ci/demo.py "$PWD/build/cafmq" "$file"
 say "a broker is killed under load, with real processes"
 exec build/cafmq scenario run config/scenarios/broker-crash-and-return.json --real --report build/broker-crash.html

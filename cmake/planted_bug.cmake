@@ -1,12 +1,15 @@
-# Builds the bug that CAFMQ_PLANTED_BUG names into the actors. The names are those of the enum.
+# Builds the bug that CAFMQ_PLANTED_BUG names into the library. The names are those of the enum.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS config/planted_bug.hpp)
+file(STRINGS config/planted_bug.hpp planted_bugs REGEX "^  [a-z_]+, +///<")
+list(TRANSFORM planted_bugs REPLACE "^  ([a-z_]+),.*" "\\1")
+# An object of its own, which the linker leaves out of the test program cafmq_planted.
+set_source_files_properties(config/planted_bug.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(NOT CAFMQ_PLANTED_BUG)
   return()
 endif()
-file(STRINGS config/planted_bug.hpp bugs REGEX "^  [a-z_]+, +///<")
-list(TRANSFORM bugs REPLACE "^  ([a-z_]+),.*" "\\1")
-if(NOT CAFMQ_PLANTED_BUG IN_LIST bugs)
-  list(JOIN bugs ", " bugs)
+if(NOT CAFMQ_PLANTED_BUG IN_LIST planted_bugs)
+  list(JOIN planted_bugs ", " bugs)
   message(FATAL_ERROR "CAFMQ_PLANTED_BUG: there is no bug ${CAFMQ_PLANTED_BUG}; there are ${bugs}")
 endif()
 message(WARNING "This build loses messages: it has the bug ${CAFMQ_PLANTED_BUG} (CAFMQ_PLANTED_BUG).")
-target_compile_definitions(cafmq_actors PRIVATE CAFMQ_PLANTED_BUG=${CAFMQ_PLANTED_BUG})
+set_source_files_properties(config/planted_bug.cpp PROPERTIES COMPILE_DEFINITIONS CAFMQ_PLANTED_BUG=${CAFMQ_PLANTED_BUG})

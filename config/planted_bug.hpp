@@ -19,13 +19,8 @@ enum class bug : std::uint8_t {
   skip_reign_check,        ///< slaves of a later reign go on acknowledging to the former master
 };
 
-#ifndef CAFMQ_PLANTED_BUG
-#define CAFMQ_PLANTED_BUG none
-#endif
-
-inline constexpr bug planted_bug = bug::CAFMQ_PLANTED_BUG;
-
-/// Always false in a product. A condition with it costs nothing: the compiler drops it.
-constexpr bool planted(bug which) { return which == planted_bug; }
+/// False for every bug in a product. The test program `cafmq_planted` links another definition, so
+/// that all bugs can be tried without another build.
+bool planted(bug which);
 
 } // namespace cafmq

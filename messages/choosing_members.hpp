@@ -1,9 +1,9 @@
 #pragma once
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <vector>
 
 #include "messages/groups.hpp"
+#include "messages/message_carrier.hpp"
 
 namespace cafmq {
 
@@ -49,9 +49,9 @@ struct chosen_queues {
 
 } // namespace cafmq
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::members_changed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::group_moved)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::claim_queue)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::queue_claimed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::choose_queues)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::chosen_queues)
+CAFMQ_LOCAL_MESSAGE(cafmq::members_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::group_moved)
+CAFMQ_LOCAL_MESSAGE(cafmq::claim_queue)
+CAFMQ_LOCAL_MESSAGE(cafmq::queue_claimed)
+CAFMQ_LOCAL_MESSAGE(cafmq::choose_queues)
+CAFMQ_LOCAL_MESSAGE(cafmq::chosen_queues)

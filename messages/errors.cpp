@@ -46,6 +46,10 @@ const char* describe(errc code) {
   return "an unknown error code";
 }
 
+caf::error make_error(errc code, std::string context) {
+  return {static_cast<std::uint8_t>(code), error_category, caf::make_message(std::move(context))};
+}
+
 errc code_of(const caf::error& x) {
   if (!x) return errc::none;
   if (x.category() == error_category) return static_cast<errc>(x.code());

@@ -17,9 +17,7 @@ inline caf::error make_error(errc code) {
 }
 
 /// An error with its context: what, where and what to do, in one sentence.
-inline caf::error make_error(errc code, std::string context) {
-  return {static_cast<std::uint8_t>(code), error_category, caf::make_message(std::move(context))};
-}
+caf::error make_error(errc code, std::string context);
 
 /// Our code inside `x`; `none` for success, `request_timeout` and `system_error` for CAF's own
 /// errors.

@@ -5,13 +5,49 @@
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
 
-#define CAFMQ_CARRIERS_HERE(name) CAFMQ_CARRIERS(template, name)
-CAFMQ_MESSAGES(CAFMQ_CARRIERS_HERE)
-
 namespace cafmq {
 
+namespace {
+
+template <class T>
+void make_default(void* place) {
+  new (place) T();
+}
+
+template <class T, class Inspector>
+typename Inspector::result_type inspect_value(Inspector& f, void* value) {
+  return inspect(f, *static_cast<T*>(value));
+}
+
+template <class T>
+constexpr detail::message_functions functions_of() {
+  auto result = detail::lifetime_of<T>::functions;
+  result.make_default = make_default<T>;
+  result.load = inspect_value<T>;
+  result.save = inspect_value<T>;
+  result.print = inspect_value<T>;
+  return result;
+}
+
+} // namespace
+
+#define CAFMQ_FUNCTIONS(name)                                                                      \
+  constinit const detail::message_functions detail::carried<name>::functions = functions_of<name>();
+CAFMQ_MESSAGES(CAFMQ_FUNCTIONS)
+
 void register_messages(caf::actor_system_config& config) {
-  config.add_message_types<caf::id_block::cafmq>();
+  struct named_message {
+    const char* name;
+    const detail::message_functions* with;
+  };
+#define CAFMQ_NAMED(name) {caf::type_name<name>::value, &detail::carried<name>::functions},
+  static constexpr named_message all[] = {CAFMQ_MESSAGES(CAFMQ_NAMED)};
+  for (const auto& one : all) {
+    const auto make = [with = one.with] { return detail::carry_as_value({*with}); };
+    config.type_names_by_rtti.emplace(one.with->type, one.name);
+    config.value_factories_by_name.emplace(one.name, make);
+    config.value_factories_by_rtti.emplace(one.with->type, make);
+  }
   config.add_error_category(error_category,
                             [](std::uint8_t code, caf::atom_value, const caf::message& context) {
                               return sentence(caf::error{code, error_category, context});

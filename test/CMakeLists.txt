@@ -1,18 +1,24 @@
 find_path(DOCTEST_INCLUDE_DIR NAMES doctest/doctest.h REQUIRED)
 
+# What they test is optimized; they themselves need not be.
+add_compile_options(-O0 -g0)
+set(precompiled cafmq_test_precompiled)
+cafmq_add_precompiled(${precompiled} <doctest/doctest.h>)
+
 # What several test programs share is compiled once.
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
 add_library(cafmq_test_support STATIC ${support_sources})
 target_include_directories(cafmq_test_support PUBLIC ${DOCTEST_INCLUDE_DIR} ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/test)
 target_link_libraries(cafmq_test_support PUBLIC cafmq_simulator cafmq_warnings nlohmann_json::nlohmann_json)
 cafmq_compile_together(cafmq_test_support ${support_sources})
+cafmq_use_precompiled(cafmq_test_support)
 # doctest puts its implementation where this macro comes before the first include.
-set_source_files_properties(support/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(support/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 set_source_files_properties(support/places.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_DEFINITIONS
   "CAFMQ_TEST_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\";CAFMQ_PROGRAM=\"${PROJECT_BINARY_DIR}/cafmq\"")
 
 set(longest_test_seconds 600)
-if(CAFMQ_SANITIZE)
+if(CAFMQ_SANITIZE OR CAFMQ_SANITIZE_THREADS)
   set(longest_test_seconds 1800) # all of them are about five times as slow then
 endif()
 
@@ -28,10 +34,14 @@ function(cafmq_test name)
   if(NOT sources)
     return()
   endif()
-  add_executable(test_${name} ${sources})
-  target_link_libraries(test_${name} PRIVATE cafmq_test_support)
-  target_compile_options(test_${name} PRIVATE -O0) # what they test is optimised; they themselves need not be
-  add_test(NAME ${name} COMMAND test_${name})
+  # Objects, since only a library is compiled with the options of the precompiled header.
+  add_library(tests_${name} OBJECT ${sources})
+  cafmq_compile_together(tests_${name} ${sources})
+  cafmq_use_precompiled(tests_${name})
+  target_link_libraries(tests_${name} PUBLIC cafmq_test_support)
+  add_executable(test_${name})
+  target_link_libraries(test_${name} PRIVATE tests_${name})
+  add_test(NAME ${name} COMMAND test_${name} --test-suite-exclude=privileged)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${longest_test_seconds})
 endfunction()
 
@@ -39,12 +49,25 @@ cafmq_test(messages messages/*.cpp)
 cafmq_test(config config/*.cpp)
 cafmq_test(store actors/broker/store/*.cpp)
 cafmq_test(actors actors/*.cpp)
-set_source_files_properties(actors/controller/reign_model_test.cpp PROPERTIES COMPILE_OPTIONS -O2) # looks at all that can happen
+# It looks at all that can happen.
+set_source_files_properties(actors/controller/reign_model_test.cpp PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 cafmq_test(runtime runtime/*.cpp)
 cafmq_test(web runtime/console/*.cpp runtime/cli/*.cpp runtime/metrics/metrics_text_test.cpp)
-target_link_libraries(test_web PRIVATE cafmq_cli PkgConfig::httplib)
+target_link_libraries(tests_web PUBLIC cafmq_cli PkgConfig::httplib)
 cafmq_test(simulation simulation/*.cpp)
 cafmq_test(cluster cluster/*.cpp)
+
+# These need root, and are reported as skipped without it.
+foreach(name runtime cluster)
+  add_test(NAME ${name}_privileged COMMAND test_${name} --test-suite=privileged)
+  set_tests_properties(${name}_privileged PROPERTIES TIMEOUT ${longest_test_seconds} SKIP_RETURN_CODE 77)
+endforeach()
+
+# The program, with a bug that its environment chooses.
+add_executable(cafmq_planted planted/chosen_bug.cpp $<TARGET_OBJECTS:cafmq_cli>)
+list(JOIN planted_bugs " " bug_names)
+target_compile_definitions(cafmq_planted PRIVATE CAFMQ_BUG_NAMES="${bug_names}")
+target_link_libraries(cafmq_planted PRIVATE cafmq_cli cafmq_warnings)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <caf/allowed_unsafe_message_type.hpp>
+#include "messages/message_carrier.hpp"
 
 namespace cafmq {
 
@@ -21,7 +21,7 @@ struct restore_log_end {};
 
 } // namespace cafmq
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::offer_restoring)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::restore_damage)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::damage_restored)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::restore_log_end)
+CAFMQ_LOCAL_MESSAGE(cafmq::offer_restoring)
+CAFMQ_LOCAL_MESSAGE(cafmq::restore_damage)
+CAFMQ_LOCAL_MESSAGE(cafmq::damage_restored)
+CAFMQ_LOCAL_MESSAGE(cafmq::restore_log_end)

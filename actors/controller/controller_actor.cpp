@@ -11,6 +11,7 @@
 
 #include "actors/controller/raft/raft_node.hpp"
 #include "actors/controller/reign_course.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 
@@ -85,9 +86,8 @@ void dial(controller_pointer self, std::uint64_t to) {
   if (peer.is_dialed || now < peer.next_dial) return;
   peer.is_dialed = true;
   peer.next_dial = now + redial_interval;
-  self
-    ->request(self->state.parts->connector, caf::infinite,
-              connect_controller{self->state.config.controller_peers[to - 1]})
+  make_request(self, self->state.parts->connector, caf::infinite,
+               connect_controller{self->state.config.controller_peers[to - 1]})
     .then(
       [=](const controller_link& link) {
         auto& found = self->state.peers[to];

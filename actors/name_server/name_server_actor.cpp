@@ -10,7 +10,9 @@
 
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::name_server {
@@ -20,7 +22,7 @@ struct expire_silent {};
 
 } // namespace cafmq::name_server
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::name_server::expire_silent)
+CAFMQ_LOCAL_MESSAGE(cafmq::name_server::expire_silent)
 
 namespace cafmq {
 
@@ -165,9 +167,8 @@ caf::result<broker_registered> settle_dispute(pointer self, const register_broke
     else
       promise.deliver(refuse_second(broker, routes.holder_of(broker), sign));
   };
-  self
-    ->request(caf::actor_cast<broker_handle>(holder), life_sign_limit,
-              get_topic_configs{{auto_create_topic_key}})
+  make_request(self, caf::actor_cast<broker_handle>(holder), life_sign_limit,
+               get_topic_configs{{auto_create_topic_key}})
     .then([=](const topic_configs&) mutable { decide(sign_of_life::answered); },
           [=](const caf::error& failure) mutable { decide(sign_of(failure)); });
   return promise;

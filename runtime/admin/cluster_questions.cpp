@@ -1,5 +1,6 @@
 #include "runtime/admin/cluster_questions.hpp"
 
+#include <caf/others.hpp>
 #include <utility>
 
 #include "messages/duration_text.hpp"
@@ -26,6 +27,82 @@ std::vector<broker_info> brokers_of(const cluster_info& info) {
     for (const auto& [id, address] : route.addresses)
       found.push_back({route.cluster, route.broker, id, address});
   return found;
+}
+
+namespace {
+
+/// Requests whose timeouts run at the same time.
+class open_calls {
+public:
+  explicit open_calls(client_core& core)
+      : self_(core.system()), limit_(core.config().mq_client_api_timeout + answer_grace) {}
+
+  template <class Handle>
+  caf::message_id send(const Handle& to, const caf::message& request) {
+    return self_->request(caf::actor_cast<caf::actor>(to), limit_, request).id();
+  }
+
+  caf::expected<caf::message> receive(caf::message_id id) {
+    caf::expected<caf::message> result{make_error(errc::request_timeout, "no answer came in time")};
+    caf::blocking_actor::accept_one_cond once;
+    self_->varargs_receive(
+      once, id, [&](caf::error& why) { result = std::move(why); },
+      caf::others >> [&](caf::message_view& reply) -> caf::result<caf::message> {
+        result = reply.move_content_to_message();
+        return caf::delegated<caf::message>{};
+      });
+    return result;
+  }
+
+private:
+  caf::scoped_actor self_;
+  std::chrono::milliseconds limit_;
+};
+
+} // namespace
+
+cluster_questions::response cluster_questions::call(const caf::actor& to,
+                                                    const caf::message& request) const {
+  open_calls calls{*core_};
+  return calls.receive(calls.send(to, request));
+}
+
+std::vector<cluster_questions::response>
+cluster_questions::call_all(const std::vector<broker_info>& brokers,
+                            const caf::message& request) const {
+  open_calls calls{*core_};
+  std::vector<caf::expected<caf::message_id>> ids;
+  for (const auto& broker : brokers)
+    ids.emplace_back(calls.send(core_->routes(), make_message(connect_broker{broker.address})));
+  for (auto& id : ids)
+    if (auto link = reply_in<broker_link>(calls.receive(*id)))
+      id = calls.send(link->handle, request);
+    else
+      id = std::move(link.error());
+  std::vector<response> answers;
+  for (const auto& id : ids)
+    answers.push_back(id ? calls.receive(*id) : response{id.error()});
+  return answers;
+}
+
+std::vector<cluster_questions::response>
+cluster_questions::call_many(const broker_info& broker,
+                             const std::vector<caf::message>& requests) const {
+  constexpr std::size_t open_max = 500;
+  if (requests.empty()) return {};
+  const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
+  if (!link) return std::vector<response>(requests.size(), link.error());
+  open_calls calls{*core_};
+  std::vector<caf::message_id> ids;
+  std::vector<response> answers;
+  while (answers.size() < requests.size()) {
+    while (ids.size() < std::min(requests.size(), answers.size() + open_max))
+      ids.push_back(calls.send(link->handle, requests[ids.size()]));
+    answers.push_back(calls.receive(ids[answers.size()]));
+    if (!answers.back() && code_of(answers.back().error()) == errc::request_timeout) break;
+  }
+  answers.resize(requests.size(), answers.back()); // a broker that hangs is not asked on
+  return answers;
 }
 
 std::vector<broker_info> cluster_questions::masters(const broker_choice& where) const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/admin/admin.hpp"
@@ -69,26 +70,8 @@ public:
   template <class Reply, class Request>
   std::vector<caf::expected<Reply>> ask_all(const std::vector<broker_info>& brokers,
                                             const Request& request) const {
-    const auto limit = core_->config().mq_client_api_timeout + answer_grace;
-    caf::scoped_actor self{core_->system()};
-    const auto dial = [&](const broker_info& broker) {
-      return self->request(core_->routes(), limit, connect_broker{broker.address});
-    };
-    const auto put = [&](const broker_handle& to) { return self->request(to, limit, request); };
-    std::vector<decltype(dial(brokers.front()))> links;
-    for (const auto& broker : brokers)
-      links.push_back(dial(broker));
-    std::vector<caf::expected<Reply>> answers;
-    std::vector<std::pair<std::size_t, decltype(put({}))>> questions;
-    for (std::size_t i = 0; i < links.size(); ++i) {
-      answers.emplace_back(make_error(errc::request_timeout, "no answer came in time"));
-      links[i].receive([&](broker_link& link) { questions.emplace_back(i, put(link.handle)); },
-                       [&](caf::error& why) { answers[i] = std::move(why); });
-    }
-    for (auto& question : questions)
-      question.second.receive([&](Reply& reply) { answers[question.first] = std::move(reply); },
-                              [&](caf::error& why) { answers[question.first] = std::move(why); });
-    return answers;
+    static_assert(responds_with<broker_handle, Request, Reply>);
+    return replies_in<Reply>(call_all(brokers, make_message(request)));
   }
 
   /// Many questions to one broker, which need not wait for each other. The answers come in their
@@ -96,41 +79,18 @@ public:
   template <class Reply, class Request>
   std::vector<caf::expected<Reply>> ask_many(const broker_info& broker,
                                              const std::vector<Request>& requests) const {
-    constexpr std::size_t open_max = 500;
-    std::vector<caf::expected<Reply>> answers;
-    if (requests.empty()) return answers;
-    const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
-    if (!link) {
-      answers.assign(requests.size(), link.error());
-      return answers;
-    }
-    const auto limit = core_->config().mq_client_api_timeout + answer_grace;
-    caf::scoped_actor self{core_->system()};
-    const auto put = [&](const Request& one) { return self->request(link->handle, limit, one); };
-    std::vector<decltype(put(requests.front()))> questions;
-    while (answers.size() < requests.size()) {
-      if (questions.size() < std::min(requests.size(), answers.size() + open_max)) {
-        questions.push_back(put(requests[questions.size()]));
-        continue;
-      }
-      questions[answers.size()].receive(
-        [&](Reply& reply) { answers.emplace_back(std::move(reply)); },
-        [&](caf::error& why) { answers.emplace_back(std::move(why)); });
-      if (!answers.back() && code_of(answers.back().error()) == errc::request_timeout) break;
-    }
-    answers.resize(requests.size(), answers.back()); // a broker that hangs is not asked on
-    return answers;
+    static_assert(responds_with<broker_handle, Request, Reply>);
+    std::vector<caf::message> messages;
+    for (const auto& one : requests)
+      messages.push_back(make_message(one));
+    return replies_in<Reply>(call_many(broker, messages));
   }
 
   /// Answers within the configured time, or is an error.
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask(const Handle& handle, const Request& request) const {
-    caf::expected<Reply> answer{make_error(errc::request_timeout, "no answer came in time")};
-    caf::scoped_actor self{core_->system()};
-    self->request(handle, core_->config().mq_client_api_timeout + answer_grace, request)
-      .receive([&](Reply& reply) { answer = std::move(reply); },
-               [&](caf::error& why) { answer = std::move(why); });
-    return answer;
+    static_assert(responds_with<Handle, Request, Reply>);
+    return reply_in<Reply>(call(caf::actor_cast<caf::actor>(handle), make_message(request)));
   }
 
   cluster_info info() const { return ask_name_server<cluster_info>(get_cluster_info{}); }
@@ -163,6 +123,32 @@ public:
   }
 
 private:
+  // Sending and waiting are compiled once, for messages of any type.
+  using response = caf::expected<caf::message>;
+  response call(const caf::actor& to, const caf::message& request) const;
+  std::vector<response> call_all(const std::vector<broker_info>& brokers,
+                                 const caf::message& request) const;
+  std::vector<response> call_many(const broker_info& broker,
+                                  const std::vector<caf::message>& requests) const;
+
+  template <class Handle, class Request, class Reply>
+  static constexpr bool responds_with = std::is_same_v<reply_to<Handle, Request>, Reply>;
+
+  template <class Reply>
+  static caf::expected<Reply> reply_in(response from) {
+    if (!from) return std::move(from.error());
+    if (from->size() != 1 || !from->match_element<Reply>(0)) return caf::sec::unexpected_response;
+    return std::move(from->get_mutable_as<Reply>(0));
+  }
+
+  template <class Reply>
+  static std::vector<caf::expected<Reply>> replies_in(std::vector<response> from) {
+    std::vector<caf::expected<Reply>> result;
+    for (auto& one : from)
+      result.push_back(reply_in<Reply>(std::move(one)));
+    return result;
+  }
+
   std::shared_ptr<client_core> core_;
 };
 

@@ -15,6 +15,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/message_id.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/link_doorman.hpp"
@@ -47,9 +48,9 @@ struct more_clients {
 
 } // namespace cafmq
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::look_at_client)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::new_client)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::more_clients)
+CAFMQ_LOCAL_MESSAGE(cafmq::look_at_client)
+CAFMQ_LOCAL_MESSAGE(cafmq::new_client)
+CAFMQ_LOCAL_MESSAGE(cafmq::more_clients)
 
 namespace cafmq {
 

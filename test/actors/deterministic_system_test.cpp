@@ -8,7 +8,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::deterministic_system_test {
 namespace {
 
 // A name server that counts its own ticks (as describe_topics) and answers with as many topics.
@@ -82,4 +82,4 @@ TEST_CASE("byte_gauge: room is taken, refused, and given back with the last copy
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::deterministic_system_test

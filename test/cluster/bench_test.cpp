@@ -4,6 +4,8 @@
 
 #include "support/cluster.hpp"
 
+namespace bench_test {
+
 using json = nlohmann::json;
 
 namespace {
@@ -59,3 +61,5 @@ TEST_CASE_FIXTURE(measured, "bench: both ends of a run, and latencies at a rate"
 TEST_CASE_FIXTURE(measured, "bench: actors that should not wait are refused") {
   CHECK(nodes.command({"bench", "send", "orders", "--actors", "--mode", "batched"}).exit_code == 2);
 }
+
+} // namespace bench_test

@@ -5,6 +5,8 @@
 #include "support/cluster.hpp"
 #include "support/places.hpp"
 
+namespace completion_test {
+
 using namespace std::chrono_literals;
 
 namespace {
@@ -55,3 +57,5 @@ TEST_CASE("completion: names come from the cluster that the command line names")
         == lines{"words", "broker-a"});
   CHECK(next_words({"topic", "show", "-n", "127.0.0.1:1", ""}).empty()); // nobody is there
 }
+
+} // namespace completion_test

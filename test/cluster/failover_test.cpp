@@ -10,6 +10,8 @@
 #include "support/places.hpp"
 #include "support/receipts.hpp"
 
+namespace failover_test {
+
 using namespace std::chrono_literals;
 using cafmq::test::body_of;
 using cafmq::test::cluster;
@@ -257,3 +259,5 @@ TEST_CASE(
   nodes.start_broker("broker-a");
   await_both("cafmq: topic orders can be reached again after ");
 }
+
+} // namespace failover_test

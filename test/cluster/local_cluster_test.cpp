@@ -9,6 +9,8 @@
 #include "support/cluster.hpp"
 #include "support/places.hpp"
 
+namespace local_cluster_test {
+
 using namespace std::chrono_literals;
 using cafmq::test::free_port;
 using nlohmann::json;
@@ -123,3 +125,5 @@ TEST_CASE("cluster start: a scenario file is enough for a cluster with its topic
   CHECK(run("stop").exit_code == 0);
   CHECK(run("stop").exit_code == 3);
 }
+
+} // namespace local_cluster_test

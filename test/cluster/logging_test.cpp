@@ -6,6 +6,8 @@
 #include "support/cluster.hpp"
 #include "support/places.hpp"
 
+namespace logging_test {
+
 using namespace std::chrono_literals;
 using nlohmann::json;
 
@@ -89,3 +91,5 @@ TEST_CASE("logging: explain says what an event means, and what to do") {
   CHECK(explain({}).lines.size() > 100);
   CHECK(explain({"transaction-parkd"}).exit_code == 3);
 }
+
+} // namespace logging_test

@@ -7,6 +7,8 @@
 #include "support/cluster.hpp"
 #include "support/places.hpp"
 
+namespace operating_test {
+
 using cafmq::test::cluster;
 using nlohmann::json;
 using namespace std::chrono_literals;
@@ -161,3 +163,5 @@ TEST_CASE_FIXTURE(two_brokers,
     CHECK(line["writeQueueNums"] == 2);
   }
 }
+
+} // namespace operating_test

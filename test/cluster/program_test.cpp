@@ -8,6 +8,8 @@
 #include "support/cluster.hpp"
 #include "support/places.hpp"
 
+namespace program_test {
+
 using namespace std::chrono_literals;
 
 namespace {
@@ -182,3 +184,5 @@ TEST_CASE("program: consume writes whole bodies, byte for byte, where nobody loo
   CHECK(consumed.out == text);
   CHECK(consumed.err.empty());
 }
+
+} // namespace program_test

@@ -10,6 +10,8 @@
 #include "support/child_process.hpp"
 #include "support/places.hpp"
 
+namespace real_scenario_test {
+
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
 
@@ -84,3 +86,5 @@ TEST_CASE("real_stage: what only virtual time can do is refused before anything 
         == "line 7: powerCut only works on virtual time; leave out --real");
   CHECK(std::filesystem::is_empty(folder.path()));
 }
+
+} // namespace real_scenario_test

@@ -8,6 +8,9 @@
 #include "support/cluster.hpp"
 #include "support/private_network.hpp"
 #include "support/receipts.hpp"
+#include "support/skipping.hpp"
+
+namespace replication_test {
 
 using namespace std::chrono_literals;
 using cafmq::test::body_of;
@@ -319,12 +322,10 @@ constexpr const char* no_network = "this system allows no network namespaces";
 
 } // namespace
 
-TEST_CASE_FIXTURE(
-  cut_cluster, "D18: a master that is cut off is replaced, and follows when the cut has healed") {
-  if (!network.is_up()) {
-    MESSAGE(no_network);
-    return;
-  }
+TEST_CASE_FIXTURE(cut_cluster,
+                  "D18: a master that is cut off is replaced, and follows when the cut has healed"
+                    * doctest::test_suite("privileged")) {
+  if (!network.is_up()) return cafmq::test::skip(no_network);
   auto producer =
     this->producer("orders", {"--count", "1000000", "--size", "100", "--rate", "200"});
   receipts acknowledged;
@@ -342,11 +343,9 @@ TEST_CASE_FIXTURE(
   check_nothing_lost(*this, producer, acknowledged);
 }
 
-TEST_CASE_FIXTURE(cut_cluster, "D18: a master that hears all but is heard by nobody is replaced") {
-  if (!network.is_up()) {
-    MESSAGE(no_network);
-    return;
-  }
+TEST_CASE_FIXTURE(cut_cluster, "D18: a master that hears all but is heard by nobody is replaced"
+                                 * doctest::test_suite("privileged")) {
+  if (!network.is_up()) return cafmq::test::skip(no_network);
   auto producer =
     this->producer("orders", {"--count", "1000000", "--size", "100", "--rate", "200"});
   receipts acknowledged;
@@ -359,3 +358,5 @@ TEST_CASE_FIXTURE(cut_cluster, "D18: a master that hears all but is heard by nob
   CHECK_FALSE(await_line(*this, is_in_step, 60s).is_null());
   check_nothing_lost(*this, producer, acknowledged);
 }
+
+} // namespace replication_test

@@ -8,6 +8,8 @@
 
 #include "support/cluster.hpp"
 
+namespace retry_commands_test {
+
 using cafmq::test::cluster;
 using cafmq::test::lines_of;
 
@@ -96,3 +98,5 @@ TEST_CASE("dead letters, transactions: a dead broker does not hide those of the 
   CHECK(nodes.ask({"dead-letter", "list"}, 1).at(0).at("waiting") == 1);
   CHECK(nodes.ask({"transaction", "list"}, 1).empty());
 }
+
+} // namespace retry_commands_test

@@ -10,6 +10,8 @@
 #include "support/child_process.hpp"
 #include "support/places.hpp"
 
+namespace supervisor_test {
+
 using namespace std::chrono_literals;
 
 namespace {
@@ -54,3 +56,5 @@ TEST_CASE("node: its supervisor hears when it serves, and when it stops") {
   CHECK(above.hear() == "STOPPING=1");
   CHECK(node.wait(30s) == 0);
 }
+
+} // namespace supervisor_test

@@ -7,7 +7,7 @@
 #include "runtime/testing/scenario/test_cluster.hpp"
 #include "support/places.hpp"
 
-namespace cafmq {
+namespace cafmq::test_cluster_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -60,4 +60,4 @@ TEST_CASE("test_cluster: on real time links fail, and consumers leave and come b
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::test_cluster_test

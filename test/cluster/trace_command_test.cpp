@@ -6,6 +6,8 @@
 
 #include "support/cluster.hpp"
 
+namespace trace_command_test {
+
 using cafmq::test::cluster;
 
 namespace {
@@ -53,3 +55,5 @@ TEST_CASE("message trace: who has sent and consumed a message, and who has not")
   CHECK(said(life, "late") == "WAITS");
   nodes.ask({"message", "trace", "nothing"}, 3);
 }
+
+} // namespace trace_command_test

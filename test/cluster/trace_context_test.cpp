@@ -9,6 +9,8 @@
 #include "support/cluster.hpp"
 #include "support/places.hpp"
 
+namespace trace_context_test {
+
 using cafmq::test::cluster;
 using cafmq::test::lines_of;
 using words = std::vector<std::string>;
@@ -104,3 +106,5 @@ TEST_CASE_FIXTURE(traced_shop,
   CHECK(record.find(id) != record.npos);
   CHECK(record.find(trace_id) != record.npos);
 }
+
+} // namespace trace_context_test

@@ -10,6 +10,8 @@
 #include "config/field_table.hpp"
 #include "support/places.hpp"
 
+namespace config_reader_test {
+
 using namespace cafmq;
 
 namespace {
@@ -339,3 +341,5 @@ TEST_CASE("config_scan: any prefix of a configuration is read without harm") {
   for (std::size_t n = 0; n + 2 < text.size(); ++n)
     CHECK_FALSE(scan_config(std::string_view{text}.substr(0, n), "f").faults.empty());
 }
+
+} // namespace config_reader_test

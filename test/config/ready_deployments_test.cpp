@@ -12,6 +12,8 @@
 #include "config/config_show.hpp"
 #include "support/places.hpp"
 
+namespace ready_deployments_test {
+
 using namespace cafmq;
 
 namespace {
@@ -141,3 +143,5 @@ TEST_CASE("ready deployments: the two with slaves differ in when a send is answe
   CHECK(role_in("multi-master-multi-slave-async") == broker_role_type::async_master);
   CHECK(role_in("multi-master-multi-slave-sync") == broker_role_type::sync_master);
 }
+
+} // namespace ready_deployments_test

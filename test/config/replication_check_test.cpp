@@ -5,6 +5,8 @@
 #include "config/config_show.hpp"
 #include "config/replication_check.hpp"
 
+namespace replication_check_test {
+
 using namespace cafmq;
 
 namespace {
@@ -155,3 +157,5 @@ TEST_CASE("config_show: the roles of a node in words") {
   CHECK(roles(R"({"broker": {"brokerId": 2, "brokerRole": "SLAVE"}})") == "slave 2 of broker-a");
   CHECK(roles(R"({"broker": {"brokerId": 2, "controllerAddr": "c:1"}})") == "member 2 of broker-a");
 }
+
+} // namespace replication_check_test

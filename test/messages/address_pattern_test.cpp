@@ -3,6 +3,8 @@
 #include "messages/address_pattern.hpp"
 #include "messages/codec/message_id.hpp"
 
+namespace address_pattern_test {
+
 using namespace cafmq;
 
 namespace {
@@ -35,3 +37,5 @@ TEST_CASE("address_pattern: what is none names nobody") {
     CHECK_MESSAGE(!names_address(list, address("192.168.7.20")), list);
   }
 }
+
+} // namespace address_pattern_test

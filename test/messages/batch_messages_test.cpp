@@ -4,6 +4,8 @@
 #include "messages/batch_messages.hpp"
 #include "messages/codec/compression.hpp"
 
+namespace batch_messages_test {
+
 using namespace cafmq;
 
 namespace {
@@ -86,3 +88,5 @@ TEST_CASE("batch_messages: ends when the visitor has enough, and says when a rec
   CHECK_FALSE(damaged.whole);
   CHECK(damaged.offsets == offsets{0, 1, 2, 3, 4, 5});
 }
+
+} // namespace batch_messages_test

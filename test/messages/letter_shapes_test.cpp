@@ -17,6 +17,8 @@
 #include "messages/type_ids.hpp"
 #include "support/places.hpp"
 
+namespace letter_shapes_test {
+
 // Nodes and clients of different releases speak to each other, and CAF writes the fields of a
 // letter one after the other, without their names. So a letter that was released never changes;
 // what is new gets a letter of its own.
@@ -131,3 +133,5 @@ TEST_CASE("letters: what was released stays as it was") {
   }
   CHECK(count > 90);
 }
+
+} // namespace letter_shapes_test

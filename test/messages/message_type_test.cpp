@@ -4,6 +4,8 @@
 #include "messages/message.hpp"
 #include "messages/message_type.hpp"
 
+namespace message_type_test {
+
 using namespace cafmq;
 
 namespace {
@@ -41,3 +43,5 @@ TEST_CASE("message_type: topics have RocketMQ's names, and take everything witho
                           message_type::delay, message_type::transaction, message_type::priority})
     CHECK(parse_message_type(name_of(type)) == type);
 }
+
+} // namespace message_type_test

@@ -5,6 +5,8 @@
 #include "messages/codec/record.hpp"
 #include "messages/received_message.hpp"
 
+namespace received_message_test {
+
 using namespace cafmq;
 
 namespace {
@@ -68,3 +70,5 @@ TEST_CASE("received_message: a redelivered message shows its original topic") {
   received_message m{block_of("x", 0, "%RETRY%billing"), 5, nullptr};
   CHECK(m.topic() == "orders");
 }
+
+} // namespace received_message_test

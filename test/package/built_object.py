@@ -16,7 +16,7 @@ from pathlib import Path
 def options(arguments):
     """What decides about the object, except warnings, debug information and the -O1 that only CafMQ's own build has for some
     folders. `arguments` are those after the compiler."""
-    without_files = re.sub(r" -(o|c|MF|MT) \S+", "", " " + " ".join(arguments))
+    without_files = re.sub(r" -(o|c|MF|MT|include) \S+", "", " " + " ".join(arguments))
     return {word for word in without_files.split() if not re.match(r"-(W|g|M|O1$)", word)}
 
 

@@ -18,6 +18,8 @@
 #include "runtime/storage/store_inspection.hpp"
 #include "support/golden_store.hpp"
 
+namespace golden_store_test {
+
 using namespace cafmq;
 using nlohmann::json;
 
@@ -372,3 +374,5 @@ TEST_CASE(
     check_without_fault(golden.path());
   }
 }
+
+} // namespace golden_store_test

@@ -3,6 +3,8 @@
 
 #include "support/consuming_stage.hpp"
 
+namespace consuming_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using namespace cafmq::test;
@@ -419,3 +421,5 @@ TEST_CASE("consuming: a listener actor that dies takes its consumer out of the g
   for (const auto& [queue, owner] : s.owners("billing"))
     CHECK(owner == "m2");
 }
+
+} // namespace consuming_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::test {
+namespace cafmq::test::delays_test {
 namespace {
 
 /// What has come when a member heard it, by its body.
@@ -170,4 +170,4 @@ TEST_CASE("delays: a topic with fewer queues takes the messages of those that we
 }
 
 } // namespace
-} // namespace cafmq::test
+} // namespace cafmq::test::delays_test

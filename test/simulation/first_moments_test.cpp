@@ -11,7 +11,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::test {
+namespace cafmq::test::first_moments_test {
 namespace {
 
 /// A topic and its first group begin at one time. Messages arrive in bursts, members join, leave,
@@ -133,4 +133,4 @@ TEST_CASE("a group that begins with its topic gets every message, whatever befal
   CHECK(heard_messages > 10 * seeds);
 }
 
-} // namespace cafmq::test
+} // namespace cafmq::test::first_moments_test

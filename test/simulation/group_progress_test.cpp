@@ -7,7 +7,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::group_progress_test {
 namespace {
 
 using test::listener_script;
@@ -120,4 +120,4 @@ TEST_CASE("C1 simulation: a client that returns under its name consumes within h
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::group_progress_test

@@ -5,7 +5,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::group_views_test {
 namespace {
 
 using test::listener_script;
@@ -115,4 +115,4 @@ TEST_CASE_FIXTURE(watched_cluster, "simulation: a group that was deleted begins 
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::group_views_test

@@ -7,6 +7,8 @@
 #include "support/consuming_stage.hpp"
 #include "support/store_stage.hpp"
 
+namespace one_history_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using namespace cafmq::test;
@@ -81,3 +83,5 @@ TEST_CASE("one seed, one history: also after other seeds in the same process") {
   }
   CHECK(different.size() >= 3);
 }
+
+} // namespace one_history_test

@@ -6,6 +6,8 @@
 
 #include "support/consuming_stage.hpp"
 
+namespace orderly_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using namespace cafmq::test;
@@ -184,3 +186,5 @@ TEST_CASE("O5 orderly: inside a queue order stays when the broker restarts or qu
     }
   }
 }
+
+} // namespace orderly_test

@@ -7,7 +7,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::test {
+namespace cafmq::test::popping_test {
 namespace {
 
 /// A broker whose messages the test pops, for any number of members.
@@ -314,4 +314,4 @@ TEST_CASE_FIXTURE(popping_stage, "popping: ten thousand members share one queue"
 }
 
 } // namespace
-} // namespace cafmq::test
+} // namespace cafmq::test::popping_test

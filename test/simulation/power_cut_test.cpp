@@ -2,6 +2,8 @@
 
 #include "support/consuming_stage.hpp"
 
+namespace power_cut_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using namespace cafmq::test;
@@ -51,3 +53,5 @@ TEST_CASE("a virtual listener takes its time, and dies in the middle of its work
   REQUIRE(slow->work.size() == 2);
   CHECK(slow->work[1].end == caf::actor_clock::time_point::max());
 }
+
+} // namespace power_cut_test

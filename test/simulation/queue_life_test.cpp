@@ -3,6 +3,8 @@
 
 #include "support/virtual_cluster.hpp"
 
+namespace queue_life_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using test::virtual_cluster;
@@ -89,3 +91,5 @@ TEST_CASE("C3 queue life: a broadcasting member gets all of a topic that was mad
   s.system.advance(60s);
   CHECK(s.bodies().size() == 8);
 }
+
+} // namespace queue_life_test

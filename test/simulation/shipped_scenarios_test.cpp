@@ -12,6 +12,8 @@
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 #include "support/places.hpp"
 
+namespace shipped_scenarios_test {
+
 namespace {
 
 using namespace cafmq::scenario;
@@ -44,3 +46,5 @@ TEST_CASE("shipped scenarios: every promise and every expectation is kept") {
       CHECK_MESSAGE(one.is_kept, one.promise, ": ", one.detail);
   }
 }
+
+} // namespace shipped_scenarios_test

@@ -6,7 +6,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::test {
+namespace cafmq::test::transactions_test {
 namespace {
 
 /// A broker, a consumer, and producers that the test speaks for.
@@ -253,4 +253,4 @@ TEST_CASE_FIXTURE(transaction_stage,
 }
 
 } // namespace
-} // namespace cafmq::test
+} // namespace cafmq::test::transactions_test

@@ -9,7 +9,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::young_groups_test {
 namespace {
 
 using test::virtual_cluster;
@@ -119,4 +119,4 @@ TEST_CASE(
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::young_groups_test

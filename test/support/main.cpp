@@ -1,2 +1,22 @@
-#define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN
+#define DOCTEST_CONFIG_IMPLEMENT
 #include <doctest/doctest.h>
+#include <iostream>
+
+#include "support/skipping.hpp"
+
+namespace {
+
+bool has_skipped = false;
+
+} // namespace
+
+void cafmq::test::skip(std::string_view why) {
+  std::cout << "skipped: " << why << '\n';
+  has_skipped = true;
+}
+
+int main(int count, char** arguments) {
+  constexpr int skipped = 77; // SKIP_RETURN_CODE in CMakeLists.txt
+  const int result = doctest::Context{count, arguments}.run();
+  return result == 0 && has_skipped ? skipped : result;
+}

@@ -21,6 +21,7 @@
 #include "actors/broker/consumer_group/popped_queue.hpp"
 #include "actors/broker/consumer_group/progress_table.hpp"
 #include "messages/choosing_members.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::consumers {
@@ -39,13 +40,13 @@ struct look_at_popped {     ///< some deliveries in this topic, or waits for mes
 
 } // namespace cafmq::consumers
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::expire_silent)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::rebalance)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::take_overdue)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::save_changes)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::end_commit_round)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::save_popped_soon)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumers::look_at_popped)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::expire_silent)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::rebalance)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::take_overdue)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_changes)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_commit_round)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_popped_soon)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_popped)
 
 namespace cafmq::consumers {
 

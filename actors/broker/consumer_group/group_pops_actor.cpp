@@ -6,6 +6,7 @@
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/rules/pop_rules.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "messages/short_epoch.hpp"
@@ -101,7 +102,7 @@ void bury(pointer self, const local_queue& queue, const popped_messages& dead) {
   letter.failures = delivery - 1; // this delivery is ours
   letter.delay_level = -1;
   const settle_popped done{letter.group, {{queue, dead.history, dead.since, offset, delivery}}};
-  self->request(self->state.parts.host, caf::infinite, std::move(letter))
+  make_request(self, self->state.parts.host, caf::infinite, std::move(letter))
     .then([=](const send_receipt&) { settle_pops(self, done); },
           [=](const caf::error& why) { // it is tried again
             log::warn("dead-letter-not-stored", "a message of group ", done.group,
@@ -152,7 +153,7 @@ void read(pointer self, const local_queue& queue, const pull_messages& pull, Use
     if (known == self->state.pops.queues.end() || known->second.number != since) return nullptr;
     return &known->second;
   };
-  self->request(self->state.parts.host, caf::infinite, pull)
+  make_request(self, self->state.parts.host, caf::infinite, pull)
     .then(
       [=](const pulled_messages& found) {
         auto* of = find();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::consumers {
@@ -94,7 +95,7 @@ void view(pointer self, std::vector<onlooker> onlookers) {
   auto group = std::make_shared<group_description>(snapshot(self));
   auto unknown = state.progress.unknown_ages(group->queues);
   if (unknown.empty() || !state.parts.cold_reader) return show(self, *group, onlookers);
-  self->request(state.parts.cold_reader, ages_limit, get_store_times{unknown})
+  make_request(self, state.parts.cold_reader, ages_limit, get_store_times{unknown})
     .then(
       [=](const store_times& answer) {
         self->state.progress.learn(unknown, answer.times);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/delay.hpp"
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
@@ -24,7 +25,7 @@ bool is_final(const caf::error& why) {
 
 void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
                  const deliver_due& due, const std::function<void()>& then) {
-  self->request(broker, caf::infinite, due)
+  make_request(self, broker, caf::infinite, due)
     .then([=](const send_receipt&) { then(); },
           [=](const caf::error& why) {
             const auto& batch = due.batch;

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <functional>
 #include <vector>
 
 #include "actors/broker/deferred/due_batches.hpp"
 #include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
 
 namespace caf {
 class event_based_actor;
@@ -30,4 +30,4 @@ void deliver_again(caf::event_based_actor* self, const delay_host_handle& broker
 
 } // namespace cafmq::delivering
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delivering::refused_delivery)
+CAFMQ_LOCAL_MESSAGE(cafmq::delivering::refused_delivery)

@@ -11,6 +11,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/support/request_actor.hpp"
 #include "config/version.hpp"
 
 namespace cafmq::front_door {
@@ -53,7 +54,7 @@ void search_on(pointer self, const std::shared_ptr<key_search>& search) {
   for (; search->open < at_once && !search->unasked.empty(); ++search->open) {
     search->query.topic = std::move(search->unasked.back().topic);
     search->unasked.pop_back();
-    self->request(self->state.parts.cold_reader, caf::infinite, search->query)
+    make_request(self, self->state.parts.cold_reader, caf::infinite, search->query)
       .then(
         [=](const found_messages& found) {
           search->add(found);
@@ -83,7 +84,7 @@ caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
   auto gathered = std::make_shared<topic_stats>();
   auto promise = self->make_response_promise<topic_stats>();
   for (std::int32_t id = 0; id < count; ++id)
-    self->request(broker.parts.cold_reader, caf::infinite, get_queue_bounds{query.topic, {id}})
+    make_request(self, broker.parts.cold_reader, caf::infinite, get_queue_bounds{query.topic, {id}})
       .then(
         [=](const queue_bounds& bounds) mutable { // answers come in order
           gathered->queues.push_back({{id}, bounds});
@@ -169,7 +170,7 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
     });
   };
   if (query.asks_log)
-    self->request(broker.parts.commit_log, caf::infinite, get_store_status{})
+    make_request(self, broker.parts.commit_log, caf::infinite, get_store_status{})
       .then(complete, [=](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
   else
     complete(broker.parts.counters->log.last().store);

@@ -16,6 +16,7 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::front_door {
 
@@ -103,7 +104,7 @@ void begin_groups(pointer self, const change_duty& wanted) {
     make_stored_topics(self);
     end_change(self);
   };
-  self->request(self->state.parts.metadata_store, caf::infinite, get_all_progress{})
+  make_request(self, self->state.parts.metadata_store, caf::infinite, get_all_progress{})
     .then(begin, [=](const caf::error& why) {
       log::error("offsets-unknown", "the metadata store did not answer: ", sentence(why));
       begin({});
@@ -134,7 +135,7 @@ void learn(pointer self, const metadata_copy& copy) {
 
 void store_copy(pointer self, const take_metadata& request,
                 caf::typed_response_promise<metadata_taken> promise) {
-  self->request(self->state.parts.metadata_store, caf::infinite, request)
+  make_request(self, self->state.parts.metadata_store, caf::infinite, request)
     .then(
       [=](const metadata_taken& taken) mutable {
         if (!self->state.duty->leads_groups) learn(self, request.copy);
@@ -251,7 +252,7 @@ void ask_keeper(pointer self, std::function<void(replication_status)> then) {
   plain.duty = duty_of(broker);
   plain.member = broker.config.broker_id;
   if (!has_keeper(broker)) return then(std::move(plain));
-  self->request(broker.duty->keeper, caf::infinite, get_replication_status{})
+  make_request(self, broker.duty->keeper, caf::infinite, get_replication_status{})
     .then([=](const replication_status& status) { then(status); },
           [=](const caf::error& why) {
             auto without = plain;

@@ -7,6 +7,7 @@
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::front_door {
@@ -21,7 +22,7 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
   group_updated answer{settings, known == nullptr};
   if (known != nullptr && *known == settings) return answer;
   auto promise = self->make_response_promise<group_updated>();
-  self->request(broker.parts.metadata_store, caf::infinite, set_group{change.group, settings})
+  make_request(self, broker.parts.metadata_store, caf::infinite, set_group{change.group, settings})
     .then(
       [=](const metadata_saved&) mutable {
         self->state.groups->on_disk.insert_or_assign(change.group, answer.settings);
@@ -54,7 +55,7 @@ void merge_into_groups(pointer self, const merge_progress& theirs) {
         if (made) self->send(*made, its);
       });
   }
-  self->request(broker.parts.metadata_store, caf::infinite, theirs)
+  make_request(self, broker.parts.metadata_store, caf::infinite, theirs)
     .then([](const metadata_saved&) {},
           [](const caf::error& why) {
             log::error("offsets-not-saved",
@@ -79,7 +80,7 @@ void gather_commits(pointer self, std::function<void()> then) {
   for (const auto& [group, entry] : self->state.groups->entries) {
     if (!entry.consumers) continue;
     ++*open;
-    self->request(entry.consumers, commit_patience, get_group_summary{true})
+    make_request(self, entry.consumers, commit_patience, get_group_summary{true})
       .then([=](const group_summary&) { close_one(); }, [=](const caf::error&) { close_one(); });
   }
   close_one();

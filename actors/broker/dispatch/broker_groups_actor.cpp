@@ -11,6 +11,7 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
 
 namespace cafmq::front_door {
@@ -63,7 +64,7 @@ void loaded(pointer self, const group_name& group, const caf::expected<group_pro
 
 void load(pointer self, const group_name& group) {
   auto& broker = self->state;
-  self->request(broker.parts.metadata_store, caf::infinite, load_offsets{group})
+  make_request(self, broker.parts.metadata_store, caf::infinite, load_offsets{group})
     .then([=](const group_progress& stored) { loaded(self, group, stored); },
           [=](caf::error& failure) { loaded(self, group, std::move(failure)); });
 }
@@ -72,7 +73,7 @@ void load(pointer self, const group_name& group) {
 void save_and_load(pointer self, const group_name& group) {
   auto& broker = self->state;
   if (broker.groups->on_disk.contains(group)) return load(self, group);
-  self->request(broker.parts.metadata_store, caf::infinite, save_group{group})
+  make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then(
       [=](const metadata_saved&) {
         self->state.groups->on_disk.try_emplace(group);
@@ -268,7 +269,7 @@ caf::result<group_description> describe(pointer self, const describe_group& requ
   if (found == broker.groups->entries.end() || !found->second.producers)
     return no_group(broker, request.group);
   auto promise = self->make_response_promise<group_description>();
-  self->request(found->second.producers, caf::infinite, get_group_summary{})
+  make_request(self, found->second.producers, caf::infinite, get_group_summary{})
     .then(
       [promise](const group_summary& summary) mutable {
         promise.deliver(group_description{summary, {}, {}});
@@ -283,7 +284,7 @@ using deletion = caf::typed_response_promise<group_deleted>;
 
 /// The group's actor has ended, and with it everything that it had to say of offsets.
 void drop(pointer self, const group_name& group, deletion promise) {
-  self->request(self->state.parts.metadata_store, caf::infinite, drop_group{group})
+  make_request(self, self->state.parts.metadata_store, caf::infinite, drop_group{group})
     .then(
       [=](const metadata_saved&) mutable {
         auto& groups = *self->state.groups;
@@ -305,7 +306,7 @@ void drop(pointer self, const group_name& group, deletion promise) {
 /// Goes on without an error when the group has no members.
 void refuse_members(pointer self, const group_name& group, const consumer_group_handle& actor,
                     std::function<void(const caf::error&)> go_on) {
-  self->request(actor, caf::infinite, get_group_summary{})
+  make_request(self, actor, caf::infinite, get_group_summary{})
     .then(
       [=](const group_summary& summary) {
         if (summary.members == 0) return go_on({});
@@ -396,7 +397,7 @@ caf::result<group_list> list_all_groups(pointer self, bool fresh) {
   auto all = std::make_shared<group_census>();
   all->promise = self->make_response_promise<group_list>();
   auto ask = [=](const auto& group) {
-    self->request(group, summary_limit, get_group_summary{fresh})
+    make_request(self, group, summary_limit, get_group_summary{fresh})
       .then(
         [all](const group_summary& summary) {
           all->add(summary);
@@ -430,7 +431,7 @@ void remember_group(pointer self, const group_name& group) {
   auto& broker = self->state;
   if (broker.groups->on_disk.size() >= groups_max) return;
   broker.groups->on_disk.try_emplace(group);
-  self->request(broker.parts.metadata_store, caf::infinite, save_group{group})
+  make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then([](const metadata_saved&) {},
           [=](const caf::error& failure) {
             log::error("group-not-saved", "group ", group, " was not written: ", sentence(failure));

@@ -16,6 +16,7 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
 
 namespace cafmq::front_door {
@@ -115,7 +116,7 @@ using send_promise = caf::typed_response_promise<send_receipt>;
 void store_by_priority(pointer self, const message_queue_handle& queue, send_batch& batch,
                        send_promise promise) {
   const auto place = batch.queue;
-  self->request(queue, caf::infinite, std::move(batch))
+  make_request(self, queue, caf::infinite, std::move(batch))
     .then(
       [=](send_receipt receipt) mutable {
         receipt.queue = place;

@@ -13,6 +13,7 @@
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/retry_rules.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::front_door {
 
@@ -31,9 +32,8 @@ void store_all(pointer self, std::vector<send_batch> batches, const receipt_prom
   all->promise = promise;
   all->open = batches.size();
   for (auto& batch : batches)
-    self
-      ->request(caf::actor_cast<delay_host_handle>(self), caf::infinite,
-                deliver_due{std::move(batch)})
+    make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite,
+                 deliver_due{std::move(batch)})
       .then(
         [all](const send_receipt& receipt) {
           if (!all->first) all->first = receipt;

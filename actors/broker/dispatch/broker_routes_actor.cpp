@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/registration_table.hpp"
 #include "actors/broker/dispatch/topic_watch_table.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::front_door {
 
@@ -92,7 +93,7 @@ void ask_route(pointer self, const topic_name& topic) {
   auto& desk = *self->state.routes;
   auto source = desk.name_servers.find(desk.source);
   if (source == desk.name_servers.end()) return;
-  self->request(source->second.handle, caf::infinite, get_topic_route{topic})
+  make_request(self, source->second.handle, caf::infinite, get_topic_route{topic})
     .then([=](const topic_route& route) { take_route(self, route); },
           [=](const caf::error& failure) {
             if (code_of(failure) == errc::topic_not_exist) take_route(self, {topic, {}, {}});
@@ -142,7 +143,7 @@ void be_refused(pointer self, const std::string& address, const std::string& why
 
 void do_one(pointer self, const dial_name_server& what) {
   auto address = what.address;
-  self->request(self->state.parts.connector, caf::infinite, connect_name_server{address})
+  make_request(self, self->state.parts.connector, caf::infinite, connect_name_server{address})
     .then(
       [=](const name_server_link& link) {
         if (is_joining(self->state)) return; // it will ask again
@@ -190,7 +191,7 @@ void do_one(pointer self, const announce_broker& what) {
   auto address = what.address;
   auto generation = link->second.generation;
   desk.registered_as = registered_id(self->state);
-  self->request(link->second.handle, caf::infinite, registration(self->state))
+  make_request(self, link->second.handle, caf::infinite, registration(self->state))
     .then(
       [=](const broker_registered& answer) {
         if (!is_current(*self->state.routes, address, generation)) return;

@@ -6,6 +6,7 @@
 
 #include "actors/broker/dispatch/broker_actor.hpp"
 #include "actors/support/rate_meter.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 // The inside of the broker actor. It holds several conversations, each with a desk of its own:
@@ -68,4 +69,4 @@ void stop(pointer self, caf::error why);
 
 } // namespace cafmq::front_door
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::front_door::tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::front_door::tick)

@@ -7,6 +7,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 
 namespace cafmq::front_door {
@@ -50,7 +51,7 @@ bool bury_transactions(pointer self, const caf::actor_addr& who) {
 void count_transactions(pointer self, std::function<void(std::int64_t)> then) {
   const auto& ends = self->state.transactions->ends;
   if (!ends) return then(0);
-  self->request(ends, caf::infinite, get_delayed_count{})
+  make_request(self, ends, caf::infinite, get_delayed_count{})
     .then([=](const delayed_count& count) { then(count.messages); },
           [=](const caf::error&) { then(0); }); // it died
 }

@@ -11,7 +11,9 @@
 
 #include "actors/broker/message_queue/pull_wait_list.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::queue {
@@ -21,7 +23,7 @@ struct check_deadlines {};
 
 } // namespace cafmq::queue
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::queue::check_deadlines)
+CAFMQ_LOCAL_MESSAGE(cafmq::queue::check_deadlines)
 
 namespace cafmq {
 
@@ -137,7 +139,7 @@ void look_through(pointer self, pull_wait_list::ticket id) {
     self->state.looked_through.erase(id);
     return self->state.promises.contains(id);
   };
-  self->request(self->state.parts.cold_reader, caf::infinite, self->state.waiting.at(id))
+  make_request(self, self->state.parts.cold_reader, caf::infinite, self->state.waiting.at(id))
     .then(
       [=](pulled_messages& found) {
         if (!still_waits()) return;

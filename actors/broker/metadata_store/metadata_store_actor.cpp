@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/broker/metadata_store/metadata_copying_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 
 namespace cafmq {
@@ -55,7 +56,7 @@ void flush(pointer self) {
     finish_flush(self, written ? caf::error{} : written.error());
   };
   if (!state.parts.commit_log) return write();
-  self->request(state.parts.commit_log, caf::infinite, sync_log{})
+  make_request(self, state.parts.commit_log, caf::infinite, sync_log{})
     .then([write](const log_synced&) { write(); },
           [self](const caf::error& why) { finish_flush(self, why); });
 }

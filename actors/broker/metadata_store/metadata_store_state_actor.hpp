@@ -12,6 +12,7 @@
 
 #include "actors/broker/metadata_store/metadata_revisions.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::metadata_store {
@@ -30,11 +31,11 @@ struct end_topic_wait { ///< some slave does not take the topics of this revisio
 
 } // namespace cafmq::metadata_store
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::metadata_store::write_offsets)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::metadata_store::write_groups)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::metadata_store::tell_news)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::metadata_store::end_waiting)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::metadata_store::end_topic_wait)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::write_offsets)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::write_groups)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::tell_news)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::end_waiting)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::end_topic_wait)
 
 namespace cafmq::metadata_store {
 

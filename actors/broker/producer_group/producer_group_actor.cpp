@@ -10,6 +10,7 @@
 #include "actors/broker/producer_group/producer_table.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::producer_group {
@@ -19,7 +20,7 @@ struct expire_silent {};
 
 } // namespace cafmq::producer_group
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::producer_group::expire_silent)
+CAFMQ_LOCAL_MESSAGE(cafmq::producer_group::expire_silent)
 
 namespace cafmq {
 

@@ -11,6 +11,7 @@
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 
 namespace cafmq {
@@ -34,7 +35,7 @@ void change_to(
   const auto epoch = state.now.epoch;
   state.duty = duty;
   const auto master = duty == broker_duty::following ? state.now.address : std::string{};
-  self->request(state.parts.host, caf::infinite, change_duty{duty, epoch, master})
+  make_request(self, state.parts.host, caf::infinite, change_duty{duty, epoch, master})
     .then(
       [=](const duty_changed&) {
         if (self->state.now.epoch == epoch && self->state.duty == duty) then();
@@ -63,7 +64,7 @@ void settle_members(pointer self) {
   auto settle = [=] {
     if (self->state.now.epoch == wish->epoch) self->state.members.settle();
   };
-  self->request(state.parts.source, caf::infinite, get_copies{})
+  make_request(self, state.parts.source, caf::infinite, get_copies{})
     .then(
       [=](const copies_status&) {
         ask_controller(self, *wish, [=](const caf::expected<reign>& agreed) {
@@ -76,9 +77,8 @@ void settle_members(pointer self) {
 
 void lead_log_now(pointer self) {
   const auto& state = self->state;
-  self
-    ->request(state.parts.commit_log, caf::infinite,
-              lead_log{state.now.epoch, rule_of(state.config)})
+  make_request(self, state.parts.commit_log, caf::infinite,
+               lead_log{state.now.epoch, rule_of(state.config)})
     .then(
       [=, epoch = state.now.epoch](const log_extent&) {
         if (self->state.now.epoch != epoch) return;
@@ -110,9 +110,8 @@ void lead(pointer self) {
 /// When this member leads after its next start, the master of today may have what is damaged here.
 void remember_master(pointer self) {
   const auto& state = self->state;
-  self
-    ->request(state.parts.metadata_store, caf::infinite,
-              save_members{{{state.now.master, state.now.address}}})
+  make_request(self, state.parts.metadata_store, caf::infinite,
+               save_members{{{state.now.master, state.now.address}}})
     .then([](const metadata_saved&) {},
           [](const caf::error& why) {
             log::warn("master-not-saved",
@@ -198,7 +197,7 @@ void await_successor(pointer self, const Whom& whom, std::chrono::milliseconds l
   auto still_wanted = [=, epoch = self->state.now.epoch, successor = self->state.successor] {
     return self->state.now.epoch == epoch && self->state.successor == successor;
   };
-  self->request(whom, limit, await_copy{self->state.successor, is_rehearsal})
+  make_request(self, whom, limit, await_copy{self->state.successor, is_rehearsal})
     .then(
       [=](const copy_complete&) {
         if (still_wanted()) then();
@@ -276,7 +275,7 @@ caf::result<replication_status> describe(pointer self) {
   auto fail = [=](caf::error& why) mutable { promise.deliver(std::move(why)); };
   if (state.duty == broker_duty::following) {
     result.master = state.now.address;
-    self->request(state.follower, caf::infinite, get_follow_state{})
+    make_request(self, state.follower, caf::infinite, get_follow_state{})
       .then(
         [=](const follow_news& news) mutable {
           result.behind_bytes = news.behind_bytes;
@@ -285,7 +284,7 @@ caf::result<replication_status> describe(pointer self) {
         fail);
     return promise;
   }
-  self->request(state.parts.source, caf::infinite, get_copies{})
+  make_request(self, state.parts.source, caf::infinite, get_copies{})
     .then(
       [=](const copies_status& copies) mutable {
         result.copies = copies.copies;

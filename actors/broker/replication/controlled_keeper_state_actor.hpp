@@ -9,6 +9,7 @@
 
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
 #include "actors/broker/replication/sync_members.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq {
@@ -89,7 +90,7 @@ void ask_controller(pointer self, const Wish& wish,
   const auto& state = self->state;
   const auto& to = state.controllers[state.leading].handle;
   if (!to) return then(make_error(errc::request_timeout, "no leading controller is reached"));
-  self->request(to, state.lease, wish)
+  make_request(self, to, state.lease, wish)
     .then([=](const reign& agreed) { then(agreed); }, [=](caf::error& why) { then(why); });
 }
 

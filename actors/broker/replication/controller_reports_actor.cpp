@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::controlled_keeper {
 
@@ -44,7 +45,7 @@ void take_answer(pointer self, std::size_t from, const member_told& told,
 void report_to(pointer self, std::size_t to) {
   const auto& state = self->state;
   if (!state.controllers[to].handle || !state.log || !state.problem.empty()) return;
-  self->request(state.controllers[to].handle, state.lease, make_report(state, to))
+  make_request(self, state.controllers[to].handle, state.lease, make_report(state, to))
     .then([=, sent = self->clock().now()](
             const member_told& told) { take_answer(self, to, told, sent); },
           [](const caf::error&) {}); // it does not lead
@@ -53,7 +54,7 @@ void report_to(pointer self, std::size_t to) {
 void link(pointer self, std::size_t to) {
   auto& one = self->state.controllers[to];
   if (one.handle || std::exchange(one.is_dialed, true)) return;
-  self->request(self->state.parts.connector, caf::infinite, connect_controller{one.address})
+  make_request(self, self->state.parts.connector, caf::infinite, connect_controller{one.address})
     .then(
       [=](const controller_link& found) {
         self->state.controllers[to] = {self->state.controllers[to].address, found.handle};
@@ -79,7 +80,7 @@ void report(pointer self) {
   std::vector<std::int64_t> moments;
   for (const auto& one : state.controllers)
     moments.push_back(one.moment);
-  self->request(state.parts.commit_log, caf::infinite, get_log_extent{})
+  make_request(self, state.parts.commit_log, caf::infinite, get_log_extent{})
     .then(
       [=](const log_extent& log) {
         self->state.log_asked.reset();

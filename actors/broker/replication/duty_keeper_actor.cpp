@@ -8,6 +8,7 @@
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 
 namespace cafmq {
@@ -17,7 +18,7 @@ namespace duty_keeping {
 void change(pointer self, broker_duty duty, std::function<void()> then) {
   auto& state = self->state;
   state.duty = duty;
-  self->request(state.parts.host, caf::infinite, change_duty{duty, 0, state.master})
+  make_request(self, state.parts.host, caf::infinite, change_duty{duty, 0, state.master})
     .then(
       [=](const duty_changed&) {
         if (then) then();
@@ -47,7 +48,7 @@ void follow(pointer self) {
 void stand_in(pointer self) {
   auto& state = self->state;
   if (state.duty != broker_duty::following || !state.config.enable_slave_acting_master) return;
-  self->request(state.parts.commit_log, caf::infinite, get_log_extent{})
+  make_request(self, state.parts.commit_log, caf::infinite, get_log_extent{})
     .then(
       [=](const log_extent& log) {
         auto& now = self->state;
@@ -65,15 +66,14 @@ void stand_in(pointer self) {
 void return_to_master(pointer self) {
   change(self, broker_duty::following, [=] {
     auto& state = self->state;
-    self->request(state.parts.metadata_store, caf::infinite, get_all_progress{})
+    make_request(self, state.parts.metadata_store, caf::infinite, get_all_progress{})
       .then(
         [=](const all_progress& progress) {
-          self
-            ->request(self->state.parts.connector, reunion_patience,
-                      connect_broker{self->state.master})
+          make_request(self, self->state.parts.connector, reunion_patience,
+                       connect_broker{self->state.master})
             .then(
               [=](const broker_link& link) {
-                self->request(link.handle, reunion_patience, return_groups{progress.groups})
+                make_request(self, link.handle, reunion_patience, return_groups{progress.groups})
                   .then([](const groups_returned&) {},
                         [](const caf::error& why) {
                           log::warn("offsets-not-merged",
@@ -136,7 +136,7 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
   auto promise = self->make_response_promise<acting_ended>();
   auto answer = [=]() mutable {
     follow(self);
-    self->request(self->state.parts.metadata_store, caf::infinite, get_all_progress{})
+    make_request(self, self->state.parts.metadata_store, caf::infinite, get_all_progress{})
       .then(
         [=](const all_progress& progress) mutable {
           promise.deliver(acting_ended{has_acted, progress.groups});
@@ -164,7 +164,7 @@ void look_around(pointer self) {
   const auto patience = state.parts.identity.lacks_messages ? recovery_patience : reunion_patience;
   if (state.duty == broker_duty::joining && state.slaves.contains(state.asked)
       && now - state.heard > patience)
-    self->request(state.follower, caf::infinite, get_follow_state{})
+    make_request(self, state.follower, caf::infinite, get_follow_state{})
       .then(
         [=](const follow_news& news) {
           auto& later = self->state;
@@ -189,7 +189,7 @@ caf::result<replication_status> describe(pointer self) {
   status.member = state.config.broker_id;
   if (state.config.broker_id > 0) {
     status.master = state.master;
-    self->request(state.follower, caf::infinite, get_follow_state{})
+    make_request(self, state.follower, caf::infinite, get_follow_state{})
       .then(
         [=](const follow_news& news) mutable {
           status.behind_bytes = news.behind_bytes;
@@ -202,7 +202,7 @@ caf::result<replication_status> describe(pointer self) {
         [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
     return promise;
   }
-  self->request(state.parts.source, caf::infinite, get_copies{})
+  make_request(self, state.parts.source, caf::infinite, get_copies{})
     .then(
       [=](const copies_status& copies) mutable {
         status.copies = copies.copies;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/broker/replication/duty_keeper_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::duty_keeping {
@@ -18,7 +19,7 @@ struct look_for_name_server {};
 
 } // namespace cafmq::duty_keeping
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::duty_keeping::look_for_name_server)
+CAFMQ_LOCAL_MESSAGE(cafmq::duty_keeping::look_for_name_server)
 
 namespace cafmq::duty_keeping {
 

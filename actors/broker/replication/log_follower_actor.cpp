@@ -8,7 +8,9 @@
 
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::copying {
@@ -18,7 +20,7 @@ struct follower_tick {};
 
 } // namespace cafmq::copying
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::copying::follower_tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::copying::follower_tick)
 
 namespace cafmq {
 
@@ -85,7 +87,7 @@ void give_up(follower_pointer self, follow_state what, std::string problem,
 /// `then` for an answer that still counts, else a new attempt.
 template <class Answer, class Target, class Request, class Then>
 void ask(follower_pointer self, const Target& target, Request request, Then then) {
-  self->request(target, caf::infinite, std::move(request))
+  make_request(self, target, caf::infinite, std::move(request))
     .then(
       [=, attempt = self->state.attempt](const Answer& answer) {
         if (attempt == self->state.attempt) then(answer);

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "actors/broker/damage_restoring.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::copying {
@@ -21,7 +23,7 @@ struct healer_tick {};
 
 } // namespace cafmq::copying
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::copying::healer_tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::copying::healer_tick)
 
 namespace cafmq {
 
@@ -102,7 +104,7 @@ void answer_waiting(healer_pointer self) {
       else
         one.deliver(damage_restored{});
   };
-  self->request(self->state.parts.broker, healer_patience, get_broker_status{})
+  make_request(self, self->state.parts.broker, healer_patience, get_broker_status{})
     .then(
       [=](const broker_status& status) {
         const auto& state = self->state;
@@ -150,11 +152,12 @@ void ask_for_records(healer_pointer self, std::size_t place) {
     if (why == caf::sec::request_timeout) return miss_member(self); // it hangs
     ask_for_records(self, place + 1);
   };
-  self->request(state.member, healer_patience, get_records{begin, end, state.parts.view->extent()})
+  make_request(self, state.member, healer_patience,
+               get_records{begin, end, state.parts.view->extent()})
     .then(
       [=](const log_piece& piece) {
-        self
-          ->request(self->state.parts.commit_log, caf::infinite, heal_log{piece.from, piece.bytes})
+        make_request(self, self->state.parts.commit_log, caf::infinite,
+                     heal_log{piece.from, piece.bytes})
           .then(
             [=](const log_healed& healed) {
               auto next = place;
@@ -171,7 +174,7 @@ void ask_next_member(healer_pointer self) {
   if (state.members.empty() || state.damage.empty()) return end_round(self);
   const auto address = std::move(state.members.back());
   state.members.pop_back();
-  self->request(state.parts.connector, healer_patience, connect_broker{address})
+  make_request(self, state.parts.connector, healer_patience, connect_broker{address})
     .then(
       [=](const broker_link& link) {
         self->state.member = link.handle;
@@ -194,7 +197,7 @@ void begin_round(healer_pointer self) {
   state.misses_member = false;
   state.members.clear();
   if (state.damage.empty()) return end_round(self);
-  self->request(state.parts.broker, healer_patience, get_broker_status{})
+  make_request(self, state.parts.broker, healer_patience, get_broker_status{})
     .then(
       [=](const broker_status& status) {
         self->state.asked = self->state.members = members_of(self->state, status.replication);

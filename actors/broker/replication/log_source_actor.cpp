@@ -11,8 +11,10 @@
 
 #include "actors/broker/replication/copy_table.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::copying {
@@ -22,7 +24,7 @@ struct source_tick {};
 
 } // namespace cafmq::copying
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::copying::source_tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::copying::source_tick)
 
 namespace cafmq {
 
@@ -88,7 +90,7 @@ void tell_progress(source_pointer self) {
   if (state.order.rule != copy_rule::none)
     self->send(state.parts.commit_log, state.copies.progress(state.log_end));
   for (const auto member : state.copies.take_newcomers())
-    self->request(state.parts.commit_log, caf::infinite, get_log_extent{})
+    make_request(self, state.parts.commit_log, caf::infinite, get_log_extent{})
       .then(
         [=](const log_extent& log) {
           self->state.copies.admit(member, log.end);
@@ -250,7 +252,7 @@ void admit(source_pointer self, const follow_log& request, const caf::strong_act
     promise.deliver(std::move(answer));
     return;
   }
-  self->request(state.parts.metadata_store, caf::infinite, save_members{state.addresses})
+  make_request(self, state.parts.metadata_store, caf::infinite, save_members{state.addresses})
     .then([=](const metadata_saved&) mutable { promise.deliver(std::move(answer)); },
           [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
 }
@@ -258,7 +260,7 @@ void admit(source_pointer self, const follow_log& request, const caf::strong_act
 void begin_following(source_pointer self, const follow_log& request,
                      const caf::strong_actor_ptr& sender,
                      caf::typed_response_promise<followed_log> promise) {
-  self->request(self->state.parts.cold_reader, caf::infinite, request)
+  make_request(self, self->state.parts.cold_reader, caf::infinite, request)
     .then([=](const followed_log& answer) { admit(self, request, sender, answer, promise); },
           [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
 }

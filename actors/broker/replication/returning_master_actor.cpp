@@ -6,6 +6,7 @@
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 // A master without controllers that starts: it takes what its slaves have and it lacks.
 
@@ -17,7 +18,7 @@ void lead(pointer self) {
   auto& state = self->state;
   const auto rule = state.config.broker_role == broker_role_type::sync_master ? copy_rule::one_copy
                                                                               : copy_rule::none;
-  self->request(state.parts.commit_log, caf::infinite, lead_log{0, rule})
+  make_request(self, state.parts.commit_log, caf::infinite, lead_log{0, rule})
     .then(
       [=](const log_extent&) {
         self->send(self->state.parts.metadata_store, log_completed{});
@@ -39,9 +40,8 @@ void take_progress(pointer self) {
                         [](const auto& one) { return one.has_acted; });
   const auto next = std::move(state.returned.front());
   state.returned.erase(state.returned.begin());
-  self
-    ->request(state.parts.metadata_store, caf::infinite,
-              merge_progress{next.groups, next.has_acted})
+  make_request(self, state.parts.metadata_store, caf::infinite,
+               merge_progress{next.groups, next.has_acted})
     .then([=](const metadata_saved&) { take_progress(self); },
           [=](const caf::error& why) {
             log::warn("offsets-not-merged",
@@ -61,12 +61,11 @@ void end_reunion(pointer self) {
     if (--self->state.open_answers == 0) take_progress(self);
   };
   for (const auto& [member, address] : state.slaves)
-    self->request(state.parts.connector, reunion_patience, connect_broker{address})
+    make_request(self, state.parts.connector, reunion_patience, connect_broker{address})
       .then(
         [=](const broker_link& link) {
-          self
-            ->request(link.handle, reunion_patience,
-                      end_acting{{self->state.config.broker_name}, self->state.parts.address})
+          make_request(self, link.handle, reunion_patience,
+                       end_acting{{self->state.config.broker_name}, self->state.parts.address})
             .then(
               [=](const acting_ended& answer) {
                 self->state.returned.push_back(answer);
@@ -161,12 +160,11 @@ void look_for_slaves(pointer self, std::size_t name_server) {
   auto& state = self->state;
   if (name_server >= state.config.namesrv_addr.size()) return look_again_or_lead(self);
   auto ask_next = [=](const caf::error&) { look_for_slaves(self, name_server + 1); };
-  self
-    ->request(state.parts.connector, reunion_patience,
-              connect_name_server{state.config.namesrv_addr[name_server]})
+  make_request(self, state.parts.connector, reunion_patience,
+               connect_name_server{state.config.namesrv_addr[name_server]})
     .then(
       [=](const name_server_link& link) {
-        self->request(link.handle, reunion_patience, get_cluster_info{})
+        make_request(self, link.handle, reunion_patience, get_cluster_info{})
           .then(
             [=](const cluster_info& info) {
               std::map<std::int64_t, std::string> slaves;

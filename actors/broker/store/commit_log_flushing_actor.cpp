@@ -4,6 +4,7 @@
 #include "actors/broker/store/flusher_actor.hpp"
 #include "actors/broker/store/log_home.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 // How the commit log gets to the disk, and what is deleted from it.
 
@@ -35,7 +36,7 @@ void commit_log_state::flush(bool thorough) {
   if (job->log_files.empty() && !thorough) return;
   under_way = job;
   if (parts.home != nullptr) parts.home->flush_begins();
-  self->request(flusher, caf::infinite, sync_files{job})
+  make_request(self, flusher, caf::infinite, sync_files{job})
     .then([=, this](const files_synced&) { finish(job, caf::error{}); },
           [=, this](const caf::error& why) { finish(job, why); });
 }

@@ -2,6 +2,7 @@
 
 #include "actors/client/consumer/consumer_state_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 // A consumer's letters to its brokers, and to the keeper of its offsets.
 
@@ -18,7 +19,7 @@ void consumer_state::carry_out(ask_about_queue& question) {
   std::visit(
     [&](auto& request) {
       using answer_type = answer_of<std::decay_t<decltype(request)>>;
-      self->request(server, caf::infinite, std::move(request))
+      make_request(self, server, caf::infinite, std::move(request))
         .then(
           [this, queue = question.queue, ticket = question.ticket](const answer_type& answer) {
             if constexpr (std::is_same_v<answer_type, pulled_messages>)
@@ -39,7 +40,7 @@ void consumer_state::carry_out(ask_about_queue& question) {
 void consumer_state::carry_out(return_failed& failed) {
   const auto link = links.find(failed.queue.broker);
   if (link == links.end()) return machine->returned(failed.queue, failed.offsets, false, now());
-  self->request(link->second, parts.request_limit, std::move(failed.request))
+  make_request(self, link->second, parts.request_limit, std::move(failed.request))
     .then(
       [this, queue = failed.queue, offsets = failed.offsets](const send_receipt&) {
         machine->returned(queue, offsets, true, now());
@@ -63,7 +64,7 @@ void consumer_state::carry_out(tell_group& letter) {
 
 void consumer_state::tell(const broker_name& broker, const broker_handle& handle,
                           const join_consumer_group& request) {
-  self->request(handle, caf::infinite, request)
+  make_request(self, handle, caf::infinite, request)
     .then(
       [this, broker](const group_joined& answer) {
         machine->joined(broker, answer, now());
@@ -78,7 +79,7 @@ void consumer_state::tell(const broker_name& broker, const broker_handle& handle
 
 void consumer_state::tell(const broker_name& broker, const broker_handle& handle,
                           const lock_queues& request) {
-  self->request(handle, caf::infinite, request)
+  make_request(self, handle, caf::infinite, request)
     .then(
       [this, broker, request, asked = now()](const locked_queues& held) {
         machine->locked(broker, asked, request, held, now());
@@ -99,7 +100,7 @@ void consumer_state::tell(const broker_name& broker, const broker_handle& handle
                           const commit_offsets& request) {
   auto commit = program.awaited();
   if (commit) ++commit->open;
-  self->request(handle, parts.request_limit, request)
+  make_request(self, handle, parts.request_limit, request)
     .then(
       [this, broker, request, commit](const offsets_committed&) {
         machine->committed(broker, request);
@@ -123,7 +124,7 @@ void consumer_state::tell(const broker_name& broker, const broker_handle& handle
     machine->left(broker, now());
     pump();
   };
-  self->request(handle, caf::infinite, request)
+  make_request(self, handle, caf::infinite, request)
     .then([farewell](const group_left&) { farewell(); },
           [farewell](const caf::error&) { farewell(); });
 }
@@ -141,10 +142,9 @@ void consumer_state::carry_out(keep_offsets& list) {
   if (!parts.local_offsets) return;
   auto commit = program.awaited();
   if (commit) ++commit->open;
-  self
-    ->request(
-      parts.local_offsets, caf::infinite,
-      save_local_offsets{{parts.config.consumer_group}, parts.id, std::move(list.positions)})
+  make_request(
+    self, parts.local_offsets, caf::infinite,
+    save_local_offsets{{parts.config.consumer_group}, parts.id, std::move(list.positions)})
     .then(
       [commit](const local_offsets_saved&) {
         if (commit) commit->settle();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::consuming {
 
@@ -30,9 +31,8 @@ void consumer_state::start() {
   if (parts.listener) self->monitor(parts.listener);
   if (parts.config.model != message_model::broadcasting || !parts.local_offsets)
     return start_from({});
-  self
-    ->request(parts.local_offsets, caf::infinite,
-              load_local_offsets{{parts.config.consumer_group}, parts.id})
+  make_request(self, parts.local_offsets, caf::infinite,
+               load_local_offsets{{parts.config.consumer_group}, parts.id})
     .then([this](const local_offsets& kept) { start_from(kept.positions); },
           [this](const caf::error& why) {
             log::warn("local-offsets-lost", sentence(why));

@@ -11,9 +11,10 @@
 #include "actors/client/consumer/listener_desk_actor.hpp"
 #include "actors/client/consumer/program_desk_actor.hpp"
 #include "actors/client/outage_watch.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::consumed_parts)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumed_parts)
 
 namespace cafmq::consuming {
 

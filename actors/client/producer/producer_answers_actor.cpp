@@ -1,11 +1,12 @@
 #include <utility>
 
 #include "actors/client/producer/producer_state_actor.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::producing {
 
 void producer_state::transmit(transaction_endings::request& request) {
-  self->request(request.broker, caf::infinite, std::move(request.content))
+  make_request(self, request.broker, caf::infinite, std::move(request.content))
     .then(
       [=, this, number = request.number](const transactions_ended& answer) {
         endings->answered(number, answer);
@@ -54,7 +55,7 @@ void producer_state::check(const check_transactions& request) {
 }
 
 void producer_state::ask(transaction_question question) {
-  self->request(checker, caf::infinite, std::move(question.of))
+  make_request(self, checker, caf::infinite, std::move(question.of))
     .then(
       [this, answer = std::move(question.answer)](const transaction_checked& found) mutable {
         answer.decision.state = found.state;
@@ -74,7 +75,7 @@ caf::result<received_reply> producer_state::ask_consumers(const send_request& wa
     send(wanted, known->second, promise);
     return promise;
   }
-  self->request(parts->client, wanted.timeout, get_topic_route{wanted.content.topic})
+  make_request(self, parts->client, wanted.timeout, get_topic_route{wanted.content.topic})
     .then(
       [=, this](const topic_route& route) {
         const auto cluster = route.brokers.empty() ? "" : route.brokers.front().cluster.value;

@@ -15,6 +15,8 @@
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/client/producer/send_batcher.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 // The inside of a producer. producer_actor.cpp has its sends, routes and groups;
@@ -27,7 +29,7 @@ struct ask_again {};
 
 } // namespace cafmq::producing
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::producing::ask_again)
+CAFMQ_LOCAL_MESSAGE(cafmq::producing::ask_again)
 
 namespace cafmq::producing {
 
@@ -186,7 +188,7 @@ struct producer_state {
   /// open.
   void transmit(send_batcher::batch& batch) {
     auto number = batch.number;
-    self->request(batch.broker, caf::infinite, std::move(batch.request))
+    make_request(self, batch.broker, caf::infinite, std::move(batch.request))
       .then(
         [=, this](const send_receipt& receipt) {
           sends->succeeded(number, receipt);
@@ -229,9 +231,8 @@ struct producer_state {
 
   void join(const broker_name& broker, const broker_handle& handle) {
     beat_later(joined[broker]);
-    self
-      ->request(handle, caf::infinite,
-                join_producer_group{{parts->config.producer_group}, parts->id, has_answers})
+    make_request(self, handle, caf::infinite,
+                 join_producer_group{{parts->config.producer_group}, parts->id, has_answers})
       .then(
         [=, this](const group_joined& answer) {
           auto known = joined.find(broker);
@@ -316,9 +317,8 @@ struct producer_state {
   void finish_closing() {
     for (const auto& [broker, handle] : sends->brokers())
       if (joined.count(broker) > 0)
-        self
-          ->request(handle, caf::infinite,
-                    leave_producer_group{{parts->config.producer_group}, parts->id})
+        make_request(self, handle, caf::infinite,
+                     leave_producer_group{{parts->config.producer_group}, parts->id})
           .then([](const group_left&) {}, [](const caf::error&) {});
     give_up_questions();
     answer_closers(0);

@@ -12,6 +12,7 @@
 
 #include "actors/client/routing/link_table.hpp"
 #include "actors/client/routing/route_cache.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 
@@ -75,7 +76,7 @@ struct client_state {
     if (server || dialling_server || now() < server_retry) return;
     dialling_server = true;
     auto address = config.namesrv_addr[server_index % config.namesrv_addr.size()];
-    self->request(connector, caf::infinite, connect_name_server{address})
+    make_request(self, connector, caf::infinite, connect_name_server{address})
       .then([=, this](const name_server_link& link) { server_linked(link.handle, address); },
             [=, this](const caf::error& why) {
               log::debug("name-server-unreachable", sentence(why));
@@ -117,7 +118,7 @@ struct client_state {
   void ask_server(const Request& request, Then then, Else otherwise) {
     auto number = ++requests_made;
     server_requests[number] = now() + config.mq_client_api_timeout;
-    self->request(server, caf::infinite, request)
+    make_request(self, server, caf::infinite, request)
       .then(
         [=, this](const Reply& reply) mutable {
           server_requests.erase(number);
@@ -199,7 +200,7 @@ struct client_state {
   /// close one, what was said over it can be lost.
   void dial(const std::string& address) {
     if (!dialling.insert(address).second) return;
-    self->request(connector, caf::infinite, connect_broker{address})
+    make_request(self, connector, caf::infinite, connect_broker{address})
       .then(
         [=, this](const broker_link& link) {
           dialling.erase(address);

@@ -13,9 +13,11 @@
 #include "actors/rules/pop_rules.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::receiving {
@@ -27,8 +29,8 @@ struct beat {};
 
 } // namespace cafmq::receiving
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::receiving::look_again)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::receiving::beat)
+CAFMQ_LOCAL_MESSAGE(cafmq::receiving::look_again)
+CAFMQ_LOCAL_MESSAGE(cafmq::receiving::beat)
 
 namespace cafmq {
 
@@ -90,7 +92,7 @@ void join(pointer self, const broker_name& broker, const broker_handle& link) {
   request.orderly = parts.config.orderly;
   request.subscriptions = parts.subscriptions;
   request.sharing.strategy = popping_strategy;
-  self->request(link, parts.request_limit, std::move(request))
+  make_request(self, link, parts.request_limit, std::move(request))
     .then([=](const group_joined&) { self->state.refusals.erase(broker); },
           [=](const caf::error& why) {
             self->state.refusals[broker] = sentence(why);
@@ -148,7 +150,7 @@ void settle_alone(pointer self, const broker_name& broker, std::vector<pop_recei
   const auto link = self->state.links.find(broker);
   if (receipts.empty() || link == self->state.links.end()) return;
   settle_popped letter{{self->state.parts.config.consumer_group}, std::move(receipts), outcome, {}};
-  self->request(link->second, self->state.parts.request_limit, std::move(letter))
+  make_request(self, link->second, self->state.parts.request_limit, std::move(letter))
     .then([](const popped_settled&) {}, [](const caf::error&) {}); // they come again later
 }
 
@@ -183,9 +185,8 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
   request.topic = question.to.topic;
   request.suspend = question.suspend;
   request.filter = state.expressions.at(question.to.topic).filter();
-  self
-    ->request(state.links.at(question.to.broker), question.suspend + state.parts.request_limit,
-              std::move(request))
+  make_request(self, state.links.at(question.to.broker),
+               question.suspend + state.parts.request_limit, std::move(request))
     .then(
       [=](const popped_messages& content) {
         auto& calls = self->state.calls;
@@ -233,7 +234,7 @@ void end(pointer self, state::call& call) {
 void settle(pointer self, state::settling& one) {
   auto& state = self->state;
   auto promise = one.promise;
-  self->request(state.links.at(one.what.broker), state.parts.request_limit, one.what.what)
+  make_request(self, state.links.at(one.what.broker), state.parts.request_limit, one.what.what)
     .then([=](const popped_settled& answer) mutable { promise.deliver(answer); },
           [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
 }
@@ -294,9 +295,8 @@ caf::result<popped_settled> take_settling(pointer self, settle_received request)
 consumer_closed close(pointer self) {
   auto& state = self->state;
   for (const auto& [broker, link] : state.links)
-    self
-      ->request(link, state.parts.request_limit,
-                leave_consumer_group{{state.parts.config.consumer_group}, state.parts.id})
+    make_request(self, link, state.parts.request_limit,
+                 leave_consumer_group{{state.parts.config.consumer_group}, state.parts.id})
       .then([](const group_left&) {}, [](const caf::error&) {});
   for (auto& [number, call] : std::exchange(state.calls, {}))
     call.promise.deliver(make_error(errc::client_closed, "the consumer was closed"));

@@ -11,6 +11,7 @@
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/ending.hpp"
@@ -22,7 +23,7 @@ struct start_sending {};
 
 } // namespace cafmq::program
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::program::start_sending)
+CAFMQ_LOCAL_MESSAGE(cafmq::program::start_sending)
 
 namespace cafmq::program {
 

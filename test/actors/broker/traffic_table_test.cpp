@@ -2,6 +2,8 @@
 
 #include "actors/broker/load.hpp"
 
+namespace traffic_table_test {
+
 using namespace cafmq;
 
 namespace {
@@ -80,3 +82,5 @@ TEST_CASE_FIXTURE(fixture, "traffic_table: a group has also got past what its fi
   CHECK(orders->given({"mail"}, {1}).value == 0);
   CHECK(orders->given({"pay"}, {2}).value == 0);
 }
+
+} // namespace traffic_table_test

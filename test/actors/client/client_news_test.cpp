@@ -2,6 +2,8 @@
 
 #include "actors/client/client_news.hpp"
 
+namespace client_news_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -45,3 +47,5 @@ TEST_CASE("client_news: the end of a trouble is as severe as its beginning") {
   CHECK(describe(brokers_away{}).severity == describe(brokers_back{}).severity);
   CHECK(describe(queue_held_up{}).severity == describe(queue_released{}).severity);
 }
+
+} // namespace client_news_test

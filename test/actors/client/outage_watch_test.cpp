@@ -3,6 +3,8 @@
 #include "actors/client/outage_watch.hpp"
 #include "messages/errors.hpp"
 
+namespace outage_watch_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -121,3 +123,5 @@ TEST_CASE(
   CHECK(consuming.tick(start + 2s).empty());
   CHECK(sending.tick(start + 2s).size() == 1);
 }
+
+} // namespace outage_watch_test

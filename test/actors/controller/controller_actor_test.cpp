@@ -4,6 +4,8 @@
 
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
+namespace controller_actor_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -182,3 +184,5 @@ TEST_CASE("controller: without a majority nothing is decided, and the status say
   REQUIRE(status->problems.size() == 1);
   CHECK(status->problems[0].find("Most controllers have to run") != std::string::npos);
 }
+
+} // namespace controller_actor_test

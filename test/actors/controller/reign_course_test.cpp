@@ -3,6 +3,8 @@
 
 #include "actors/controller/reign_course.hpp"
 
+namespace reign_course_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -405,3 +407,5 @@ TEST_CASE("reign_course: one that was heard of before the power cut does not cou
   stage.hear_after_power_cut(2, 200);
   CHECK(stage.settle() == 1);
 }
+
+} // namespace reign_course_test

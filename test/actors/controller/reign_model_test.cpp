@@ -5,6 +5,8 @@
 #include <string_view>
 #include <unordered_set>
 
+namespace reign_model_test {
+
 // The two arguments of docs/decisions/0016-one-master-acknowledges.md, as models small enough to
 // look at everything that can happen. Without any one of the rules the search finds the fault, so
 // the rules are needed, and the search looks where it should.
@@ -310,3 +312,5 @@ TEST_CASE("reign_model: a master that waits for copies can be replaced at any mo
     CHECK_FALSE(explore(world).is_safe);
   }
 }
+
+} // namespace reign_model_test

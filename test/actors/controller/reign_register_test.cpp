@@ -2,6 +2,8 @@
 
 #include "actors/controller/reign_register.hpp"
 
+namespace reign_register_test {
+
 using namespace cafmq;
 
 namespace {
@@ -65,3 +67,5 @@ TEST_CASE("reign_register: an image is the whole table, and damage is refused") 
   CHECK(agreed.apply("").empty());
   CHECK(agreed.apply(write_command(first()).substr(0, 30)).empty());
 }
+
+} // namespace reign_register_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::missing_brokers_test {
 namespace {
 
 const missing_brokers::time_point start{};
@@ -79,4 +79,4 @@ TEST_CASE("missing_brokers: beyond the limit the longest missing one is forgotte
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::missing_brokers_test

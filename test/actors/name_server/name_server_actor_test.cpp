@@ -5,7 +5,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::name_server_actor_test {
 namespace {
 
 register_broker broker_a(std::int64_t version = 1) {
@@ -199,4 +199,4 @@ TEST_CASE_FIXTURE(fixture, "name_server: a registration without an address is re
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::name_server_actor_test

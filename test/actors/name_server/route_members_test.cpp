@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::route_members_test {
 namespace {
 
 // The members of one broker name: master, slaves, and who stands in.
@@ -115,4 +115,4 @@ TEST_CASE("route_table: before any master has come, the newest topics of a slave
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::route_members_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::route_subscriptions_test {
 namespace {
 
 const route_subscriptions::time_point start_time{};
@@ -46,4 +46,4 @@ TEST_CASE("route_subscriptions: limits hold for topics and for subscribers") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::route_subscriptions_test

@@ -6,7 +6,7 @@
 #include "actors/rules/queue_allocation.hpp"
 #include "messages/errors.hpp"
 
-namespace cafmq::queue_allocation_test {
+namespace cafmq::queue_allocation_test::queue_allocation_test {
 namespace {
 
 using shares = std::vector<std::vector<message_queue>>; ///< a member's, in order
@@ -242,4 +242,4 @@ TEST_CASE("queue_allocation: an unknown strategy is refused") {
 }
 
 } // namespace
-} // namespace cafmq::queue_allocation_test
+} // namespace cafmq::queue_allocation_test::queue_allocation_test

@@ -4,6 +4,8 @@
 
 #include "actors/support/log_redirection.hpp"
 
+namespace log_test {
+
 using namespace cafmq;
 
 namespace {
@@ -36,3 +38,5 @@ TEST_CASE("log: a redirection takes the lines of its own thread, while it lives"
   CHECK(inner == "bc");
   CHECK(process == "ef");
 }
+
+} // namespace log_test

@@ -4,6 +4,8 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 
+namespace delayed_records_test {
+
 using namespace cafmq;
 
 namespace {
@@ -138,3 +140,5 @@ TEST_CASE("delayed records: what waits for its own time says when that is, and c
   CHECK(find_property(check_record(now).record.properties, "UNIQ_KEY") == "K");
   CHECK(wish_of(check_record(now).record.properties, 0).due == 0);
 }
+
+} // namespace delayed_records_test

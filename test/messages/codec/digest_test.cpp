@@ -3,6 +3,8 @@
 
 #include "messages/codec/digest.hpp"
 
+namespace digest_test {
+
 using namespace cafmq;
 
 namespace {
@@ -64,3 +66,5 @@ TEST_CASE("md5: lengths around the ends of blocks") {
   CHECK(md5_hex(std::string(120, 'x')) == "fb98667f98096de92620b64f46e1c5b5");
   CHECK(md5_hex(std::string(128, 'x')) == "d69cb61a6ee87200676eb0d4b90edbcb");
 }
+
+} // namespace digest_test

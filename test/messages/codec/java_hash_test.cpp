@@ -4,6 +4,8 @@
 
 #include "messages/codec/java_hash.hpp"
 
+namespace java_hash_test {
+
 using namespace cafmq;
 
 namespace {
@@ -40,3 +42,5 @@ TEST_CASE("java_hash: characters beyond ASCII count as UTF-16 units, wherever th
                                  31u * static_cast<std::uint32_t>(by_definition(ascii)) + 0xE9u)));
   }
 }
+
+} // namespace java_hash_test

@@ -6,6 +6,8 @@
 #include "messages/errors.hpp"
 #include "support/golden_store.hpp"
 
+namespace metadata_json_test {
+
 using namespace cafmq;
 using nlohmann::json;
 
@@ -198,3 +200,5 @@ TEST_CASE("metadata_json: deletions are read as they were written, and damaged o
     CHECK(sentence(refused.error()).find("config/deletedTopics.json") != std::string::npos);
   }
 }
+
+} // namespace metadata_json_test

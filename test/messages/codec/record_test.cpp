@@ -7,6 +7,8 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 
+namespace record_test {
+
 using namespace cafmq;
 
 namespace {
@@ -300,3 +302,5 @@ TEST_CASE(
   CHECK_FALSE(is_storable_property("a", "x\x02y"));
   CHECK(is_storable_property("a", "x"));
 }
+
+} // namespace record_test

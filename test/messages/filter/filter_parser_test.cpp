@@ -5,6 +5,8 @@
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 
+namespace filter_parser_test {
+
 using namespace cafmq;
 
 namespace {
@@ -64,3 +66,5 @@ TEST_CASE("filter_parser: neither brackets nor long chains exhaust the stack") {
   CHECK(problem(not_chain + "a").find("brackets") != std::string::npos);
   CHECK_FALSE(property_filter::parse(std::string(70'000, ' ')));
 }
+
+} // namespace filter_parser_test

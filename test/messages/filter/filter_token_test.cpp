@@ -4,6 +4,8 @@
 
 #include "messages/filter/filter_token.hpp"
 
+namespace filter_token_test {
+
 using namespace cafmq;
 using type = filter_token::type;
 
@@ -43,3 +45,5 @@ TEST_CASE("filter_token: comments are passed over, and need their end") {
   CHECK(first("/* a") == type::wrong);
   CHECK(first("'a") == type::wrong);
 }
+
+} // namespace filter_token_test

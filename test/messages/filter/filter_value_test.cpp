@@ -3,6 +3,8 @@
 
 #include "messages/filter/filter_value.hpp"
 
+namespace filter_value_test {
+
 using namespace cafmq;
 using type = filter_value::type;
 
@@ -43,3 +45,5 @@ TEST_CASE("filter_value: two texts are compared letter by letter, or as numbers"
   CHECK(compare_numbers(text("10"), text("9")) == 1);
   CHECK_FALSE(compare_numbers(text("ten"), text("9")));
 }
+
+} // namespace filter_value_test

@@ -7,6 +7,8 @@
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 
+namespace property_filter_test {
+
 using namespace cafmq;
 
 namespace {
@@ -130,3 +132,5 @@ TEST_CASE("C10 property_filter: AND binds before OR, comments and line ends are 
     {"_a$1 = 5", {{"_a$1", "5"}}, true},
   });
 }
+
+} // namespace property_filter_test

@@ -3,6 +3,8 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/wire_frames.hpp"
 
+namespace command_test {
+
 using namespace cafmq;
 using namespace cafmq::test;
 using namespace cafmq::remoting;
@@ -70,3 +72,5 @@ TEST_CASE("command: a header that cannot be read is refused") {
   cut[40] = 127; // the length of a text
   CHECK_FALSE(reader.read(cut));
 }
+
+} // namespace command_test

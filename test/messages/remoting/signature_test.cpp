@@ -2,6 +2,8 @@
 
 #include "messages/remoting/signature.hpp"
 
+namespace signature_test {
+
 using namespace cafmq::remoting;
 
 namespace {
@@ -42,3 +44,5 @@ TEST_CASE("signature: it covers the body, and not what some clients leave out") 
   request.body = "other";
   CHECK_FALSE(is_signed_with(request, "secret"));
 }
+
+} // namespace signature_test

@@ -9,6 +9,8 @@
 #include "runtime/client/push_consumer.hpp"
 #include "runtime/node/node.hpp"
 
+namespace admin_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -311,3 +313,5 @@ TEST_CASE("admin: without a name server each call says so within its time") {
   CHECK(cluster.topics().code() == errc::no_name_server);
   CHECK(cluster.delete_topic({"orders"}).code() == errc::no_name_server);
 }
+
+} // namespace admin_test

@@ -2,6 +2,8 @@
 
 #include "runtime/admin/unread_queues.hpp"
 
+namespace unread_queues_test {
+
 using namespace cafmq;
 using administration::unread_messages_in;
 
@@ -46,3 +48,5 @@ TEST_CASE("unread_queues: nothing waits in empty queues, nor in those that stay"
   CHECK(unread_messages_in(orders, broker, empty, {}, {2, 4}).empty());
   CHECK(unread_messages_in(orders, broker, stored(), {billing(1, 0)}, {4, 8}).empty());
 }
+
+} // namespace unread_queues_test

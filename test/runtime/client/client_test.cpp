@@ -13,6 +13,8 @@
 #include "runtime/node/node.hpp"
 #include "support/child_process.hpp"
 
+namespace client_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -195,3 +197,5 @@ TEST_CASE(
   CHECK(back.waiting == 1);
   program.await_event<brokers_back>(of(client_role::consumer));
 }
+
+} // namespace client_test

@@ -15,6 +15,8 @@
 #include "runtime/client/push_consumer.hpp"
 #include "support/child_process.hpp"
 
+namespace consumers_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using test::await_problem;
@@ -404,3 +406,5 @@ TEST_CASE("C3 push_consumer: broadcasting members each get everything, and know 
   b.close();
   CHECK(again.bodies().size() == 5);
 }
+
+} // namespace consumers_test

@@ -10,6 +10,8 @@
 #include "actors/client/consumer/stored_records.hpp"
 #include "runtime/client/listener_pool.hpp"
 
+namespace listener_pool_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -287,3 +289,5 @@ TEST_CASE("listener_pool: what nobody has begun is taken back, and a stop forget
   pool.take(log.share(batch_of(30, 30)));
   go.set_value();
 }
+
+} // namespace listener_pool_test

@@ -10,6 +10,8 @@
 #include "runtime/system/actor_system.hpp"
 #include "support/child_process.hpp"
 
+namespace local_offsets_actor_test {
+
 using namespace cafmq;
 
 namespace {
@@ -89,3 +91,5 @@ TEST_CASE("local_offsets: the text of a file, and back") {
   for (auto text : {"", "{}", "[]", R"({"offsetTable":[{"topic":1}]})"})
     CHECK(code_of(parse_offsets(text).error()) == errc::store_corrupt);
 }
+
+} // namespace local_offsets_actor_test

@@ -4,6 +4,8 @@
 
 #include "runtime/client/outbox.hpp"
 
+namespace outbox_test {
+
 using namespace cafmq;
 
 namespace {
@@ -124,3 +126,5 @@ TEST_CASE("outbox: shutting it frees who waits, and takes nothing more") {
   box.release(1, 1);
   box.await_empty();
 }
+
+} // namespace outbox_test

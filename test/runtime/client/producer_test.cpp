@@ -16,6 +16,8 @@
 #include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
+namespace producer_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -425,3 +427,5 @@ TEST_CASE_FIXTURE(with_service, "producer: a request may get no answer") {
   REQUIRE(stored);
   CHECK(answers.reply(*stored, "an answer").code() == errc::invalid_parameter);
 }
+
+} // namespace producer_test

@@ -5,6 +5,8 @@
 #include "runtime/client/consumer_fixture.hpp"
 #include "runtime/client/pull_consumer.hpp"
 
+namespace pull_consumer_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using test::await_problem;
@@ -133,3 +135,5 @@ TEST_CASE("C1 pull_consumer: what was polled and not closed is delivered again")
   REQUIRE(consumer.subscribe("orders"));
   CHECK(poll_until(consumer, 4).size() == 4);
 }
+
+} // namespace pull_consumer_test

@@ -9,6 +9,8 @@
 #include "runtime/client/consumer_fixture.hpp"
 #include "runtime/client/simple_consumer.hpp"
 
+namespace simple_consumer_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using fixture = test::consumer_fixture;
@@ -168,3 +170,5 @@ TEST_CASE("message groups: they stay in order, and hold up no others") {
     CHECK(consumer.ack(all));
   }
 }
+
+} // namespace simple_consumer_test

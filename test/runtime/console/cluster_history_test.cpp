@@ -3,6 +3,8 @@
 #include "runtime/console/cluster_history.hpp"
 #include "runtime/console/traffic_rates.hpp"
 
+namespace cluster_history_test {
+
 using namespace cafmq;
 using namespace cafmq::web;
 
@@ -111,3 +113,5 @@ TEST_CASE("traffic_rates: a broker that was silent for a while makes no peak") {
   rates.add({{"a:1", stored(2'000'000)}}, start + std::chrono::minutes{20}); // it was forgotten
   CHECK(rates.of({"orders"}).in == 0);
 }
+
+} // namespace cluster_history_test

@@ -15,6 +15,8 @@
 #include "runtime/net/dial.hpp"
 #include "runtime/node/node.hpp"
 
+namespace console_server_test {
+
 using namespace cafmq;
 
 namespace {
@@ -260,3 +262,5 @@ TEST_CASE("console: beyond this machine it needs users, and these have roles") {
   values.console.users_file = "missing";
   CHECK_THROWS_AS(web::console_server{values}, std::runtime_error);
 }
+
+} // namespace console_server_test

@@ -2,6 +2,8 @@
 
 #include "runtime/console/lag_history.hpp"
 
+namespace lag_history_test {
+
 using namespace cafmq;
 using web::lag_moment;
 
@@ -39,3 +41,5 @@ TEST_CASE("lag history: it keeps an hour") {
   CHECK(kept.size() == 360);
   CHECK(kept.back().lag == 399);
 }
+
+} // namespace lag_history_test

@@ -2,6 +2,8 @@
 
 #include "runtime/console/user_list.hpp"
 
+namespace user_list_test {
+
 using namespace cafmq::web;
 
 namespace {
@@ -50,3 +52,5 @@ TEST_CASE("base64: what browsers send") {
   CHECK(decode_base64("YTpiYw==") == "a:bc");
   CHECK(decode_base64("!") == "");
 }
+
+} // namespace user_list_test

@@ -7,6 +7,8 @@
 #include "runtime/metrics/figures_desk.hpp"
 #include "runtime/system/actor_system.hpp"
 
+namespace figures_desk_test {
+
 using namespace cafmq;
 
 TEST_CASE("figures_desk: a broker that hangs with its disk does not hang those who watch it") {
@@ -74,3 +76,5 @@ TEST_CASE_FIXTURE(former_master, "figures_desk: a log that stops reporting is no
   CHECK(look().silent == std::vector<std::string>{"store"});
   CHECK(look().broker->age >= 20s);
 }
+
+} // namespace figures_desk_test

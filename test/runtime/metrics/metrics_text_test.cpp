@@ -2,6 +2,8 @@
 
 #include "runtime/metrics/metrics_text.hpp"
 
+namespace metrics_text_test {
+
 using namespace cafmq;
 
 namespace {
@@ -77,3 +79,5 @@ TEST_CASE("metrics_text: dead letters are counted from 0, so that the first one 
               R"(rocketmq_send_to_dlq_messages_total{node_type="broker",consumer_group="mail",)"
               R"(is_system="false"} 0)"));
 }
+
+} // namespace metrics_text_test

@@ -11,7 +11,7 @@
 #include "runtime/net/client_port.hpp"
 #include "runtime/node/node.hpp"
 
-namespace cafmq::test {
+namespace cafmq::test::client_port_test {
 namespace {
 
 /// A RocketMQ client that sends what it likes.
@@ -102,4 +102,4 @@ TEST_CASE("client_port: who sends something else is disconnected, and harms nobo
   CHECK(client.codes(1) == std::vector<std::int32_t>{not_supported});
 }
 
-} // namespace cafmq::test
+} // namespace cafmq::test::client_port_test

@@ -11,6 +11,8 @@
 #include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
+namespace connector_actor_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -133,3 +135,5 @@ TEST_CASE_FIXTURE(fixture, "publish: a port that is taken is told by name") {
   CHECK(code_of(second.error()) == errc::io_error);
   CHECK(sentence(second.error()).find(std::to_string(*first)) != std::string::npos);
 }
+
+} // namespace connector_actor_test

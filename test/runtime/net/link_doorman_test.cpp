@@ -29,7 +29,7 @@
 #include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
-namespace cafmq::test {
+namespace cafmq::test::link_doorman_test {
 namespace {
 
 /// Lowers the limit of open files for as long as it lives.
@@ -202,4 +202,4 @@ TEST_CASE_FIXTURE(published_broker, "M17 a port refuses clients also when no fil
   CHECK(lines == 1);
 }
 
-} // namespace cafmq::test
+} // namespace cafmq::test::link_doorman_test

@@ -4,6 +4,8 @@
 
 #include "runtime/net/tls_session.hpp"
 
+namespace tls_session_test {
+
 using namespace cafmq;
 
 namespace {
@@ -66,3 +68,5 @@ TEST_CASE("tls_session: what is no handshake is refused") {
   CHECK_FALSE(server.receive(std::string{"\x16\x03\x01\x00\x05hello", 10}, plain, wire));
   CHECK(plain.empty());
 }
+
+} // namespace tls_session_test

@@ -10,7 +10,7 @@
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/socket_host.hpp"
 
-namespace cafmq::test {
+namespace cafmq::test::log_host_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -89,4 +89,4 @@ TEST_CASE("log_host: it is there until the actor system has ended, for reminders
   CHECK(watched.expired());
 }
 
-} // namespace cafmq::test
+} // namespace cafmq::test::log_host_test

@@ -5,6 +5,8 @@
 #include "runtime/node/node.hpp"
 #include "support/child_process.hpp"
 
+namespace node_test {
+
 using namespace cafmq;
 
 namespace {
@@ -113,3 +115,5 @@ TEST_CASE("node: a port in use is told, and nothing is left running") {
   config.broker->listen_port = running.broker_port();
   CHECK(refusal(config).find(std::to_string(running.broker_port())) != std::string::npos);
 }
+
+} // namespace node_test

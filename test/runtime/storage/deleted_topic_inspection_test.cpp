@@ -11,6 +11,8 @@
 #include "support/child_process.hpp"
 #include "support/store_stage.hpp"
 
+namespace deleted_topic_inspection_test {
+
 using namespace cafmq;
 using cafmq::test::batch_of;
 
@@ -139,3 +141,5 @@ TEST_CASE_FIXTURE(fixture,
   REQUIRE(summary);
   CHECK(summary->faults == 1);
 }
+
+} // namespace deleted_topic_inspection_test

@@ -4,6 +4,8 @@
 #include "runtime/storage/memory_directory.hpp"
 #include "support/child_process.hpp"
 
+namespace file_directory_test {
+
 using namespace cafmq;
 
 namespace {
@@ -67,3 +69,5 @@ TEST_CASE("file_directory: a place that cannot be made is refused with its name"
   CHECK(code_of(locked.error()) == errc::io_error);
   CHECK(sentence(locked.error()).find("/proc/no") != std::string::npos);
 }
+
+} // namespace file_directory_test

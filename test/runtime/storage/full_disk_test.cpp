@@ -7,8 +7,11 @@
 
 #include "actors/broker/store/message_store.hpp"
 #include "runtime/storage/file_directory.hpp"
+#include "support/skipping.hpp"
 #include "support/small_disk.hpp"
 #include "support/store_stage.hpp"
+
+namespace full_disk_test {
 
 using namespace cafmq;
 
@@ -79,12 +82,10 @@ struct full_disk_stage {
 } // namespace
 
 TEST_CASE("D21: on a disk that it filled itself a store serves reads, restarts, and takes messages "
-          "again once old ones expire") {
+          "again once old ones expire"
+          * doctest::test_suite("privileged")) {
   full_disk_stage s;
-  if (!s.can_run()) {
-    MESSAGE(no_rights);
-    return;
-  }
+  if (!s.can_run()) return cafmq::test::skip(no_rights);
   s.open();
   s.fill();
   REQUIRE(s.sent > 1000);
@@ -106,12 +107,10 @@ TEST_CASE("D21: on a disk that it filled itself a store serves reads, restarts, 
 }
 
 TEST_CASE("D21: a disk that another program fills to the last byte costs no message, and a store "
-          "can be opened on it") {
+          "can be opened on it"
+          * doctest::test_suite("privileged")) {
   full_disk_stage s;
-  if (!s.can_run()) {
-    MESSAGE(no_rights);
-    return;
-  }
+  if (!s.can_run()) return cafmq::test::skip(no_rights);
   s.config.disk_space_warning_level_ratio = 90;
   s.open();
   for (int i = 0; i < 1000; ++i)
@@ -134,3 +133,5 @@ TEST_CASE("D21: a disk that another program fills to the last byte costs no mess
   s.tick();
   CHECK(s.send());
 }
+
+} // namespace full_disk_test

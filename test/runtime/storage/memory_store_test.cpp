@@ -3,6 +3,8 @@
 #include "runtime/storage/memory_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace memory_store_test {
+
 using namespace cafmq;
 
 namespace {
@@ -29,3 +31,5 @@ TEST_CASE("L9: a store in memory gives up its oldest messages before it is full,
   REQUIRE_FALSE(left.empty());
   CHECK(left.back() == "body " + std::to_string(sends - 1));
 }
+
+} // namespace memory_store_test

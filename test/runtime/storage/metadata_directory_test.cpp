@@ -5,6 +5,8 @@
 #include "runtime/storage/metadata_directory.hpp"
 #include "support/child_process.hpp"
 
+namespace metadata_directory_test {
+
 using namespace cafmq;
 
 namespace {
@@ -38,3 +40,5 @@ TEST_CASE("metadata_directory: what the system refuses is told with the path") {
   CHECK(code_of(refused.error()) == errc::io_error);
   CHECK(sentence(refused.error()).find("/proc/no-such-directory") != std::string::npos);
 }
+
+} // namespace metadata_directory_test

@@ -17,6 +17,8 @@
 #include "runtime/storage/store_inspection.hpp"
 #include "support/golden_store.hpp"
 
+namespace store_inspection_test {
+
 using namespace cafmq;
 using nlohmann::json;
 namespace fs = std::filesystem;
@@ -400,3 +402,5 @@ TEST_CASE("store_inspection: no damage, wherever it is, stops a check or a dump"
   }
   CHECK(inspect(store.path()).faults.empty());
 }
+
+} // namespace store_inspection_test

@@ -12,6 +12,8 @@
 #include "support/golden_store.hpp"
 #include "support/store_stage.hpp"
 
+namespace store_mending_test {
+
 using namespace cafmq;
 
 namespace {
@@ -132,3 +134,5 @@ TEST_CASE_FIXTURE(repair_stage, "store_mending: a store under a running broker i
   const auto opened = open();
   CHECK_FALSE(mend_store(root, mending_mode::write, [](const std::string&) {}));
 }
+
+} // namespace store_mending_test

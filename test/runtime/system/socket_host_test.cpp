@@ -8,7 +8,7 @@
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/socket_host.hpp"
 
-namespace cafmq::test {
+namespace cafmq::test::socket_host_test {
 namespace {
 
 /// Stands in for an actor that has `turns` messages, and sends itself each but the first.
@@ -59,4 +59,4 @@ TEST_CASE("socket_host: a system that an application has made has its sockets' o
   CHECK(home_at_sockets(system) == &system.middleman().backend());
 }
 
-} // namespace cafmq::test
+} // namespace cafmq::test::socket_host_test

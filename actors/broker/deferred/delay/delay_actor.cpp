@@ -10,7 +10,9 @@
 
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::delaying {
@@ -22,7 +24,7 @@ struct look_at_level {
 
 } // namespace cafmq::delaying
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::look_at_level)
+CAFMQ_LOCAL_MESSAGE(cafmq::delaying::look_at_level)
 
 namespace cafmq {
 
@@ -73,7 +75,7 @@ void pull(pointer self, std::size_t level) {
   request.bytes_max = pulled_bytes_max;
   request.suspend = pull_suspend;
   request.history = one.history;
-  self->request(self->state.parts.broker, caf::infinite, request)
+  make_request(self, self->state.parts.broker, caf::infinite, request)
     .then(
       [=](const pulled_messages& found) {
         auto& now = self->state.levels[level];
@@ -126,9 +128,8 @@ void use(pointer self, std::size_t level) {
 
 /// The progress is that of the former master, if there was one.
 void begin(pointer self) {
-  self
-    ->request(self->state.parts.metadata_store, caf::infinite,
-              load_offsets{{std::string{schedule_group}}})
+  make_request(self, self->state.parts.metadata_store, caf::infinite,
+               load_offsets{{std::string{schedule_group}}})
     .then(
       [=](const group_progress& known) {
         auto& state = self->state;

@@ -9,8 +9,10 @@
 
 #include "actors/broker/deferred/delay/timer_index.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/delay.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::delaying {
@@ -24,9 +26,9 @@ struct read_due_again {};
 
 } // namespace cafmq::delaying
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::look_at_timers)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::watch_timers)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::delaying::read_due_again)
+CAFMQ_LOCAL_MESSAGE(cafmq::delaying::look_at_timers)
+CAFMQ_LOCAL_MESSAGE(cafmq::delaying::watch_timers)
+CAFMQ_LOCAL_MESSAGE(cafmq::delaying::read_due_again)
 
 namespace cafmq {
 
@@ -84,7 +86,7 @@ void read(timer_pointer self, std::string_view topic, queue_offset from, std::in
   request.count_max = count;
   request.bytes_max = read_bytes_max;
   request.suspend = suspend;
-  self->request(self->state.parts.broker, caf::infinite, request)
+  make_request(self, self->state.parts.broker, caf::infinite, request)
     .then([=](const pulled_messages& found) { then(&found); },
           [=](const caf::error& why) {
             log::debug("delayed-unread", "delayed messages cannot be read now: ", sentence(why));

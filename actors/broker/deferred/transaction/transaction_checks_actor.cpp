@@ -7,6 +7,7 @@
 #include "actors/broker/deferred/delivery_actor.hpp"
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/trace_context.hpp"
@@ -86,7 +87,7 @@ void ask(pointer self, questions& all) {
   all.check.group = all.group;
   all.check.broker.value = self->state.config.broker_name;
   all.check.records = byte_block{std::move(all.messages)};
-  self->request(self->state.parts.broker, caf::infinite, std::move(all.check))
+  make_request(self, self->state.parts.broker, caf::infinite, std::move(all.check))
     .then([](const transactions_checked&) {}, [](const caf::error&) {}); // it is asked again
 }
 
@@ -100,7 +101,7 @@ void store_copies(pointer self, const questions_ptr& all) {
   due.batch.topic.value = half_topic;
   due.batch.count = static_cast<std::int32_t>(all->copied.size());
   due.batch.drafts = byte_block{all->copies};
-  self->request(self->state.parts.broker, caf::infinite, std::move(due))
+  make_request(self, self->state.parts.broker, caf::infinite, std::move(due))
     .then(
       [=](const send_receipt& receipt) {
         auto at = receipt.first_offset;
@@ -151,7 +152,7 @@ void wait_for_producers(pointer self, const questions_ptr& all) {
 void ask_group(pointer self, const questions_ptr& all) {
   check_transactions is_there; // without a question
   is_there.group = all->group;
-  self->request(self->state.parts.broker, caf::infinite, std::move(is_there))
+  make_request(self, self->state.parts.broker, caf::infinite, std::move(is_there))
     .then(
       [=](const transactions_checked& answer) {
         if (answer.is_asked)

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <caf/actor_clock.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
 #include <chrono>
@@ -14,6 +13,7 @@
 #include "actors/broker/deferred/due_batches.hpp"
 #include "actors/broker/deferred/transaction/transaction_actor.hpp"
 #include "actors/broker/deferred/transaction/transaction_table.hpp"
+#include "messages/message_carrier.hpp"
 
 // The inside of the actor that ends transactions. It has two parts: transaction_actor.cpp carries
 // out decisions and writes notes, transaction_checks_actor.cpp asks for decisions.
@@ -87,5 +87,5 @@ caf::result<open_transactions> list(pointer self, const list_transactions& reque
 
 } // namespace cafmq::transactions
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::transactions::note_ends)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::transactions::look_at_open)
+CAFMQ_LOCAL_MESSAGE(cafmq::transactions::note_ends)
+CAFMQ_LOCAL_MESSAGE(cafmq::transactions::look_at_open)

@@ -2,7 +2,7 @@
 
 #include "actors/broker/consumer_group/cluster_queues.hpp"
 
-namespace cafmq::cluster_queues_test {
+namespace cafmq::cluster_queues_test::cluster_queues_test {
 namespace {
 
 using owners = std::map<local_queue, group_member>;
@@ -55,4 +55,4 @@ TEST_CASE("cluster_queues: repeated and foreign queues are dropped, forgotten to
 }
 
 } // namespace
-} // namespace cafmq::cluster_queues_test
+} // namespace cafmq::cluster_queues_test::cluster_queues_test

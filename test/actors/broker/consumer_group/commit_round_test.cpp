@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::commit_round_test {
+namespace cafmq::commit_round_test::commit_round_test {
 namespace {
 
 using members = std::vector<group_member>;
@@ -48,4 +48,4 @@ TEST_CASE("commit_round: a member that owes an answer is neither asked again nor
 }
 
 } // namespace
-} // namespace cafmq::commit_round_test
+} // namespace cafmq::commit_round_test::commit_round_test

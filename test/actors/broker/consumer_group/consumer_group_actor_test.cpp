@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::consumer_group_actor_test {
+namespace cafmq::consumer_group_actor_test::consumer_group_actor_test {
 namespace {
 
 using test::queue;
@@ -398,4 +398,4 @@ TEST_CASE_FIXTURE(fixture, "consumer_group: without members it still describes i
 }
 
 } // namespace
-} // namespace cafmq::consumer_group_actor_test
+} // namespace cafmq::consumer_group_actor_test::consumer_group_actor_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::former_owners_test {
+namespace cafmq::former_owners_test::former_owners_test {
 namespace {
 
 constexpr former_owners::time_point start{};
@@ -56,4 +56,4 @@ TEST_CASE_FIXTURE(fixture, "former_owners: whoever stays away loses its queues")
 }
 
 } // namespace
-} // namespace cafmq::former_owners_test
+} // namespace cafmq::former_owners_test::former_owners_test

@@ -7,7 +7,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::group_deaths_test {
+namespace cafmq::group_deaths_test::group_deaths_test {
 namespace {
 
 TEST_CASE("C15 consumer_group: a hundred histories of deaths leave every queue with a survivor") {
@@ -60,4 +60,4 @@ TEST_CASE("C15 consumer_group: a hundred histories of deaths leave every queue w
 }
 
 } // namespace
-} // namespace cafmq::group_deaths_test
+} // namespace cafmq::group_deaths_test::group_deaths_test

@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 // What a group leaves to its next leader, at another member of the broker's name or after a
 // restart.
 
-namespace cafmq::group_legacy_test {
+namespace cafmq::group_legacy_test::group_legacy_test {
 namespace {
 
 using test::queue;
@@ -110,4 +110,4 @@ TEST_CASE_FIXTURE(fixture, "M6 group: what was consumed at a stand-in counts whe
 }
 
 } // namespace
-} // namespace cafmq::group_legacy_test
+} // namespace cafmq::group_legacy_test::group_legacy_test

@@ -6,7 +6,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::group_membership_test {
+namespace cafmq::group_membership_test::group_membership_test {
 namespace {
 
 using time_point = group_membership::time_point;
@@ -193,4 +193,4 @@ TEST_CASE("group_membership: members and subscriptions have limits") {
 }
 
 } // namespace
-} // namespace cafmq::group_membership_test
+} // namespace cafmq::group_membership_test::group_membership_test

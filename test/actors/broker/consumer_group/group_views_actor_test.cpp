@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::group_views_actor_test {
+namespace cafmq::group_views_actor_test::group_views_actor_test {
 namespace {
 
 using test::queue;
@@ -141,4 +141,4 @@ TEST_CASE_FIXTURE(fixture, "consumer_group: of a broadcasting group nobody knows
 }
 
 } // namespace
-} // namespace cafmq::group_views_actor_test
+} // namespace cafmq::group_views_actor_test::group_views_actor_test

@@ -2,7 +2,7 @@
 
 #include "actors/broker/consumer_group/offset_table.hpp"
 
-namespace cafmq::offset_table_test {
+namespace cafmq::offset_table_test::offset_table_test {
 namespace {
 
 using outcome = offset_table::outcome;
@@ -116,4 +116,4 @@ TEST_CASE("offset_table: it keeps so many queues and no more") {
 }
 
 } // namespace
-} // namespace cafmq::offset_table_test
+} // namespace cafmq::offset_table_test::offset_table_test

@@ -7,7 +7,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::ownership_table_test {
+namespace cafmq::ownership_table_test::ownership_table_test {
 namespace {
 
 using time_point = ownership_table::time_point;
@@ -465,4 +465,4 @@ TEST_CASE_FIXTURE(
   CHECK(table.check_invariants().empty());
 }
 
-} // namespace cafmq::ownership_table_test
+} // namespace cafmq::ownership_table_test::ownership_table_test

@@ -5,6 +5,8 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 
+namespace popped_queue_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -217,3 +219,5 @@ TEST_CASE("popped_queue: so many are open that no more are given out") {
   CHECK(s.done(7'000));
   CHECK(s.pop().size() == 1);
 }
+
+} // namespace popped_queue_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::progress_table_test {
+namespace cafmq::progress_table_test::progress_table_test {
 namespace {
 
 constexpr progress_table::time_point start{1h};
@@ -105,4 +105,4 @@ TEST_CASE("group_queue: messages that retention has deleted do not wait") {
 }
 
 } // namespace
-} // namespace cafmq::progress_table_test
+} // namespace cafmq::progress_table_test::progress_table_test

@@ -2,7 +2,7 @@
 
 #include "actors/broker/consumer_group/subscription_sets.hpp"
 
-namespace cafmq::subscription_sets_test {
+namespace cafmq::subscription_sets_test::subscription_sets_test {
 namespace {
 
 std::vector<subscription> to(std::string topic, std::string expression = "*") {
@@ -46,4 +46,4 @@ TEST_CASE("subscription_sets: it is over when the last one that differs has chan
 }
 
 } // namespace
-} // namespace cafmq::subscription_sets_test
+} // namespace cafmq::subscription_sets_test::subscription_sets_test

@@ -6,7 +6,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::broker_actor_test {
 namespace {
 
 // Sends, pulls and questions to queues; the end of a broker.
@@ -206,4 +206,4 @@ TEST_CASE_FIXTURE(running,
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::broker_actor_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::broker_duty_actor_test {
 namespace {
 
 // A broker that is master or slave as its duty keeper says.
@@ -311,4 +311,4 @@ TEST_CASE("broker: members ask the keeper whether it still stands in") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::broker_duty_actor_test

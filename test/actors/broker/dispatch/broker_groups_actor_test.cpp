@@ -2,7 +2,7 @@
 
 #include "support/broker_stage.hpp"
 
-namespace cafmq {
+namespace cafmq::broker_groups_actor_test {
 namespace {
 
 // Consumer and producer groups behind the front door.
@@ -267,4 +267,4 @@ TEST_CASE("broker: nobody gets between a group and its end") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::broker_groups_actor_test

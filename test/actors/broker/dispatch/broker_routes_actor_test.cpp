@@ -5,7 +5,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::broker_routes_actor_test {
 namespace {
 
 // Registration with name servers, and the routes that groups follow.
@@ -234,4 +234,4 @@ TEST_CASE_FIXTURE(joining, "broker: one that is not new any more adopts nothing"
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::broker_routes_actor_test

@@ -2,7 +2,7 @@
 
 #include "support/broker_stage.hpp"
 
-namespace cafmq {
+namespace cafmq::broker_topics_actor_test {
 namespace {
 
 // Topics: what is acknowledged is on disk. And what tools ask of a broker.
@@ -183,4 +183,4 @@ TEST_CASE_FIXTURE(with_topics,
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::broker_topics_actor_test

@@ -6,6 +6,8 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 
+namespace delay_rules_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -106,3 +108,5 @@ TEST_CASE("delay_rules: of messages with one key the last that waits is found") 
   CHECK_FALSE(find_waiting(found, "k", now + 9'000)); // due already
   CHECK_FALSE(find_waiting(found, "other", now));
 }
+
+} // namespace delay_rules_test

@@ -4,7 +4,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::registration_table_test {
 namespace {
 
 using effects = registration_table::effects;
@@ -100,4 +100,4 @@ TEST_CASE("registration_table: a mute name server is dropped and dialled again")
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::registration_table_test

@@ -6,7 +6,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 
-namespace cafmq {
+namespace cafmq::request_checks_test {
 namespace {
 
 send_batch batch_of(std::size_t bytes, std::string topic = "orders", std::int32_t count = 1) {
@@ -188,4 +188,4 @@ TEST_CASE("request_checks: questions about a queue need the topic and the queue"
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::request_checks_test

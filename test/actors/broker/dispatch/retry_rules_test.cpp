@@ -6,6 +6,8 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 
+namespace retry_rules_test {
+
 using namespace cafmq;
 
 namespace {
@@ -114,3 +116,5 @@ TEST_CASE("retry_rules: what is no message is refused") {
   large.delay_level = -1;
   CHECK(code_for(large) == errc::message_illegal);
 }
+
+} // namespace retry_rules_test

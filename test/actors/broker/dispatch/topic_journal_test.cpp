@@ -2,7 +2,7 @@
 
 #include "actors/broker/dispatch/topic_journal.hpp"
 
-namespace cafmq {
+namespace cafmq::topic_journal_test {
 namespace {
 
 constexpr wall_time_ms journal_time = 1'000;
@@ -94,4 +94,4 @@ TEST_CASE("topic_journal: a table that differs from the disk is saved first, unt
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::topic_journal_test

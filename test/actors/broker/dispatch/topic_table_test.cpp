@@ -3,7 +3,7 @@
 #include "actors/broker/dispatch/topic_table.hpp"
 #include "actors/rules/name_rules.hpp"
 
-namespace cafmq {
+namespace cafmq::topic_table_test {
 namespace {
 
 constexpr wall_time_ms now = 1'000;
@@ -215,4 +215,4 @@ TEST_CASE("topic_table: a topic that was deleted here is not adopted again") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::topic_table_test

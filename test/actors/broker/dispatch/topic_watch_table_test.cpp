@@ -2,7 +2,7 @@
 
 #include "actors/broker/dispatch/topic_watch_table.hpp"
 
-namespace cafmq {
+namespace cafmq::topic_watch_table_test {
 namespace {
 
 const topic_name orders{"orders"};
@@ -76,4 +76,4 @@ TEST_CASE("topic_watch_table: a new list replaces the old one, and the last watc
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::topic_watch_table_test

@@ -9,7 +9,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::message_queue_actor_test {
 namespace {
 
 /// The tags of a queue's messages, and pulls answered as store_view answers them.
@@ -272,4 +272,4 @@ TEST_CASE_FIXTURE(busy_fixture, "message_queue: beyond its limit of waiting pull
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::message_queue_actor_test

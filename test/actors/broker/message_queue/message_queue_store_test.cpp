@@ -20,7 +20,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::message_queue_store_test {
 namespace {
 
 using texts = std::vector<std::string>;
@@ -321,4 +321,4 @@ TEST_CASE_FIXTURE(fixture,
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::message_queue_store_test

@@ -8,7 +8,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::pull_wait_list_test {
 namespace {
 
 using time_point = pull_wait_list::time_point;
@@ -129,4 +129,4 @@ TEST_CASE("pull_wait_list: any order of events keeps tickets, clients and deadli
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::pull_wait_list_test

@@ -9,7 +9,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::metadata_copying_test {
+namespace cafmq::metadata_copying_test::metadata_copying_actor_test {
 namespace {
 
 /// A metadata store on a disk of its own.
@@ -250,4 +250,4 @@ TEST_CASE_FIXTURE(copying, "metadata_store: it knows its slaves after a restart"
 }
 
 } // namespace
-} // namespace cafmq::metadata_copying_test
+} // namespace cafmq::metadata_copying_test::metadata_copying_actor_test

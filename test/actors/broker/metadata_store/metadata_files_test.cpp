@@ -3,7 +3,7 @@
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "support/memory_files.hpp"
 
-namespace cafmq::metadata_files_test {
+namespace cafmq::metadata_files_test::metadata_files_test {
 namespace {
 
 const std::string good = R"({"offsetTable":{"orders@g":{0:17}}})";
@@ -103,4 +103,4 @@ TEST_CASE_FIXTURE(fixture, "metadata_files: a full disk lets a store start after
 }
 
 } // namespace
-} // namespace cafmq::metadata_files_test
+} // namespace cafmq::metadata_files_test::metadata_files_test

@@ -3,7 +3,7 @@
 
 #include "actors/broker/metadata_store/metadata_revisions.hpp"
 
-namespace cafmq::metadata_revisions_test {
+namespace cafmq::metadata_revisions_test::metadata_revisions_test {
 namespace {
 
 using groups = std::vector<group_name>;
@@ -133,4 +133,4 @@ TEST_CASE("metadata_revisions: beyond the limit the member with the least is for
 }
 
 } // namespace
-} // namespace cafmq::metadata_revisions_test
+} // namespace cafmq::metadata_revisions_test::metadata_revisions_test

@@ -13,7 +13,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq::metadata_store_actor_test {
+namespace cafmq::metadata_store_actor_test::metadata_store_actor_test {
 namespace {
 
 /// A log that keeps those waiting who want it on the disk.
@@ -260,4 +260,4 @@ TEST_CASE_FIXTURE(fixture,
 }
 
 } // namespace
-} // namespace cafmq::metadata_store_actor_test
+} // namespace cafmq::metadata_store_actor_test::metadata_store_actor_test

@@ -2,7 +2,7 @@
 
 #include "actors/broker/metadata_store/metadata_tables.hpp"
 
-namespace cafmq::metadata_tables_test {
+namespace cafmq::metadata_tables_test::metadata_tables_test {
 namespace {
 
 topic_config topic(std::string name) {
@@ -226,4 +226,4 @@ TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is n
 }
 
 } // namespace
-} // namespace cafmq::metadata_tables_test
+} // namespace cafmq::metadata_tables_test::metadata_tables_test

@@ -5,7 +5,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::producer_group_actor_test {
 namespace {
 
 struct fixture {
@@ -73,4 +73,4 @@ TEST_CASE_FIXTURE(fixture, "producer_group: who leaves is out, and its death is 
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::producer_group_actor_test

@@ -5,7 +5,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::producer_table_test {
 namespace {
 
 const producer_table::time_point start{};
@@ -60,4 +60,4 @@ TEST_CASE("producer_table: of two processes with one client id the last to join 
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::producer_table_test

@@ -3,6 +3,8 @@
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/copy_table.hpp"
 
+namespace copy_table_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -160,3 +162,5 @@ TEST_CASE("a master that returns takes what continues its log, and nothing else"
   const auto lost_disk = log_of(0, 0, {});
   CHECK(plan_copy(lost_disk, longer, follow_mode::catch_up, false).next == begin_anew);
 }
+
+} // namespace copy_table_test

@@ -8,7 +8,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::log_source_actor_test {
 namespace {
 
 /// The log of a member that slaves want to copy; the test is its duty keeper.
@@ -75,4 +75,4 @@ TEST_CASE("log_source: a slave that was silent for too long hears so") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::log_source_actor_test

@@ -2,6 +2,8 @@
 
 #include "actors/broker/replication/sync_members.hpp"
 
+namespace sync_members_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -99,3 +101,5 @@ TEST_CASE("sync_members: a member that does not live is dropped at once, and the
   members.learn(agreed({1, 3}, 2));
   CHECK(members.waited_for() == ids{3});
 }
+
+} // namespace sync_members_test

@@ -11,6 +11,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace commit_log_actor_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using test::batch_of;
@@ -452,3 +454,5 @@ TEST_CASE("commit_log: reports how it is without being asked") {
   CHECK(report.next_due >= s.system.now());
   CHECK(report.next_due <= s.system.now() + s.config.flush_interval_commit_log);
 }
+
+} // namespace commit_log_actor_test

@@ -3,6 +3,8 @@
 #include "actors/broker/store/consume_queue.hpp"
 #include "runtime/storage/memory_directory.hpp"
 
+namespace consume_queue_test {
+
 using namespace cafmq;
 
 namespace {
@@ -146,3 +148,5 @@ TEST_CASE("consume_queue: a file of another size is refused with its name") {
   CHECK(code_of(loaded.error()) == errc::store_corrupt);
   CHECK(sentence(loaded.error()).find(segment_name(0)) != std::string::npos);
 }
+
+} // namespace consume_queue_test

@@ -3,6 +3,8 @@
 
 #include "actors/broker/store/copy_waiters.hpp"
 
+namespace copy_waiters_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using waiters = copy_waiters<int>;
@@ -50,3 +52,5 @@ TEST_CASE("those who wait for copies hear in their order, and the late ones at t
   waiting.settle(start + 5s, true, tell);
   CHECK(told == std::vector<std::pair<int, copy_verdict>>{{2, copy_verdict::late}});
 }
+
+} // namespace copy_waiters_test

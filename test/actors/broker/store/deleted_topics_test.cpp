@@ -10,6 +10,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace deleted_topics_test {
+
 using namespace cafmq;
 using test::batch_of;
 using test::numbered;
@@ -259,3 +261,5 @@ TEST_CASE("message_store: a deletion is forgotten when retention has taken the d
   CHECK(bounds.max.value == 60);
   CHECK(s.bodies("bills", 0, bounds.min.value).back() == "body 59");
 }
+
+} // namespace deleted_topics_test

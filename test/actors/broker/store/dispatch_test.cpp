@@ -6,6 +6,8 @@
 #include "runtime/storage/memory_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace dispatch_test {
+
 using namespace cafmq;
 using test::batch_of;
 
@@ -118,3 +120,5 @@ TEST_CASE("message_store: a burst tells its queues in the order in which it reac
   }
   CHECK(told == reached);
 }
+
+} // namespace dispatch_test

@@ -5,6 +5,8 @@
 #include "runtime/storage/memory_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace earlier_send_test {
+
 using namespace cafmq;
 
 namespace {
@@ -97,3 +99,5 @@ TEST_CASE("D13: a batch that a crash has torn is completed, while nothing came b
   s.send(repeated_batch(1, {"behind it"}));
   CHECK_FALSE(s.store->find_earlier(repeated_batch(0, {"x", "y"})));
 }
+
+} // namespace earlier_send_test

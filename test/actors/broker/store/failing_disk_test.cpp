@@ -11,6 +11,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace failing_disk_test {
+
 using namespace cafmq;
 using test::batch_of;
 using test::numbered;
@@ -371,3 +373,5 @@ TEST_CASE("L9: a file that goes while its sync is in doubt is not waited for") {
   s.flush(true);
   CHECK_FALSE(s.store->refusal());
 }
+
+} // namespace failing_disk_test

@@ -8,6 +8,8 @@
 #include "actors/broker/store/key_index.hpp"
 #include "runtime/storage/memory_directory.hpp"
 
+namespace key_index_test {
+
 using namespace cafmq;
 
 namespace {
@@ -259,3 +261,5 @@ TEST_CASE("key_index: file names are times and grow even when the clock stands s
   REQUIRE(files->size() == 3);
   CHECK((*files)[2].name == "20231114221320125");
 }
+
+} // namespace key_index_test

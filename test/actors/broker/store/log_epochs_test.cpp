@@ -5,6 +5,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace log_epochs_test {
+
 using namespace cafmq;
 using test::batch_of;
 using stage = test::store_stage<test::faulty_directory>;
@@ -103,3 +105,5 @@ TEST_CASE("L16: after a crash the store knows which offsets of a queue may have 
   CHECK(first_rewritten(s, "orders", 1) == 10);
   CHECK(first_rewritten(s, "orders", 2) == 30);
 }
+
+} // namespace log_epochs_test

@@ -3,6 +3,8 @@
 #include "actors/broker/store/log_mending.hpp"
 #include "support/memory_log.hpp"
 
+namespace log_mending_test {
+
 using namespace cafmq;
 using test::memory_log;
 
@@ -68,3 +70,5 @@ TEST_CASE("log_mending: the end of a segment is a blank again, behind what was l
   CHECK(check_record(rest).kind == record_kind::blank);
   CHECK(check_record(rest).size == std::ssize(rest));
 }
+
+} // namespace log_mending_test

@@ -4,6 +4,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace log_reader_test {
+
 using namespace cafmq;
 using test::batch_of;
 using test::numbered;
@@ -61,3 +63,5 @@ TEST_CASE_FIXTURE(stage, "a copy that ends within a record of this log does not 
   CHECK(answer.common_end == copy.end);
   CHECK(store->damage().all().empty());
 }
+
+} // namespace log_reader_test

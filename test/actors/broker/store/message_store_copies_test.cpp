@@ -5,6 +5,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace message_store_copies_test {
+
 using namespace cafmq;
 using cafmq::test::batch_of;
 using cafmq::test::numbered;
@@ -277,3 +279,5 @@ TEST_CASE("M6: consumers of old messages are sent to the slave, those of new one
   pull.from = {99};
   CHECK(master.store->view()->read(pull)->suggested_member == 0);
 }
+
+} // namespace message_store_copies_test

@@ -6,6 +6,8 @@
 #include "support/child_process.hpp"
 #include "support/store_stage.hpp"
 
+namespace message_store_test {
+
 using namespace cafmq;
 
 using cafmq::test::batch_of;
@@ -293,3 +295,5 @@ TEST_CASE(
     CHECK(units.last()->tags_code == receipt->store_timestamp + 10'000); // when it is due
   }
 }
+
+} // namespace message_store_test

@@ -3,6 +3,8 @@
 #include "actors/broker/store/redispatch.hpp"
 #include "runtime/storage/memory_directory.hpp"
 
+namespace redispatch_test {
+
 using namespace cafmq;
 using outcome = redispatch::outcome;
 
@@ -61,3 +63,5 @@ TEST_CASE_FIXTURE(redispatch_stage,
   REQUIRE(target.begin_again(record));
   CHECK(max() == 1);
 }
+
+} // namespace redispatch_test

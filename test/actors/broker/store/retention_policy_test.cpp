@@ -3,6 +3,8 @@
 
 #include "actors/broker/store/retention_policy.hpp"
 
+namespace retention_policy_test {
+
 using namespace cafmq;
 
 namespace {
@@ -50,3 +52,5 @@ TEST_CASE("retention_policy: deleteWhen names hours, several with a semicolon") 
   CHECK(is_delete_hour("03;15", 15));
   CHECK_FALSE(is_delete_hour("", 0));
 }
+
+} // namespace retention_policy_test

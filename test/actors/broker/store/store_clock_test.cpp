@@ -4,6 +4,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace store_clock_test {
+
 using namespace cafmq;
 using test::batch_of;
 using test::numbered;
@@ -83,3 +85,5 @@ TEST_CASE("L3: a checkpoint from the time of a jump vouches for nothing that com
   CHECK(s.bodies("quiet", 0) == std::vector<std::string>{"the only one"});
   CHECK(s.bodies("orders", 0, 1) == numbered(0, 60));
 }
+
+} // namespace store_clock_test

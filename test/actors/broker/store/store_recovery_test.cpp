@@ -4,6 +4,8 @@
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
+namespace store_recovery_test {
+
 using namespace cafmq;
 using test::batch_of;
 using test::numbered;
@@ -327,3 +329,5 @@ TEST_CASE("L2, L3: whatever dies when, offsets go on without gap and every unit 
     CHECK_MESSAGE(s.bodies("orders", 0) == acknowledged, "seed ", seed);
   }
 }
+
+} // namespace store_recovery_test

@@ -13,6 +13,8 @@
 #include "messages/codec/properties.hpp"
 #include "runtime/storage/memory_directory.hpp"
 
+namespace torn_log_test {
+
 using namespace cafmq;
 
 namespace {
@@ -413,3 +415,5 @@ TEST_CASE("L5: an empty store and one that died before its first record open and
     check_shows_first(fresh, {}, 0);
   }
 }
+
+} // namespace torn_log_test

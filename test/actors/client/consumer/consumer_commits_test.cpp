@@ -4,6 +4,8 @@
 #include "actors/client/consumer/stored_records.hpp"
 #include "messages/errors.hpp"
 
+namespace consumer_commits_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -250,3 +252,5 @@ TEST_CASE("consumer_machine: a program commits only offsets of queues that it ha
   CHECK(code_of(member.machine->commit_position(only_queue, {1'001}, member.now))
         == errc::client_closed);
 }
+
+} // namespace consumer_commits_test

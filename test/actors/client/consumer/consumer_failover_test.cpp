@@ -10,6 +10,8 @@
 #include "support/deterministic_system.hpp"
 #include "support/fake_broker.hpp"
 
+namespace consumer_failover_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -212,3 +214,5 @@ TEST_CASE("consumer: when the suggested slave fails or dies, its messages come f
     CHECK(s.consumed(0, 99));
   }
 }
+
+} // namespace consumer_failover_test

@@ -6,6 +6,8 @@
 #include "actors/client/consumer/consumer_world.hpp"
 #include "messages/errors.hpp"
 
+namespace consumer_machine_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -252,3 +254,5 @@ TEST_CASE("consumer_machine: a group without a name and a filter without tags ar
   setup.subscriptions = {{{"orders"}, "||", 0}};
   CHECK(code_of(consumer_machine::make(setup).error()) == errc::subscription_parse_failed);
 }
+
+} // namespace consumer_machine_test

@@ -3,6 +3,8 @@
 #include "actors/client/consumer/consumer_machine.hpp"
 #include "actors/client/consumer/stored_records.hpp"
 
+namespace consumer_membership_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -220,3 +222,5 @@ TEST_CASE("consumer_membership: what a former leader has sent late does not last
   CHECK(member.state_of(1) == queue_state::running);
   CHECK_FALSE(member.state_of(2));
 }
+
+} // namespace consumer_membership_test

@@ -2,6 +2,8 @@
 
 #include "actors/client/consumer/local_retry.hpp"
 
+namespace local_retry_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -47,3 +49,5 @@ TEST_CASE("C8 local_retry: each message waits by itself") {
   retry.finished({5});
   CHECK(retry.empty());
 }
+
+} // namespace local_retry_test

@@ -6,6 +6,8 @@
 #include "actors/client/consumer/process_queue.hpp"
 #include "actors/client/consumer/stored_records.hpp"
 
+namespace process_queue_test {
+
 using namespace cafmq;
 
 namespace {
@@ -165,3 +167,5 @@ TEST_CASE("C5 process_queue: no order of finishing ever lets a commit skip a mes
     }
   }
 }
+
+} // namespace process_queue_test

@@ -2,6 +2,8 @@
 
 #include "actors/client/consumer/pull_schedule.hpp"
 
+namespace pull_schedule_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -45,3 +47,5 @@ TEST_CASE("pull_schedule: a postponed question waits, a forgotten one is gone") 
   schedule.forget();
   CHECK_FALSE(schedule.answered(2));
 }
+
+} // namespace pull_schedule_test

@@ -2,6 +2,8 @@
 
 #include "actors/client/consumer/queue_lease.hpp"
 
+namespace queue_lease_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -37,3 +39,5 @@ TEST_CASE("queue_lease: whether somebody else can have had the queue meanwhile")
   lease.refused();
   CHECK_FALSE(lease.granted(first_lock + 107s));
 }
+
+} // namespace queue_lease_test

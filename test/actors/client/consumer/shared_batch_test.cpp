@@ -6,6 +6,8 @@
 #include "actors/client/consumer/shared_batch.hpp"
 #include "actors/client/consumer/stored_records.hpp"
 
+namespace shared_batch_test {
+
 using namespace cafmq;
 
 namespace {
@@ -77,3 +79,5 @@ TEST_CASE("work_line: the oldest batch comes first, and a queue can be taken out
   CHECK(returned[0].part.end == last->batch().end);
   CHECK(line.front() == other);
 }
+
+} // namespace shared_batch_test

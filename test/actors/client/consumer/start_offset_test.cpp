@@ -2,6 +2,8 @@
 
 #include "actors/client/consumer/start_offset.hpp"
 
+namespace start_offset_test {
+
 using namespace cafmq;
 
 namespace {
@@ -38,3 +40,5 @@ TEST_CASE("C12 start_offset: retry topics are read whole") {
     CHECK(start_offset({from, 1}, retry, between(5, 9)) == queue_offset{5});
   }
 }
+
+} // namespace start_offset_test

@@ -4,6 +4,8 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 
+namespace message_encoder_test {
+
 using namespace cafmq;
 
 namespace {
@@ -130,3 +132,5 @@ TEST_CASE("message_encoder: each compression can be chosen, and no other") {
   }
   CHECK_FALSE(parse_compression("GZIP"));
 }
+
+} // namespace message_encoder_test

@@ -5,6 +5,8 @@
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 
+namespace open_requests_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -63,3 +65,5 @@ TEST_CASE_FIXTURE(fixture, "open_requests: one without an answer ends at its tim
   CHECK(outcomes.size() == 2);
   CHECK(outcomes[1] == describe(errc::client_closed));
 }
+
+} // namespace open_requests_test

@@ -3,6 +3,8 @@
 
 #include "actors/client/producer/parcel.hpp"
 
+namespace parcel_test {
+
 using namespace cafmq;
 
 namespace {
@@ -54,3 +56,5 @@ TEST_CASE("parcel: what is still open falls into runs of neighbours") {
   CHECK(found == std::vector<std::string>{"abb", "ddddeeeee", "ffffff"});
   CHECK(std::move(runs[1]).split(2).front().drafts.view() == "ddddeeeee"); // as it is
 }
+
+} // namespace parcel_test

@@ -11,6 +11,8 @@
 #include "support/deterministic_system.hpp"
 #include "support/fake_broker.hpp"
 
+namespace producer_actor_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using test::fake_broker_script;
@@ -377,3 +379,5 @@ TEST_CASE_FIXTURE(fixture, "producer: a broker's contradiction makes it ask for 
   for (int i = 0; i < 3; ++i)
     CHECK(send().get()->queue == message_queue{{"orders"}, {"broker-a"}, {0}});
 }
+
+} // namespace producer_actor_test

@@ -1,5 +1,7 @@
 #include "batching_fixture.hpp"
 
+namespace send_batcher_doubts_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using cafmq::test::batch, cafmq::test::bodies_of, cafmq::test::unique_key_in;
@@ -231,3 +233,5 @@ TEST_CASE_FIXTURE(fixture, "O1: however often its link breaks, a broker stores e
       CHECK(stored[static_cast<std::size_t>(i)] == std::to_string(i));
   }
 }
+
+} // namespace send_batcher_doubts_test

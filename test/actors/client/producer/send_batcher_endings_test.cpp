@@ -1,5 +1,7 @@
 #include "batching_fixture.hpp"
 
+namespace send_batcher_endings_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using cafmq::test::batch, cafmq::test::bodies_of, cafmq::test::unique_key_in,
@@ -305,3 +307,5 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: any history ends each send exactly onc
       CHECK(times == 1);
   }
 }
+
+} // namespace send_batcher_endings_test

@@ -1,5 +1,7 @@
 #include "batching_fixture.hpp"
 
+namespace send_batcher_masters_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using cafmq::test::unique_key_in;
@@ -123,3 +125,5 @@ TEST_CASE_FIXTURE(masters_fixture,
   sends.succeeded(next_batch().number, {});
   CHECK(ends.size() == 2);
 }
+
+} // namespace send_batcher_masters_test

@@ -1,5 +1,7 @@
 #include "batching_fixture.hpp"
 
+namespace send_batcher_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using cafmq::test::batch, cafmq::test::bodies_of, cafmq::test::unique_key_in;
@@ -277,3 +279,5 @@ TEST_CASE_FIXTURE(fixture,
   for (int i = 0; i < 500; ++i)
     CHECK(sent[static_cast<std::size_t>(i)] == std::to_string(i));
 }
+
+} // namespace send_batcher_test

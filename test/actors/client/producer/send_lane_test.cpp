@@ -2,6 +2,8 @@
 
 #include "actors/client/producer/send_lane.hpp"
 
+namespace send_lane_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -93,3 +95,5 @@ TEST_CASE_FIXTURE(lane_fixture, "send_lane: sends can be taken out of the middle
   CHECK(taken == "ac");
   CHECK(take_all() == "b ");
 }
+
+} // namespace send_lane_test

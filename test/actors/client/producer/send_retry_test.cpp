@@ -4,6 +4,8 @@
 
 #include "actors/client/producer/send_retry.hpp"
 
+namespace send_retry_test {
+
 using namespace cafmq;
 
 namespace {
@@ -108,3 +110,5 @@ TEST_CASE("chosen_queue: an own choice is taken as it is, a senseless one refuse
   CHECK(refusal({.selector = [](const auto&) -> message_queue { throw 7; }})
         == errc::invalid_parameter);
 }
+
+} // namespace send_retry_test

@@ -6,7 +6,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::transaction_endings_test {
 namespace {
 
 struct fixture {
@@ -96,4 +96,4 @@ TEST_CASE_FIXTURE(fixture, "transaction_endings: a late answer changes nothing a
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::transaction_endings_test

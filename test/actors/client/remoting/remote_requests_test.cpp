@@ -5,6 +5,8 @@
 #include "actors/gateway/remoting/send_translation.hpp"
 #include "messages/codec/record.hpp"
 
+namespace remote_requests_test {
+
 using namespace cafmq;
 using namespace cafmq::remote;
 
@@ -107,3 +109,5 @@ TEST_CASE("remote_requests: answers, and refusals") {
   CHECK(code_of(receipt_in(answer).error()) == errc::topic_not_exist);
   CHECK(sentence(pulled_in(answer).error()) == "no such topic");
 }
+
+} // namespace remote_requests_test

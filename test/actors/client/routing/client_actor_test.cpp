@@ -11,6 +11,8 @@
 #include "messages/client_events.hpp"
 #include "support/deterministic_system.hpp"
 
+namespace client_actor_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using cafmq::test::deterministic_system;
@@ -412,3 +414,5 @@ TEST_CASE_FIXTURE(fixture, "client: a broker that was asked for and is gone is d
   REQUIRE(link);
   CHECK(link->handle == restarted.as<broker_handle>());
 }
+
+} // namespace client_actor_test

@@ -3,6 +3,8 @@
 
 #include "actors/client/routing/route_cache.hpp"
 
+namespace route_cache_test {
+
 using namespace cafmq;
 
 namespace {
@@ -158,3 +160,5 @@ TEST_CASE("route_cache: consumers are served by the stand-in, the master, or the
   links = {"m"};
   CHECK(reader() == 0);
 }
+
+} // namespace route_cache_test

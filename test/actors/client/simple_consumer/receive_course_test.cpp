@@ -3,6 +3,8 @@
 #include "actors/client/simple_consumer/receive_course.hpp"
 #include "messages/errors.hpp"
 
+namespace receive_course_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -78,3 +80,5 @@ TEST_CASE("receive_course: without any broker it ends in time") {
   CHECK(course.next({}, start + 1s).empty());
   CHECK(course.is_over(start + 1s));
 }
+
+} // namespace receive_course_test

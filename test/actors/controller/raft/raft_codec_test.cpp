@@ -2,6 +2,8 @@
 
 #include "actors/controller/raft/raft_codec.hpp"
 
+namespace raft_codec_test {
+
 using namespace cafmq;
 
 namespace {
@@ -58,3 +60,5 @@ TEST_CASE("raft_codec: what would lead the library astray is refused") {
   CHECK(refused(install_request{7, {0, 6, 3, 1, ""}}));
   CHECK(refused(vote_answer{7, true, 3}));
 }
+
+} // namespace raft_codec_test

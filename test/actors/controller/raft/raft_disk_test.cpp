@@ -4,6 +4,8 @@
 #include "actors/controller/raft/raft_disk.hpp"
 #include "support/faulty_directory.hpp"
 
+namespace raft_disk_test {
+
 using namespace cafmq;
 using test::faulty_directory;
 
@@ -145,3 +147,5 @@ TEST_CASE("raft_disk: damage before the last change is told, and never taken for
     directory.flip_bit("journal", at, 3);
   }
 }
+
+} // namespace raft_disk_test

@@ -2,6 +2,8 @@
 
 #include "actors/controller/raft/raft_library.hpp"
 
+namespace raft_library_test {
+
 using namespace cafmq;
 
 namespace {
@@ -60,3 +62,5 @@ TEST_CASE("raft_library: an image comes back as it went, and all logs begin with
   CHECK(first_record(3) == first_record(3));
   CHECK(first_record(3) != first_record(5));
 }
+
+} // namespace raft_library_test

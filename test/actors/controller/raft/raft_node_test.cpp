@@ -3,6 +3,8 @@
 
 #include "raft_stage.hpp"
 
+namespace raft_node_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using test::other_than;
@@ -140,3 +142,5 @@ TEST_CASE("raft_node: whatever fails, no agreement is lost, and after it they go
     }
   }
 }
+
+} // namespace raft_node_test

@@ -2,6 +2,8 @@
 
 #include "runtime/admin/reports/checkup.hpp"
 
+namespace checkup_test {
+
 using namespace cafmq;
 
 namespace {
@@ -102,3 +104,5 @@ TEST_CASE("checkup: a broker that hangs does not make the clocks of others wrong
   cluster.report.answered = now + 5'000; // they were waited for
   CHECK(first_of(cluster).empty());
 }
+
+} // namespace checkup_test

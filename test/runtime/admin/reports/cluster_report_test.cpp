@@ -2,6 +2,8 @@
 
 #include "runtime/admin/reports/cluster_report.hpp"
 
+namespace cluster_report_test {
+
 using namespace cafmq;
 
 namespace {
@@ -106,3 +108,5 @@ TEST_CASE("cluster report: problems of a broker come with its name") {
   CHECK(all_problems({{master}, {}}) == "broker-a: no slave has copied for a minute\n");
   CHECK_FALSE(is_well({{master}, {}}));
 }
+
+} // namespace cluster_report_test

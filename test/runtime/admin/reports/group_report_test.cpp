@@ -2,6 +2,8 @@
 
 #include "runtime/admin/reports/group_report.hpp"
 
+namespace group_report_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -96,3 +98,5 @@ TEST_CASE("group_rates: they count queue by queue, so that a broker that goes ch
   CHECK(text.find("100/s") != std::string::npos);
   CHECK(text.find("105") != std::string::npos);
 }
+
+} // namespace group_report_test

@@ -4,6 +4,8 @@
 #include "runtime/cli/terminal/message_source.hpp"
 #include "support/child_process.hpp"
 
+namespace message_source_test {
+
 using namespace cafmq;
 
 namespace {
@@ -92,3 +94,5 @@ TEST_CASE("message_source: what cannot be used is said at once") {
   CHECK_THROWS_AS(message_source({.topic = "t", .file = file, .properties = {"=1"}}),
                   std::invalid_argument);
 }
+
+} // namespace message_source_test

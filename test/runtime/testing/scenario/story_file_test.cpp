@@ -11,6 +11,8 @@
 #include "runtime/testing/scenario/story_keys.hpp"
 #include "support/places.hpp"
 
+namespace story_file_test {
+
 using namespace cafmq;
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
@@ -433,3 +435,5 @@ TEST_CASE("story_file: what docs/scenarios.md shows is read without faults") {
   }
   CHECK(steps >= 20);
 }
+
+} // namespace story_file_test

@@ -5,7 +5,7 @@
 
 #include "runtime/testing/scenario/test_cluster.hpp"
 
-namespace cafmq {
+namespace cafmq::test_cluster_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -236,4 +236,4 @@ TEST_CASE("test_cluster: says what is wrong") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::test_cluster_test

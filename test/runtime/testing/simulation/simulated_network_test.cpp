@@ -4,6 +4,8 @@
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
+namespace simulated_network_test {
+
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
 
@@ -39,3 +41,5 @@ TEST_CASE("simulated_network: a death is heard at once, but not over a link that
   CHECK(heard_at({cut, heal}) < 10001ms);
   CHECK(heard_at({cut}) > 2min);
 }
+
+} // namespace simulated_network_test

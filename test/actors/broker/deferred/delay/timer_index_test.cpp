@@ -2,6 +2,8 @@
 
 #include "actors/broker/deferred/delay/timer_index.hpp"
 
+namespace timer_index_test {
+
 using namespace cafmq;
 
 namespace {
@@ -111,3 +113,5 @@ TEST_CASE("timer_index: a mark is read as it was written, and nothing else") {
   for (const auto* wrong : {"", "1", "1 2", "1 2 3 4", "1 2 -3", "1 2 x", " 1 2 3", "1 2 3 "})
     CHECK_FALSE(read_timer_mark(wrong));
 }
+
+} // namespace timer_index_test

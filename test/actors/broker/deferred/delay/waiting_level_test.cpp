@@ -4,6 +4,8 @@
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 #include "messages/codec/properties.hpp"
 
+namespace waiting_level_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 
@@ -132,3 +134,5 @@ TEST_CASE("waiting_level: a log that has lost its end takes the progress back wi
   CHECK(level.taken() == queue_offset{40});
   CHECK(level.is_empty());
 }
+
+} // namespace waiting_level_test

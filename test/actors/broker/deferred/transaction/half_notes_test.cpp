@@ -3,6 +3,8 @@
 #include "actors/broker/deferred/transaction/half_notes.hpp"
 #include "messages/codec/properties.hpp"
 
+namespace half_notes_test {
+
 using namespace cafmq;
 
 namespace {
@@ -45,3 +47,5 @@ TEST_CASE("half_notes: RocketMQ's own are read, and rubbish is passed over") {
                                    {{18}, transaction_end::gone}});
   CHECK_FALSE(note.settled);
 }
+
+} // namespace half_notes_test

@@ -4,6 +4,8 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 
+namespace transaction_table_test {
+
 using namespace cafmq;
 
 namespace {
@@ -240,3 +242,5 @@ TEST_CASE("transaction_table: a damaged half message may be mended, or is given 
   CHECK(table.settled().halves == queue_offset{1});
   CHECK(table.open_count() == 2);
 }
+
+} // namespace transaction_table_test

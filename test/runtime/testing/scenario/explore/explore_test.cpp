@@ -7,6 +7,8 @@
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 
+namespace explore_test {
+
 using namespace cafmq::scenario;
 
 namespace {
@@ -73,3 +75,5 @@ TEST_CASE("an invented story: makes sense, and is the same when it is read from 
     CHECK(read.what == invented);
   }
 }
+
+} // namespace explore_test

@@ -3,6 +3,8 @@
 
 #include "runtime/testing/scenario/explore/explore.hpp"
 
+namespace shrink_test {
+
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
 
@@ -108,3 +110,5 @@ TEST_CASE("a failing story: is tried as often as allowed, and shrinks the same e
 TEST_CASE("a story that never fails again: stays as it was") {
   CHECK(shrink(invent(3), [](const story&) { return false; }) == invent(3));
 }
+
+} // namespace shrink_test

@@ -3,7 +3,7 @@
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
-namespace cafmq::scenario::copy_promises_test {
+namespace cafmq::scenario::copy_promises_test::copy_promises_test {
 namespace {
 
 /// A master with a slave; each message has 100 bytes of the log.
@@ -98,4 +98,4 @@ TEST_CASE("D8: a slave whose log differs from its master's breaks the promise") 
 }
 
 } // namespace
-} // namespace cafmq::scenario::copy_promises_test
+} // namespace cafmq::scenario::copy_promises_test::copy_promises_test

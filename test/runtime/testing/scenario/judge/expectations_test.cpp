@@ -3,7 +3,7 @@
 #include "runtime/testing/scenario/judge/expectations.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
-namespace cafmq::scenario::expectations_test {
+namespace cafmq::scenario::expectations_test::expectations_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -166,4 +166,4 @@ TEST_CASE("pauses: a sender that is dead waits for nothing, one without any answ
 }
 
 } // namespace
-} // namespace cafmq::scenario::expectations_test
+} // namespace cafmq::scenario::expectations_test::expectations_test

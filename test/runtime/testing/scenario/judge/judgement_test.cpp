@@ -4,7 +4,7 @@
 #include "runtime/testing/scenario/judge/judgement.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
-namespace cafmq::scenario::judgement_test {
+namespace cafmq::scenario::judgement_test::judgement_test {
 namespace {
 
 TEST_CASE("judge: an empty run, and one in which all goes well, keep everything") {
@@ -49,4 +49,4 @@ TEST_CASE("judge: names that the story does not have break nothing") {
 }
 
 } // namespace
-} // namespace cafmq::scenario::judgement_test
+} // namespace cafmq::scenario::judgement_test::judgement_test

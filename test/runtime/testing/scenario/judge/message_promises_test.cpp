@@ -3,7 +3,7 @@
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
-namespace cafmq::scenario::message_promises_test {
+namespace cafmq::scenario::message_promises_test::message_promises_test {
 namespace {
 
 constexpr auto is_lost = nothing_acknowledged_is_lost;
@@ -268,4 +268,4 @@ TEST_CASE("nothing comes twice without a fault: not even when members come and c
 }
 
 } // namespace
-} // namespace cafmq::scenario::message_promises_test
+} // namespace cafmq::scenario::message_promises_test::message_promises_test

@@ -4,7 +4,7 @@
 
 #include "runtime/testing/scenario/judge/name_table.hpp"
 
-namespace cafmq::scenario::name_table_test {
+namespace cafmq::scenario::name_table_test::name_table_test {
 namespace {
 
 TEST_CASE("name_table: names get numbers in the order in which they come, and keep them") {
@@ -23,4 +23,4 @@ TEST_CASE("name_table: names get numbers in the order in which they come, and ke
 }
 
 } // namespace
-} // namespace cafmq::scenario::name_table_test
+} // namespace cafmq::scenario::name_table_test::name_table_test

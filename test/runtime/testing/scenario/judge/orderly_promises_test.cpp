@@ -3,7 +3,7 @@
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
-namespace cafmq::scenario::orderly_promises_test {
+namespace cafmq::scenario::orderly_promises_test::orderly_promises_test {
 namespace {
 
 /// Ten messages that lie there from the beginning, and two members that consume in order.
@@ -186,4 +186,4 @@ TEST_CASE("no queue has two owners: who is cut off may finish what it has in han
 }
 
 } // namespace
-} // namespace cafmq::scenario::orderly_promises_test
+} // namespace cafmq::scenario::orderly_promises_test::orderly_promises_test

@@ -3,7 +3,7 @@
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
-namespace cafmq::scenario::queue_promises_test {
+namespace cafmq::scenario::queue_promises_test::queue_promises_test {
 namespace {
 
 bool keeps(const told_run& told, verdict (*promise)(const evidence&)) {
@@ -120,4 +120,4 @@ TEST_CASE("all nodes know the same topics: queues are compared broker by broker"
 }
 
 } // namespace
-} // namespace cafmq::scenario::queue_promises_test
+} // namespace cafmq::scenario::queue_promises_test::queue_promises_test

@@ -8,6 +8,8 @@
 
 #include "runtime/testing/scenario/real/link_relay.hpp"
 
+namespace link_relay_test {
+
 using namespace cafmq::scenario;
 
 namespace {
@@ -161,3 +163,5 @@ TEST_CASE_FIXTURE(two_ends, "link_relay: a dead node refuses connections, a new 
   test_socket late{dial()};
   CHECK(late.hear() == "!");
 }
+
+} // namespace link_relay_test

@@ -2,6 +2,8 @@
 
 #include "runtime/testing/scenario/real/link_rules.hpp"
 
+namespace link_rules_test {
+
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
 
@@ -46,3 +48,5 @@ TEST_CASE(
   CHECK(links.between("shop", "broker-a") == link_state{});
   CHECK(links.between("billing", "broker-a") == link_state{});
 }
+
+} // namespace link_rules_test

@@ -2,6 +2,8 @@
 
 #include "runtime/testing/scenario/real/socket_owner.hpp"
 
+namespace socket_owner_test {
+
 using namespace cafmq::scenario;
 
 namespace {
@@ -28,3 +30,5 @@ TEST_CASE("inode_of: each end of a connection has its own socket") {
 TEST_CASE("owner_of: a connection that nobody has is nobody's") {
   CHECK(owner_of({1, 1}, {{"shop", 1}}).empty());
 }
+
+} // namespace socket_owner_test

@@ -7,6 +7,8 @@
 #include "runtime/testing/scenario/real/story_process.hpp"
 #include "support/child_process.hpp"
 
+namespace story_process_test {
+
 using cafmq::scenario::growing_file;
 using cafmq::scenario::story_process;
 
@@ -61,3 +63,5 @@ TEST_CASE_FIXTURE(shell, "growing_file: a half line waits for its end") {
   out << "o\n" << std::flush;
   CHECK(file.new_lines() == std::vector<std::string>{"two"});
 }
+
+} // namespace story_process_test

@@ -4,6 +4,8 @@
 #include "runtime/testing/scenario/report/report_page.hpp"
 #include "runtime/testing/scenario/sample_run.hpp"
 
+namespace report_page_test {
+
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
 
@@ -128,3 +130,5 @@ TEST_CASE("report_page: a story in which nothing happens has a page, too") {
   const auto page = report_page({}, {}, {});
   CHECK(numbers_of(page)["lanes"].size() == 1); // the name server
 }
+
+} // namespace report_page_test

@@ -5,6 +5,8 @@
 #include "runtime/testing/scenario/report/run_lanes.hpp"
 #include "runtime/testing/scenario/sample_run.hpp"
 
+namespace run_lanes_test {
+
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
 using life = run_lanes::life;
@@ -133,3 +135,5 @@ TEST_CASE("run_lanes: a pause ends with a receipt, not with a refusal") {
     {9s, happening::sent, "shop", "shop 3"}, {9100ms, happening::acknowledged, "shop", "shop 3"}};
   CHECK(lanes_of(of, run).sum.pause_max == 1500ms);
 }
+
+} // namespace run_lanes_test

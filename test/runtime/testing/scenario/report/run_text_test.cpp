@@ -3,7 +3,7 @@
 #include "runtime/testing/scenario/report/report_page.hpp"
 #include "runtime/testing/scenario/sample_run.hpp"
 
-namespace cafmq::scenario::run_text_test {
+namespace cafmq::scenario::run_text_test::run_text_test {
 namespace {
 
 const run_origin virtual_run{"crash.json", "cafmq scenario run crash.json --seed 7", false, 7};
@@ -84,4 +84,4 @@ TEST_CASE("run_json: one object on one line") {
 }
 
 } // namespace
-} // namespace cafmq::scenario::run_text_test
+} // namespace cafmq::scenario::run_text_test::run_text_test

@@ -3,6 +3,8 @@
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
+namespace topic_changes_test {
+
 using namespace cafmq;
 using namespace cafmq::scenario;
 using namespace std::chrono_literals;
@@ -34,3 +36,5 @@ TEST_CASE("topic_changes: queues that go are read until they are empty") {
   CHECK(queues_in_the_end(shrunk(5s, 20s)) == 1);
   CHECK(queues_in_the_end(shrunk(5s, 6s)) == 4); // nothing is committed yet
 }
+
+} // namespace topic_changes_test

@@ -1,0 +1,19 @@
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq {
+
+void make_safe(caf::scheduled_actor* self) {
+  self->set_default_handler(
+    [](caf::scheduled_actor* who, caf::message_view& what) -> caf::result<caf::message> {
+      log::warn("unknown-request-ignored", who->name(), " dropped a message of an unknown kind");
+      static_cast<void>(what);
+      if (who->current_message_id().is_request())
+        return caf::make_error(caf::sec::unexpected_message);
+      return caf::message{}; // the empty result of a plain send is not sent back
+    });
+  self->set_error_handler([](caf::scheduled_actor* who, caf::error& what) {
+    log::warn("error-ignored", who->name(), " ignored an error message: ", sentence(what));
+  });
+}
+
+} // namespace cafmq

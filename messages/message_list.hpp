@@ -1,0 +1,260 @@
+#pragma once
+
+#include <caf/type_id.hpp>
+
+#include "messages/message_carrier.hpp"
+
+// The names and type ids of all messages, without their definitions.
+
+/// Every message, without the types that are only parts of messages: `X(name)` for each. CAF 0.17
+/// writes type names on the wire, so the order is free; keep it sorted.
+#define CAFMQ_MESSAGES(X)                                                                          \
+  X(access_answer)                                                                                 \
+  X(access_request)                                                                                \
+  X(acting_ended)                                                                                  \
+  X(admit_writers)                                                                                 \
+  X(all_progress)                                                                                  \
+  X(answer_checks)                                                                                 \
+  X(append_copy)                                                                                   \
+  X(assign_queues)                                                                                 \
+  X(await_copy)                                                                                    \
+  X(begin_copy)                                                                                    \
+  X(broker_link)                                                                                   \
+  X(broker_registered)                                                                             \
+  X(broker_settings)                                                                               \
+  X(broker_status)                                                                                 \
+  X(broker_traffic)                                                                                \
+  X(change_duty)                                                                                   \
+  X(change_in_sync)                                                                                \
+  X(check_transaction)                                                                             \
+  X(check_transactions)                                                                            \
+  X(clean_store)                                                                                   \
+  X(client_tick)                                                                                   \
+  X(close_consumer)                                                                                \
+  X(close_producer)                                                                                \
+  X(cluster_info)                                                                                  \
+  X(commit_burst)                                                                                  \
+  X(commit_consumed)                                                                               \
+  X(commit_offsets)                                                                                \
+  X(commit_position)                                                                               \
+  X(commit_wanted)                                                                                 \
+  X(committed_offsets)                                                                             \
+  X(connect_broker)                                                                                \
+  X(connect_controller)                                                                            \
+  X(connect_name_server)                                                                           \
+  X(consume_batch)                                                                                 \
+  X(consume_result)                                                                                \
+  X(consumer_closed)                                                                               \
+  X(consumer_status)                                                                               \
+  X(consumer_tick)                                                                                 \
+  X(controller_link)                                                                               \
+  X(controller_packet)                                                                             \
+  X(controller_status)                                                                             \
+  X(controller_tick)                                                                               \
+  X(copies_advanced)                                                                               \
+  X(copies_changed)                                                                                \
+  X(copies_status)                                                                                 \
+  X(copy_appended)                                                                                 \
+  X(copy_complete)                                                                                 \
+  X(copy_log)                                                                                      \
+  X(copy_metadata)                                                                                 \
+  X(delayed_count)                                                                                 \
+  X(delete_group)                                                                                  \
+  X(delete_topic)                                                                                  \
+  X(deliver_due)                                                                                   \
+  X(describe_group)                                                                                \
+  X(describe_topics)                                                                               \
+  X(drain_outbox)                                                                                  \
+  X(drop_group)                                                                                    \
+  X(duty_changed)                                                                                  \
+  X(end_acting)                                                                                    \
+  X(end_transaction)                                                                               \
+  X(end_transactions)                                                                              \
+  X(expire_copies)                                                                                 \
+  X(fetch_offsets)                                                                                 \
+  X(files_synced)                                                                                  \
+  X(flush_metadata)                                                                                \
+  X(flush_store)                                                                                   \
+  X(follow_log)                                                                                    \
+  X(follow_member)                                                                                 \
+  X(follow_news)                                                                                   \
+  X(followed_log)                                                                                  \
+  X(forget_offsets)                                                                                \
+  X(forget_topic)                                                                                  \
+  X(found_messages)                                                                                \
+  X(found_offset)                                                                                  \
+  X(get_all_progress)                                                                              \
+  X(get_broker_status)                                                                             \
+  X(get_cluster_info)                                                                              \
+  X(get_committed)                                                                                 \
+  X(get_consumer_status)                                                                           \
+  X(get_controller_status)                                                                         \
+  X(get_copies)                                                                                    \
+  X(get_delayed_count)                                                                             \
+  X(get_follow_state)                                                                              \
+  X(get_group_summary)                                                                             \
+  X(get_log_extent)                                                                                \
+  X(get_offset_for_time)                                                                           \
+  X(get_queue_bounds)                                                                              \
+  X(get_records)                                                                                   \
+  X(get_replication_status)                                                                        \
+  X(get_settings)                                                                                  \
+  X(get_store_status)                                                                              \
+  X(get_store_times)                                                                               \
+  X(get_topic_configs)                                                                             \
+  X(get_topic_queues)                                                                              \
+  X(get_topic_route)                                                                               \
+  X(get_topic_stats)                                                                               \
+  X(get_traffic)                                                                                   \
+  X(get_writable_queues)                                                                           \
+  X(group_deleted)                                                                                 \
+  X(group_description)                                                                             \
+  X(group_joined)                                                                                  \
+  X(group_left)                                                                                    \
+  X(group_list)                                                                                    \
+  X(group_progress)                                                                                \
+  X(group_summary)                                                                                 \
+  X(group_updated)                                                                                 \
+  X(groups_returned)                                                                               \
+  X(hand_over)                                                                                     \
+  X(heal_log)                                                                                      \
+  X(join_consumer_group)                                                                           \
+  X(join_producer_group)                                                                           \
+  X(keep_duty)                                                                                     \
+  X(lead_log)                                                                                      \
+  X(leave_consumer_group)                                                                          \
+  X(leave_producer_group)                                                                          \
+  X(level_used)                                                                                    \
+  X(list_groups)                                                                                   \
+  X(list_transactions)                                                                             \
+  X(load_local_offsets)                                                                            \
+  X(load_offsets)                                                                                  \
+  X(local_offsets)                                                                                 \
+  X(local_offsets_saved)                                                                           \
+  X(lock_queues)                                                                                   \
+  X(locked_queues)                                                                                 \
+  X(log_completed)                                                                                 \
+  X(log_extent)                                                                                    \
+  X(log_grown)                                                                                     \
+  X(log_healed)                                                                                    \
+  X(log_piece)                                                                                     \
+  X(log_synced)                                                                                    \
+  X(master_told)                                                                                   \
+  X(member_replaced)                                                                               \
+  X(member_told)                                                                                   \
+  X(merge_progress)                                                                                \
+  X(message_recalled)                                                                              \
+  X(metadata_copy)                                                                                 \
+  X(metadata_saved)                                                                                \
+  X(metadata_taken)                                                                                \
+  X(name_server_link)                                                                              \
+  X(offsets_committed)                                                                             \
+  X(open_transactions)                                                                             \
+  X(poll_routes)                                                                                   \
+  X(pop_messages)                                                                                  \
+  X(popped_messages)                                                                               \
+  X(popped_settled)                                                                                \
+  X(producer_closed)                                                                               \
+  X(producer_heartbeat)                                                                            \
+  X(producer_tick)                                                                                 \
+  X(promote_member)                                                                                \
+  X(pull_messages)                                                                                 \
+  X(pulled_messages)                                                                               \
+  X(query_messages)                                                                                \
+  X(queue_advanced)                                                                                \
+  X(queue_assignment)                                                                              \
+  X(queue_bounds)                                                                                  \
+  X(queue_sought)                                                                                  \
+  X(queues_assigned)                                                                               \
+  X(queues_removed)                                                                                \
+  X(recall_message)                                                                                \
+  X(receive_messages)                                                                              \
+  X(received_batch)                                                                                \
+  X(received_reply)                                                                                \
+  X(refresh_topic)                                                                                 \
+  X(register_broker)                                                                               \
+  X(reign)                                                                                         \
+  X(reign_changed)                                                                                 \
+  X(release_queues)                                                                                \
+  X(remove_queues)                                                                                 \
+  X(replication_status)                                                                            \
+  X(report_member)                                                                                 \
+  X(require_copies)                                                                                \
+  X(reset_offsets)                                                                                 \
+  X(resign)                                                                                        \
+  X(return_groups)                                                                                 \
+  X(return_messages)                                                                               \
+  X(save_group)                                                                                    \
+  X(save_local_offsets)                                                                            \
+  X(save_members)                                                                                  \
+  X(save_offsets)                                                                                  \
+  X(save_owners)                                                                                   \
+  X(save_popped)                                                                                   \
+  X(save_topics)                                                                                   \
+  X(search_offset)                                                                                 \
+  X(seek_queue)                                                                                    \
+  X(send_batch)                                                                                    \
+  X(send_message)                                                                                  \
+  X(send_message_oneway)                                                                           \
+  X(send_messages)                                                                                 \
+  X(send_oneway)                                                                                   \
+  X(send_receipt)                                                                                  \
+  X(send_request)                                                                                  \
+  X(sent_message)                                                                                  \
+  X(sent_messages)                                                                                 \
+  X(set_group)                                                                                     \
+  X(settle_popped)                                                                                 \
+  X(settle_received)                                                                               \
+  X(stop_following)                                                                                \
+  X(store_status)                                                                                  \
+  X(store_times)                                                                                   \
+  X(subscribe_routes)                                                                              \
+  X(suspend_consuming)                                                                             \
+  X(sync_files)                                                                                    \
+  X(sync_log)                                                                                      \
+  X(take_metadata)                                                                                 \
+  X(take_reply)                                                                                    \
+  X(topic_changed)                                                                                 \
+  X(topic_configs)                                                                                 \
+  X(topic_deleted)                                                                                 \
+  X(topic_overview)                                                                                \
+  X(topic_queues)                                                                                  \
+  X(topic_queues_changed)                                                                          \
+  X(topic_route)                                                                                   \
+  X(topic_route_changed)                                                                           \
+  X(topic_stats)                                                                                   \
+  X(topic_view)                                                                                    \
+  X(transaction_checked)                                                                           \
+  X(transaction_ended)                                                                             \
+  X(transactions_checked)                                                                          \
+  X(transactions_ended)                                                                            \
+  X(unlock_queues)                                                                                 \
+  X(unregister_broker)                                                                             \
+  X(unwatch_topic)                                                                                 \
+  X(update_group)                                                                                  \
+  X(update_topic)                                                                                  \
+  X(view_message)                                                                                  \
+  X(watch_log)                                                                                     \
+  X(watch_queue)                                                                                   \
+  X(watch_topic)                                                                                   \
+  X(watch_topics)                                                                                  \
+  X(writable_queues)                                                                               \
+  X(writers_admitted)
+
+// The functions are compiled once, in register_messages.cpp.
+#define CAFMQ_DECLARE(name)                                                                        \
+  struct name;                                                                                     \
+  template <>                                                                                      \
+  struct detail::carried<name> {                                                                   \
+    static const message_functions functions;                                                      \
+  };
+namespace cafmq {
+CAFMQ_MESSAGES(CAFMQ_DECLARE)
+} // namespace cafmq
+#undef CAFMQ_DECLARE
+
+#define CAFMQ_TYPE_ID(name) CAF_ADD_TYPE_ID(cafmq, (cafmq::name))
+CAF_BEGIN_TYPE_ID_BLOCK(cafmq, caf::first_custom_type_id)
+CAFMQ_MESSAGES(CAFMQ_TYPE_ID)
+CAF_END_TYPE_ID_BLOCK(cafmq)
+#undef CAFMQ_TYPE_ID
