@@ -25,6 +25,9 @@ bool matches(std::string_view name, std::string_view pattern);
 /// An attribute of topics that belong to all masters of their cluster: a new one receives them when
 /// it joins.
 inline constexpr const char* whole_cluster_attribute = "cafmq.wholeCluster";
+/// An attribute of topics that were created broker by broker, as RocketMQ's tools do it. Such a
+/// topic belongs to the whole cluster if all masters of that time have it.
+inline constexpr const char* inferred_scope_attribute = "cafmq.inferredScope";
 
 /// `%RETRY%` topics: each has the messages that its group could not do, and gets again.
 bool is_retry_topic(const topic_name& topic);

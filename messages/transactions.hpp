@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,9 @@ CAFMQ_INSPECT(transaction_decision, unique_key, half, state)
 struct end_transactions {
   group_name producer_group;
   std::vector<transaction_decision> decisions;
+  /// Whether the sender may decide for a topic; null: for all. Other transactions stay open, and
+  /// are reported as `gone`. It stays in the process.
+  std::function<bool(const topic_name&)> is_permitted{};
 };
 CAFMQ_INSPECT(end_transactions, producer_group, decisions)
 

@@ -230,10 +230,14 @@ bool route_table::tells_topics(const named_broker& named, const register_broker&
 
 void route_table::replace_topics(const register_broker& broker, std::vector<topic_name>& changed) {
   std::map<topic_name, queue_route> now;
-  auto& cluster_topics = brokers_.at(broker.broker).cluster_topics;
-  cluster_topics.clear();
+  auto& named = brokers_.at(broker.broker);
+  named.cluster_topics.clear();
+  named.store_created = broker.version.timestamp;
   for (const auto& topic : broker.topics) {
-    if (topic.attributes.contains(whole_cluster_attribute)) cluster_topics.push_back(topic);
+    if (topic.attributes.contains(whole_cluster_attribute)
+        || topic.attributes.contains(inferred_scope_attribute))
+      named.cluster_topics.push_back(topic);
+    named.store_created = std::min(named.store_created, topic.created);
     now[topic.topic] = {broker.broker, topic.read_queues, topic.write_queues, topic.perm};
   }
   for (auto served = topics_.begin(); served != topics_.end();) {
@@ -269,13 +273,24 @@ missing_brokers::queues_by_topic route_table::queues_of(const broker_name& broke
   return result;
 }
 
+/// A broker that is older than a topic and lacks it was left out on purpose.
+bool route_table::is_cluster_wide(const topic_config& topic, const cluster_name& cluster) const {
+  if (topic.attributes.contains(whole_cluster_attribute)) return true;
+  const auto served = topics_.find(topic.topic);
+  return served != topics_.end() && std::ranges::none_of(brokers_, [&](const auto& one) {
+           const auto& [name, named] = one;
+           return named.route.cluster == cluster && named.store_created <= topic.created
+                  && !served->second.contains(name);
+         });
+}
+
 /// Where the brokers of the cluster differ, the first by name counts.
 std::vector<topic_config> route_table::topics_for(const register_broker& newcomer) const {
   std::map<topic_name, topic_config> found;
   for (const auto& [name, named] : brokers_)
     if (name != newcomer.broker && named.route.cluster == newcomer.cluster)
       for (const auto& topic : named.cluster_topics)
-        found.emplace(topic.topic, topic);
+        if (is_cluster_wide(topic, newcomer.cluster)) found.emplace(topic.topic, topic);
   std::vector<topic_config> result;
   for (auto& [name, topic] : found)
     result.push_back(std::move(topic));

@@ -123,8 +123,10 @@ private:
     std::optional<data_version> version{}; ///< of the topics known
     /// Who told them: the master (0), or a slave that came before any master.
     std::optional<std::int64_t> topics_from{};
-    bool may_write = true;                      ///< as operators want it
-    std::vector<topic_config> cluster_topics{}; ///< of its topics those of the whole cluster
+    bool may_write = true; ///< as operators want it
+    /// Of its topics, those that may belong to the whole cluster.
+    std::vector<topic_config> cluster_topics{};
+    wall_time_ms store_created = 0; ///< when it made its first topic
   };
 
   static void forget_member(named_broker& named, std::int64_t broker_id);
@@ -134,6 +136,7 @@ private:
   void remove_topics(const broker_name& broker, std::vector<topic_name>& changed);
   void add_topics_of(const broker_name& broker, std::vector<topic_name>& changed) const;
   missing_brokers::queues_by_topic queues_of(const broker_name& broker) const;
+  bool is_cluster_wide(const topic_config& topic, const cluster_name& cluster) const;
   std::vector<topic_config> topics_for(const register_broker& newcomer) const;
 
   name_server_config config_;

@@ -10,6 +10,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/plain_acl.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/remoting/access_bodies.hpp"
 #include "messages/type_ids.hpp"
 
@@ -20,7 +21,7 @@ struct look_at_file {};
 
 } // namespace cafmq::gateway
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::look_at_file)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::look_at_file)
 
 namespace cafmq::gateway {
 

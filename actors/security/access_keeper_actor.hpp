@@ -8,6 +8,7 @@
 #include <string>
 
 #include "actors/security/access_admin.hpp"
+#include "actors/security/principal.hpp"
 #include "messages/errors.hpp"
 #include "messages/handles.hpp"
 
@@ -44,6 +45,13 @@ struct access_keeper {
   access_keeper_handle handle;
   std::shared_ptr<const access_desk> desk;
 };
+
+/// The principal of a request. `decode` returns its credentials; a broker without users needs none.
+template <class Decode>
+caf::expected<principal> authenticate(const std::optional<access_keeper>& users, Decode decode) {
+  if (!users) return principal::unrestricted();
+  return principal::authenticate(users->desk->rules(), decode());
+}
 
 /// Starts the actor that keeps the users of a broker. It reads plain_acl.yml again when that has
 /// changed. `first_user` ("name:secret") may do everything, until tools have made another user.

@@ -106,17 +106,27 @@ update_group group_in(const json& data) {
   return result;
 }
 
+/// A minus before the name removes the attribute; the plus of others may be missing.
+void add_change(attribute_changes& changes, std::string_view name, std::string_view value) {
+  if (name.starts_with('-'))
+    changes[std::string{name.substr(1)}].reset();
+  else
+    changes[std::string{name.substr(name.starts_with('+') ? 1 : 0)}] = value;
+}
+
 update_topic topic_in(const json& data) {
   update_topic result;
+  result.changes.emplace();
   auto& config = result.config;
   config.topic.value = text_at(data, "topicName");
   config.read_queues = static_cast<std::int32_t>(number_at(data, "readQueueNums"));
   config.write_queues = static_cast<std::int32_t>(number_at(data, "writeQueueNums"));
   config.perm = static_cast<std::int32_t>(number_at(data, "perm"));
   config.order = text_at(data, "order") == "true";
-  if (const auto attributes = data.find("attributes"); attributes != data.end())
-    for (const auto& [name, value] : attributes->items()) // those with a minus are taken away
-      if (name.starts_with('+') && value.is_string()) config.attributes[name.substr(1)] = value;
+  if (const auto attributes = data.find("attributes");
+      attributes != data.end() && attributes->is_object())
+    for (const auto& one : attributes->items())
+      add_change(*result.changes, one.key(), text_at(*attributes, one.key().c_str()));
   return result;
 }
 
@@ -145,6 +155,21 @@ caf::expected<std::vector<update_group>> read_group_changes(std::string_view bod
 
 caf::expected<std::vector<update_topic>> read_topic_changes(std::string_view body) {
   return read_all(body, "topicConfigList", topic_in);
+}
+
+caf::expected<attribute_changes> read_attribute_changes(std::string_view text) {
+  attribute_changes result;
+  while (!text.empty()) {
+    const auto one = text.substr(0, text.find(','));
+    text.remove_prefix(std::min(one.size() + 1, text.size()));
+    const auto equals = one.find('=');
+    if (one.starts_with('-') == (equals != std::string_view::npos))
+      return make_error(errc::invalid_parameter,
+                        "cannot read the attribute \"" + std::string{one}
+                          + "\": write +name=value to set one, or -name to remove it");
+    add_change(result, one.substr(0, equals), one.substr(equals + 1));
+  }
+  return result;
 }
 
 caf::expected<std::vector<batch_ack>> read_batch_ack(std::string_view body) {
@@ -195,7 +220,9 @@ namespace {
 json data_version() { return {{"counter", 1}, {"stateVersion", 0}, {"timestamp", 0}}; }
 
 json topic_data(const topic_config& topic) {
-  return {{"attributes", topic.attributes},
+  auto attributes = topic.attributes;
+  attributes.erase(inferred_scope_attribute); // the tool that made the topic has not set it
+  return {{"attributes", attributes},
           {"order", topic.order},
           {"perm", topic.perm},
           {"readQueueNums", topic.read_queues},

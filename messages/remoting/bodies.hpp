@@ -75,6 +75,8 @@ caf::expected<update_group> read_group(std::string_view body);
 /// Several at once.
 caf::expected<std::vector<update_group>> read_group_changes(std::string_view body);
 caf::expected<std::vector<update_topic>> read_topic_changes(std::string_view body);
+/// Reads "+message.type=FIFO,-other". Error: invalid_parameter.
+caf::expected<attribute_changes> read_attribute_changes(std::string_view text);
 
 std::string topic_body(const topic_config& topic);
 std::string all_topics_body(const std::vector<topic_config>& topics);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/rules/topic_attributes.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/dead_letter_questions.hpp"
@@ -70,9 +71,9 @@ void topic_alteration::apply_to(topic_config& topic) const {
   topic.perm = perm.value_or(topic.perm);
   topic.order = order.value_or(topic.order);
   if (type == message_type::any)
-    topic.attributes.erase(message_type_attribute);
+    merge_attributes(topic, {{message_type_attribute, std::nullopt}});
   else if (type)
-    topic.attributes[message_type_attribute] = name_of(*type);
+    merge_attributes(topic, {{message_type_attribute, std::string{name_of(*type)}}});
 }
 
 bool ensured_topic::is_complete() const {

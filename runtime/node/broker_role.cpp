@@ -103,7 +103,7 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
   facts.broker = config.broker_name;
   facts.broker_port = port;
   parse_ipv4(config.broker_ip1, facts.broker_address);
-  const auto clients = std::make_shared<gateway::client_directory>();
+  const auto clients = std::make_shared<gateway::client_registry>();
   const auto shown = std::make_shared<const std::string>(properties_of(settings_of(config)));
   return [=, &system, sessions = std::uint32_t{0}](const gateway::client_connection& client,
                                                    const gateway::client_place& place) mutable {

@@ -26,6 +26,7 @@ ALSO_ALLOWED = [
     (("actors/broker/", "actors/controller/", "actors/security/"), "actors/broker/store/store_directory.hpp"),
 ]
 SIMULATOR_USERS = ("runtime/testing/", "runtime/cli/")
+NOT_CODE = re.compile(r"""//[^\n]*|R"(\w*)\(.*?\)\1"|'\\?.'|"(?:[^"\\\n]|\\.)*" """.strip(), re.S)  # comments and literals
 
 SEVERITIES = ["debug", "info", "warn", "error"]
 EVENT_SECTIONS = {"Errors": "error", "Warnings": "warn", "Information": "info", "Details": "debug"}
@@ -47,7 +48,7 @@ def strip_comments(text):
 
 def long_functions(text):
     """Yields (first line, length) of bodies that open at the start of a line's declaration; braces are counted."""
-    lines = strip_comments(text).split("\n")
+    lines = NOT_CODE.sub(lambda m: "\n" * m.group().count("\n"), text).split("\n")
     start, depth = None, 0
     for number, line in enumerate(lines, 1):
         if start is None and re.match(r"^[A-Za-z_].*\)\s*(const|noexcept|override|->.*)*\s*\{$", line):
@@ -97,6 +98,10 @@ def faults_of(path):
             yield f"{path}: includes {include}: roles meet through messages/; a rule that several need goes to actors/rules/"
         if include.startswith("runtime/testing/") and layer == "runtime" and not path.startswith(SIMULATOR_USERS):
             yield f"{path}: includes {include}: only commands and tests may depend on the simulator"
+    if re.match(r"actors/gateway/[^/]+/", path) and re.search(r"parts->broker|\bunrestricted\(", code):
+        yield f"{path}: bypasses authorization: an adapter reaches the broker through broker_port, as the request's principal"
+    if re.fullmatch(r"actors/gateway/[^/]+", path) and "messages/remoting/" in code:
+        yield f"{path}: knows one protocol, but serves all: move that part into the protocol's folder"
     if re.fullmatch(r"(actors|runtime)/[^/]+", path):
         yield f"{path}: belongs to no subsystem: move it into a folder"
     if layer == "actors" and path not in PURE_EXCEPTIONS and not re.search(r"_actor\.(hpp|cpp)$", path):

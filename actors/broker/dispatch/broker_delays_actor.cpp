@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/delay_rules.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 
 namespace cafmq::front_door {
@@ -103,7 +104,7 @@ caf::result<message_recalled> take_recall(pointer self, const recall_message& wi
   const auto& broker = self->state;
   auto recall = [=, key = wish.unique_key](const found_messages& found) mutable {
     const auto now = self->state.parts.clock();
-    const auto waiting = find_waiting(found, key, now);
+    const auto waiting = find_waiting(found, key, now, wish.topic);
     if (!waiting) {
       promise.deliver(make_error(errc::message_not_found, "no message with the id " + key
                                                             + " waits for its delivery time here"));
@@ -119,13 +120,12 @@ caf::result<message_recalled> take_recall(pointer self, const recall_message& wi
     deliver_due due;
     due.batch.topic.value = timer_topic;
     due.batch.drafts = byte_block{recall_of(*waiting)};
-    self->request(caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
+    make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
       .then([=](const send_receipt&) mutable { promise.deliver(answer); },
             [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
   };
-  self
-    ->request(broker.parts.cold_reader, caf::infinite,
-              query_messages{{std::string{timer_topic}}, wish.unique_key, found_max})
+  make_request(self, broker.parts.cold_reader, caf::infinite,
+               query_messages{{std::string{timer_topic}}, wish.unique_key, found_max})
     .then(recall, [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
   return promise;
 }

@@ -9,6 +9,7 @@
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::front_door {
 
@@ -93,9 +94,8 @@ void save_topics_when_due(pointer self) {
   settle(self, save.outcomes);
   if (!save.table) return;
   auto before = journal.table().version();
-  self
-    ->request(broker.parts.metadata_store, caf::infinite,
-              save_topics{save.table->version(), save.table->all()})
+  make_request(self, broker.parts.metadata_store, caf::infinite,
+               save_topics{save.table->version(), save.table->all()})
     .then(
       [=, desk = broker.topics](const metadata_saved&) {
         if (self->state.topics == desk) end_save(self, before, {});
@@ -113,7 +113,7 @@ caf::result<topic_changed> change_topic(pointer self, const update_topic& reques
     else
       promise.deliver(outcome.topic.error());
   };
-  if (!submit_change(self, set_topic{request.config, request.must_be_new}, done))
+  if (!submit_change(self, set_topic{request.config, request.must_be_new, request.changes}, done))
     promise.deliver(busy_with_changes(self->state));
   return promise;
 }
@@ -261,7 +261,7 @@ caf::result<topic_deleted> remove_topic(pointer self, const delete_topic& reques
   auto remove = [=](const topic_journal::outcome& renewed) mutable {
     if (!renewed.topic) return fail(renewed.topic.error());
     end_queues(self, topic);
-    self->request(self->state.parts.commit_log, caf::infinite, remove_queues{topic})
+    make_request(self, self->state.parts.commit_log, caf::infinite, remove_queues{topic})
       .then(
         [=](const queues_removed&) mutable {
           forget_offsets_in(self, topic);

@@ -43,9 +43,10 @@ caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
 }
 
 std::optional<record_view> find_waiting(const found_messages& found, std::string_view unique_key,
-                                        wall_time_ms now) {
+                                        wall_time_ms now, const topic_name& topic) {
   std::optional<record_view> result;
   for_each_record(found.records.span(), [&](const record_view& record) {
+    if (!topic.value.empty() && own_topic_of(record.properties) != topic.value) return;
     const auto due = timer_code(record.properties);
     if (due > now && find_property(record.properties, property::unique_key) == unique_key
         && (!result || due > timer_code(result->properties)))

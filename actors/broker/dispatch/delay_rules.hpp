@@ -25,6 +25,6 @@ caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
 /// Of the messages with this unique key that wait for a time of their own, the one that is due
 /// last; nullopt: none waits. It points into `found`.
 std::optional<record_view> find_waiting(const found_messages& found, std::string_view unique_key,
-                                        wall_time_ms now);
+                                        wall_time_ms now, const topic_name& topic = {});
 
 } // namespace cafmq

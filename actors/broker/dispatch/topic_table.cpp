@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/topic_attributes.hpp"
 
 namespace cafmq {
 
@@ -104,6 +105,13 @@ std::vector<topic_config> topic_table::all() const {
 
 caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall_time_ms now) {
   auto wanted = change.config;
+  if (change.changes) {
+    if (const auto* before = find(wanted.topic))
+      wanted.attributes = before->attributes;
+    else
+      wanted.attributes = {{inferred_scope_attribute, "true"}};
+    merge_attributes(wanted, *change.changes);
+  }
   if (auto valid = check(wanted); !valid) return valid.error();
   if (is_system_topic(wanted.topic, config_)) return system_topic_error(wanted.topic);
   auto known = topics_.find(wanted.topic);

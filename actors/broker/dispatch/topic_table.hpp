@@ -19,6 +19,7 @@ inline constexpr std::int32_t topic_queues_max = 65'536;
 struct set_topic {
   topic_config config;
   bool must_be_new = false;
+  std::optional<attribute_changes> changes{}; ///< as in `update_topic`
 };
 /// Makes a topic that somebody sends to, unless it is there.
 struct auto_create_topic {

@@ -7,10 +7,10 @@
 #include <utility>
 #include <variant>
 
+#include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/rules/subscription_expression.hpp"
-#include "actors/security/access_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/record.hpp"
@@ -33,94 +33,36 @@ void refuse(session_pointer self, const answer_slip& to, const caf::error& why) 
   answer(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
 }
 
+void deliver(session_pointer self, const answer_slip& to, const remoting::answer& what,
+             std::string_view records) {
+  std::string buffer;
+  answer(self, to, what, for_delivery(records, buffer));
+}
+
+countdown answer_after(session_pointer self, const answer_slip& to, std::size_t count) {
+  return {count,
+          [=](const caf::error& why) { why ? refuse(self, to, why) : answer(self, to, {}); }};
+}
+
+void send_ticket::stored(const send_receipt& receipt, sent_messages sent) const {
+  answer(self, to, answer_of(receipt, std::move(sent), self->state.parts->facts));
+}
+
+void send_ticket::refused(const caf::error& why) const { refuse(self, to, why); }
+
 namespace {
 
 // -- messages ---------------------------------------------------------------------------------
 
-void store(session_pointer self, gathered_sends::run run);
-
-/// Where the broker refuses some messages for one of them, each goes by itself.
-void store_or_refuse(session_pointer self, const gathered_sends::run& run, const caf::error& why) {
-  if (run.members.size() > 1 && cafmq::code_of(why) == errc::message_illegal)
-    for (auto& one : run.split())
-      store(self, std::move(one));
-  else
-    for (const auto& one : run.members)
-      refuse(self, one.to, why);
-}
-
-void store(session_pointer self, gathered_sends::run run) {
-  run.batch.drafts = byte_block{std::move(run.drafts)};
-  const auto kept = std::make_shared<gathered_sends::run>(std::move(run));
-  self->request(self->state.parts->broker, caf::infinite, kept->batch)
-    .then(
-      [=](const send_receipt& receipt) {
-        kept->share(receipt, [&](gathered_sends::member& one, const send_receipt& own) {
-          answer(self, one.to, answer_of(own, std::move(one.sent), self->state.parts->facts));
-        });
-      },
-      [=](const caf::error& why) { store_or_refuse(self, *kept, why); });
-}
-
-void store_gathered(session_pointer self) {
-  for (auto& run : self->state.sends.take())
-    store(self, std::move(run));
-}
-
-/// A message that a consumer could not give back.
-void take_returned(session_pointer self, translated_send from, const answer_slip& to) {
-  auto& letter = std::get<return_messages>(from.letter);
-  letter.records = byte_block{std::move(from.drafts)};
-  ask_broker<send_receipt>(self, to, std::move(letter),
-                           [=, sent = std::move(from.sent)](const send_receipt& receipt) {
-                             answer(self, to, answer_of(receipt, sent, self->state.parts->facts));
-                           });
-}
-
-/// The client leaves the choice of a queue to the broker.
-void choose_and_store(session_pointer self, translated_send from, const answer_slip& to) {
-  get_topic_configs query{std::get<send_batch>(from.letter).topic};
-  ask_broker<topic_configs>(
-    self, to, std::move(query), [=, from = std::move(from)](const topic_configs& known) mutable {
-      const auto queues = std::max(known.topics.front().write_queues, 1);
-      const auto chosen = self->state.next_queue++ % static_cast<std::uint32_t>(queues);
-      auto& batch = std::get<send_batch>(from.letter);
-      batch.queue.value = from.sent.queue.value = static_cast<std::int32_t>(chosen);
-      self->state.sends.add(std::move(batch), std::move(from.drafts), std::move(from.sent), to);
-      store_gathered(self);
-    });
-}
-
-void take_send(session_pointer self, const command& request, const answer_slip& to) {
+void take_send(session_pointer self, const command& request, const request_context& to) {
   auto& parts = self->state.parts;
   auto read = read_send(request, parts->facts, parts->keys, parts->clock());
   if (!read) return refuse(self, to, read.error());
-  if (!read->is_plain) store_gathered(self); // these have come before
-  auto* batch = std::get_if<send_batch>(&read->letter);
-  if (batch == nullptr) return take_returned(self, std::move(*read), to);
-  if (read->sent.queue.value < 0) return choose_and_store(self, std::move(*read), to);
-  self->state.sends.add(std::move(*batch), std::move(read->drafts), std::move(read->sent), to);
-  if (!read->is_plain) store_gathered(self);
-}
-
-std::string user_of(const command& request) {
-  const auto* name = request.find(remoting::access_key_field);
-  return name == nullptr ? std::string{} : std::string{*name};
-}
-
-/// False: the client is told that it may not read this message.
-bool may_read(session_pointer self, const std::string& user, const found_messages& found,
-              const answer_slip& to) {
-  const auto& parts = *self->state.parts;
-  if (!parts.access) return true;
-  const auto refused = check_reading(*parts.access->desk->rules(), user, parts.facts.client_address,
-                                     check_record(found.records.span()).record.topic);
-  if (refused) refuse(self, to, refused);
-  return !refused;
+  self->state.sends.submit(to.who, std::move(*read), {self, to});
 }
 
 /// A consumer has failed with a message, and names it by its place in the log.
-void take_back(session_pointer self, const command& request, const answer_slip& to) {
+void take_back(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   return_messages letter;
   letter.group.value = fields.text("group");
@@ -128,45 +70,37 @@ void take_back(session_pointer self, const command& request, const answer_slip& 
   letter.retries_max = static_cast<std::int32_t>(fields.number_or("maxReconsumeTimes", -1));
   const log_position position{fields.number("offset")};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  ask_broker<found_messages>(
-    self, to, view_message{position},
-    [=, user = user_of(request)](const found_messages& found) mutable {
-      if (!may_read(self, user, found, to)) return;
-      letter.records = found.records;
-      letter.failures = check_record(found.records.span()).record.reconsume_times + 1;
-      ask_broker<send_receipt>(self, to, std::move(letter),
-                               [=](const send_receipt&) { answer(self, to, {}); });
-    });
+  self->state.broker.send_back(
+    to.who, std::move(letter), position, [=](const send_receipt&) { answer(self, to, {}); },
+    refusal{self, to});
 }
 
 /// A message that waits for its time does not come.
-void take_recall(session_pointer self, const command& request, const answer_slip& to) {
+void take_recall(session_pointer self, const command& request, const request_context& to) {
   auto letter = read_recall(request, self->state.parts->facts);
   if (!letter)
     return answer(self, to, {response_code::illegal_operation, sentence(letter.error())});
+  if (!is_permitted(self, to, *letter)) return;
   const auto key = letter->unique_key;
-  self->request(self->state.parts->broker, caf::infinite, std::move(*letter))
-    .then(
-      [=](const message_recalled&) {
-        answer(self, to, {{}, {}, {{"msgId", key}}});
-      },
-      [=](const caf::error& why) {
-        answer(self, to, {response_code::illegal_operation, sentence(why)});
-      });
+  self->state.broker.request(
+    to.who, std::move(*letter),
+    [=](const message_recalled&) {
+      answer(self, to, {{}, {}, {{"msgId", key}}});
+    },
+    [=](const caf::error& why) {
+      answer(self, to, {response_code::illegal_operation, sentence(why)});
+    });
 }
 
-void take_view(session_pointer self, const command& request, const answer_slip& to) {
+void take_view(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   const log_position position{fields.number("offset")};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  ask_broker<found_messages>(self, to, view_message{position},
-                             [=, user = user_of(request)](const found_messages& found) {
-                               if (may_read(self, user, found, to))
-                                 answer(self, to, {}, found.records.view());
-                             });
+  ask_broker(self, to, view_message{position},
+             [=](const found_messages& found) { deliver(self, to, {}, found.records.view()); });
 }
 
-void take_query(session_pointer self, const command& request, const answer_slip& to) {
+void take_query(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   query_messages query;
   query.topic.value = fields.text("topic");
@@ -177,7 +111,7 @@ void take_query(session_pointer self, const command& request, const answer_slip&
   if (fields.problem()) return refuse(self, to, fields.problem());
   if (query.topic.value.empty()) // it would search topics that this user may not read
     return refuse(self, to, make_error(errc::topic_not_exist, "a key query needs a topic"));
-  ask_broker<found_messages>(self, to, std::move(query), [=](const found_messages& found) {
+  ask_broker(self, to, std::move(query), [=](const found_messages& found) {
     remoting::answer result{response_code::success, {}, {}};
     const auto now = std::to_string(self->state.parts->clock());
     result.fields = {{"indexLastUpdateTimestamp", now}, {"indexLastUpdatePhyoffset", "0"}};
@@ -185,18 +119,18 @@ void take_query(session_pointer self, const command& request, const answer_slip&
       result.code = response_code::query_not_found;
       result.remark = "no message has this key in this time";
     }
-    answer(self, to, result, found.records.view());
+    deliver(self, to, result, found.records.view());
   });
 }
 
 // -- queues -----------------------------------------------------------------------------------
 
-void take_bounds(session_pointer self, const command& request, const answer_slip& to) {
+void take_bounds(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   get_queue_bounds query{{std::string{fields.text("topic")}}, {fields.small_number("queueId")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
   const auto code = static_cast<request_code>(request.code);
-  ask_broker<queue_bounds>(self, to, std::move(query), [=](const queue_bounds& bounds) {
+  ask_broker(self, to, std::move(query), [=](const queue_bounds& bounds) {
     if (code == request_code::get_earliest_message_time) {
       const auto time = bounds.min_timestamp == 0 ? -1 : bounds.min_timestamp;
       return answer(self, to, {response_code::success, {}, {{"timestamp", std::to_string(time)}}});
@@ -206,7 +140,7 @@ void take_bounds(session_pointer self, const command& request, const answer_slip
   });
 }
 
-void take_search(session_pointer self, const command& request, const answer_slip& to) {
+void take_search(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   search_offset query;
   query.topic.value = fields.text("topic");
@@ -214,13 +148,13 @@ void take_search(session_pointer self, const command& request, const answer_slip
   query.timestamp = fields.number("timestamp");
   if (fields.text_or("boundaryType", {}) == "upper") query.boundary = time_boundary::upper;
   if (fields.problem()) return refuse(self, to, fields.problem());
-  ask_broker<found_offset>(self, to, std::move(query), [=](const found_offset& found) {
+  ask_broker(self, to, std::move(query), [=](const found_offset& found) {
     answer(self, to,
            {response_code::success, {}, {{"offset", std::to_string(found.offset.value)}}});
   });
 }
 
-void check_filter(session_pointer self, const command& request, const answer_slip& to) {
+void check_filter(session_pointer self, const command& request, const request_context& to) {
   const auto wanted = remoting::read_filter_check(request.body);
   if (!wanted) return refuse(self, to, wanted.error());
   const auto parsed = subscription_expression::parse(wanted->expression, wanted->type);
@@ -231,26 +165,22 @@ void check_filter(session_pointer self, const command& request, const answer_sli
 // -- frames -----------------------------------------------------------------------------------
 
 /// Users and what they may do. Only who may do everything gets so far.
-void pass_to_keeper(session_pointer self, const command& request, const answer_slip& to) {
-  const auto& access = self->state.parts->access;
-  if (!access)
+void pass_to_keeper(session_pointer self, const command& request, const request_context& to) {
+  if (!self->state.parts->access)
     return answer(self, to,
                   {response_code::request_code_not_supported,
                    "this broker has no users; they need broker.aclEnable"});
-  self->request(access->handle, caf::infinite, access_request_of(request))
-    .then(
-      [=](const access_answer& done) {
-        answer(self, to, {static_cast<response_code>(done.code), done.remark}, done.body);
-      },
-      [=](const caf::error& why) { refuse(self, to, why); });
+  ask_broker(self, to, access_request_of(request), [=](const access_answer& done) {
+    answer(self, to, {static_cast<response_code>(done.code), done.remark}, done.body);
+  });
 }
 
 /// The store cleans up by itself.
-void find_nothing_to_clean(session_pointer self, const command&, const answer_slip& to) {
-  answer(self, to, {});
+void find_nothing_to_clean(session_pointer self, const command&, const request_context& to) {
+  if (is_permitted(self, to, administer_broker{})) answer(self, to, {});
 }
 
-void refuse_settings(session_pointer self, const command&, const answer_slip& to) {
+void refuse_settings(session_pointer self, const command&, const request_context& to) {
   answer(self, to,
          {response_code::request_code_not_supported,
           "change the configuration in its file, and start the broker again"});
@@ -258,7 +188,7 @@ void refuse_settings(session_pointer self, const command&, const answer_slip& to
 
 struct handler {
   request_code code;
-  void (*serve)(session_pointer, const command&, const answer_slip&);
+  void (*serve)(session_pointer, const command&, const request_context&);
 };
 
 /// Ascending.
@@ -337,12 +267,18 @@ constexpr handler handlers[] = {
   {request_code::batch_ack_message, take_batch_ack},
 };
 
-void serve(session_pointer self, const command& request, const answer_slip& to) {
+credentials credentials_of(const command& request, const session_facts& facts) {
+  const auto* user = request.find(remoting::access_key_field);
+  return {
+    user == nullptr ? std::string_view{} : *user, facts.client_address,
+    [&request](std::string_view secret) { return remoting::is_signed_with(request, secret); }};
+}
+
+void serve(session_pointer self, const command& request, const answer_slip& slip) {
   const auto& parts = *self->state.parts;
-  if (parts.access)
-    if (const auto refused =
-          check_access(*parts.access->desk->rules(), request, parts.facts.client_address))
-      return refuse(self, to, refused);
+  auto who = authenticate(parts.access, [&] { return credentials_of(request, parts.facts); });
+  if (!who) return refuse(self, slip, who.error());
+  const request_context to{slip, std::move(*who)};
   const auto code = static_cast<request_code>(request.code);
   const auto* found = std::ranges::lower_bound(handlers, code, {}, &handler::code);
   if (found != std::end(handlers) && found->code == code) return found->serve(self, request, to);
@@ -359,7 +295,7 @@ void take_input(session_pointer self, const client_input& input) {
       answer(self, to, {});
     },
     [=](const command& request, const answer_slip& to) { serve(self, request, to); });
-  store_gathered(self);
+  self->state.sends.flush();
   if (!is_readable) self->quit();
 }
 
@@ -367,10 +303,11 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
                                                    broker_session_parts parts) {
   make_safe(self);
   self->set_down_handler([=](const caf::down_msg&) {
-    leave_directory(self);
+    self->state.parts->clients->leave(self->state.client, self->address());
     self->quit();
   });
   self->monitor(parts.client);
+  self->state.broker = {self, std::exchange(parts.broker, nullptr), parts.facts};
   self->state.parts.emplace(std::move(parts));
   return {
     [=](const client_input& input) { take_input(self, input); },

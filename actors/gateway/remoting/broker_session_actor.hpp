@@ -1,30 +1,17 @@
 #pragma once
 
-#include <caf/actor_addr.hpp>
 #include <caf/actor_system.hpp>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
+#include "actors/gateway/client_registry.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/send_translation.hpp"
 #include "actors/security/access_keeper_actor.hpp"
 #include "actors/support/ports.hpp"
 
 namespace cafmq::gateway {
-
-/// Where the clients of a broker are: tools ask them through it. Used in the sockets' thread alone.
-struct client_directory {
-  struct entry {
-    caf::actor_addr session;
-    std::string address;
-    std::set<group_name> producers;
-    std::int32_t version = 0; ///< of RocketMQ, that it speaks
-  };
-  std::map<client_id, entry> clients;
-};
 
 struct broker_session_parts {
   client_connection client;
@@ -33,7 +20,7 @@ struct broker_session_parts {
   wall_clock clock;
   unique_key_source keys;                        ///< for messages without a key of their own
   std::shared_ptr<const std::string> settings{}; ///< for tools: lines of key=value
-  std::shared_ptr<client_directory> clients = std::make_shared<client_directory>();
+  std::shared_ptr<client_registry> clients = std::make_shared<client_registry>();
   std::optional<access_keeper> access{}; ///< nothing: everybody may do everything
   caf::execution_unit* home = nullptr;
 };

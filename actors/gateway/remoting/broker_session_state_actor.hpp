@@ -12,10 +12,12 @@
 #include "actors/gateway/client_queues.hpp"
 #include "actors/gateway/read_ahead.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
-#include "actors/gateway/remoting/gathered_sends.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
+#include "actors/gateway/send_pipeline_actor.hpp"
+#include "actors/support/countdown.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/consuming.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
@@ -52,14 +54,14 @@ struct client_reply {
 
 } // namespace cafmq::gateway
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::send_output)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::end_pull)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::forget_ahead)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::ask_for_pulls)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::leave_unused)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::end_question)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::client_question)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::client_reply)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::send_output)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::end_pull)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::forget_ahead)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::ask_for_pulls)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::leave_unused)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::end_question)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_question)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_reply)
 
 namespace cafmq::gateway {
 
@@ -72,6 +74,26 @@ using broker_session_inbox =
 
 /// The group's actor, as a member addresses it that chooses its queues.
 using choosing_group = typed_handle<queue_claimed(claim_queue), chosen_queues(choose_queues)>;
+
+using remoting::answer_slip;
+using remoting::command;
+
+struct broker_session_state;
+using session_pointer = broker_session_inbox::stateful_pointer<broker_session_state>;
+
+/// Where the response to a request goes, and who sent it.
+struct request_context : answer_slip {
+  principal who;
+};
+
+/// Responds to a send.
+struct send_ticket {
+  session_pointer self;
+  answer_slip to;
+
+  void stored(const send_receipt& receipt, sent_messages sent) const;
+  void refused(const caf::error& why) const;
+};
 
 /// The inside of a session. broker_session_actor.cpp has frames and messages,
 /// session_pulls_actor.cpp pulls and the queues that they come from, session_pops_actor.cpp
@@ -86,9 +108,11 @@ struct broker_session_state {
     bool has_retry_topic = false;                 ///< it was asked for
   };
 
-  std::optional<broker_session_parts> parts;
+  std::optional<broker_session_parts> parts; ///< without its broker, which is behind the port
+  broker_port broker;
   session_output output;
   client_id client; ///< as the last heartbeat says
+  principal user;   ///< of the last heartbeat
   std::map<group_name, consumer> consumers;
   std::set<group_name> producers;
   /// Pulls that wait for messages, by the client's number.
@@ -104,30 +128,47 @@ struct broker_session_state {
   client_queues queues;
   read_ahead ahead;
   bool is_forgetting = false; ///< `forget_ahead` is under way
-  gathered_sends sends;
-  std::uint32_t next_queue = 0; ///< for messages that may go anywhere
+  send_pipeline<send_ticket> sends{broker};
   /// What the client was asked, by our numbers.
   std::map<std::int32_t, caf::typed_response_promise<client_reply>> asked;
 };
 
-using session_pointer = broker_session_inbox::stateful_pointer<broker_session_state>;
-
-void answer(session_pointer self, const remoting::answer_slip& to, const remoting::answer& what,
+void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
             std::string_view body = {});
-void refuse(session_pointer self, const remoting::answer_slip& to, const caf::error& why);
+void refuse(session_pointer self, const answer_slip& to, const caf::error& why);
+
+/// A response whose body is stored records.
+void deliver(session_pointer self, const answer_slip& to, const remoting::answer& what,
+             std::string_view records);
+
+/// Passes an error on to the client.
+struct refusal {
+  session_pointer self;
+  answer_slip to;
+
+  void operator()(const caf::error& why) const { refuse(self, to, why); }
+};
+
+/// Responds with success when all of `count` requests have succeeded, else with the first error.
+countdown answer_after(session_pointer self, const answer_slip& to, std::size_t count);
 
 /// Asks the broker, and gives its reply to `go_on`; an error goes to the client.
-template <class Reply, class Request, class GoOn>
-void ask_broker(session_pointer self, const remoting::answer_slip& to, Request&& request,
-                GoOn go_on) {
-  self->request(self->state.parts->broker, caf::infinite, std::forward<Request>(request))
-    .then([=](const Reply& reply) mutable { go_on(reply); },
-          [=](const caf::error& why) { refuse(self, to, why); });
+template <class Request, class GoOn>
+void ask_broker(session_pointer self, const request_context& to, Request request, GoOn go_on) {
+  self->state.broker.request(to.who, std::move(request), std::move(go_on), refusal{self, to});
+}
+
+/// False: the client is told that it lacks a permission.
+template <class Operation>
+[[nodiscard]] bool is_permitted(session_pointer self, const request_context& to,
+                                const Operation& operation) {
+  const auto why = self->state.broker.authorize(to.who, operation);
+  if (why) refuse(self, to, why);
+  return !why;
 }
 
 // Pulls, and the queues that they come from.
-void take_pull(session_pointer self, const remoting::command& request,
-               const remoting::answer_slip& to);
+void take_pull(session_pointer self, const remoting::command& request, const request_context& to);
 /// The group has other members than before.
 void choose_anew(session_pointer self, const group_name& group);
 /// Answers a pull that is held, as if nothing new had come.
@@ -136,64 +177,60 @@ void end_all_held(session_pointer self, const group_name& group);
 void forget_old_messages(session_pointer self);
 void leave_unused_queues(session_pointer self, const group_name& group);
 
-using remoting::answer_slip;
-using remoting::command;
-
 // Clients that pop.
-void take_pop(session_pointer self, const command& request, const answer_slip& to);
-void take_ack(session_pointer self, const command& request, const answer_slip& to);
-void take_batch_ack(session_pointer self, const command& request, const answer_slip& to);
-void choose_for_client(session_pointer self, const command& request, const answer_slip& to);
-void set_request_mode(session_pointer self, const command& request, const answer_slip& to);
+void take_pop(session_pointer self, const command& request, const request_context& to);
+void take_ack(session_pointer self, const command& request, const request_context& to);
+void take_batch_ack(session_pointer self, const command& request, const request_context& to);
+void choose_for_client(session_pointer self, const command& request, const request_context& to);
+void set_request_mode(session_pointer self, const command& request, const request_context& to);
 
 // What members of groups ask for.
-void take_heartbeat(session_pointer self, const command& request, const answer_slip& to);
-void take_farewell(session_pointer self, const command& request, const answer_slip& to);
-void list_members(session_pointer self, const command& request, const answer_slip& to);
-void find_committed(session_pointer self, const command& request, const answer_slip& to);
-void take_commit(session_pointer self, const command& request, const answer_slip& to);
-void take_locks(session_pointer self, const command& request, const answer_slip& to);
-void take_unlocks(session_pointer self, const command& request, const answer_slip& to);
+void take_heartbeat(session_pointer self, const command& request, const request_context& to);
+void take_farewell(session_pointer self, const command& request, const request_context& to);
+void list_members(session_pointer self, const command& request, const request_context& to);
+void find_committed(session_pointer self, const command& request, const request_context& to);
+void take_commit(session_pointer self, const command& request, const request_context& to);
+void take_locks(session_pointer self, const command& request, const request_context& to);
+void take_unlocks(session_pointer self, const command& request, const request_context& to);
 /// An operator has moved the group: clients hear it with the answers to their pulls.
 void take_move(session_pointer self, const group_moved& news);
 /// A consumer has answered a request of the client.
 void pass_reply(session_pointer self, const take_reply& reply);
-void take_decision(session_pointer self, const command& request, const answer_slip& to);
+void take_decision(session_pointer self, const command& request, const request_context& to);
 // What tools change.
-void change_topic(session_pointer self, const command& request, const answer_slip& to);
-void change_topics(session_pointer self, const command& request, const answer_slip& to);
-void remove_topic(session_pointer self, const command& request, const answer_slip& to);
-void move_group(session_pointer self, const command& request, const answer_slip& to);
-void change_group(session_pointer self, const command& request, const answer_slip& to);
-void change_groups(session_pointer self, const command& request, const answer_slip& to);
-void remove_group(session_pointer self, const command& request, const answer_slip& to);
-void copy_offsets(session_pointer self, const command& request, const answer_slip& to);
+void change_topic(session_pointer self, const command& request, const request_context& to);
+void change_topics(session_pointer self, const command& request, const request_context& to);
+void remove_topic(session_pointer self, const command& request, const request_context& to);
+void move_group(session_pointer self, const command& request, const request_context& to);
+void change_group(session_pointer self, const command& request, const request_context& to);
+void change_groups(session_pointer self, const command& request, const request_context& to);
+void remove_group(session_pointer self, const command& request, const request_context& to);
+void copy_offsets(session_pointer self, const command& request, const request_context& to);
 
 // What they look at.
-void show_topic(session_pointer self, const command& request, const answer_slip& to);
-void show_all_topics(session_pointer self, const command& request, const answer_slip& to);
-void show_system_topics(session_pointer self, const command& request, const answer_slip& to);
-void show_stats(session_pointer self, const command& request, const answer_slip& to);
-void show_broker(session_pointer self, const command& request, const answer_slip& to);
-void show_settings(session_pointer self, const command& request, const answer_slip& to);
-void show_group(session_pointer self, const command& request, const answer_slip& to);
-void show_all_groups(session_pointer self, const command& request, const answer_slip& to);
-void show_groups_of_topic(session_pointer self, const command& request, const answer_slip& to);
-void show_topics_of_group(session_pointer self, const command& request, const answer_slip& to);
-void show_subscription(session_pointer self, const command& request, const answer_slip& to);
-void show_time_span(session_pointer self, const command& request, const answer_slip& to);
-void show_progress(session_pointer self, const command& request, const answer_slip& to);
-void show_all_progress(session_pointer self, const command& request, const answer_slip& to);
-void show_counts(session_pointer self, const command& request, const answer_slip& to);
-void show_members(session_pointer self, const command& request, const answer_slip& to);
+void show_topic(session_pointer self, const command& request, const request_context& to);
+void show_all_topics(session_pointer self, const command& request, const request_context& to);
+void show_system_topics(session_pointer self, const command& request, const request_context& to);
+void show_stats(session_pointer self, const command& request, const request_context& to);
+void show_broker(session_pointer self, const command& request, const request_context& to);
+void show_settings(session_pointer self, const command& request, const request_context& to);
+void show_group(session_pointer self, const command& request, const request_context& to);
+void show_all_groups(session_pointer self, const command& request, const request_context& to);
+void show_groups_of_topic(session_pointer self, const command& request, const request_context& to);
+void show_topics_of_group(session_pointer self, const command& request, const request_context& to);
+void show_subscription(session_pointer self, const command& request, const request_context& to);
+void show_time_span(session_pointer self, const command& request, const request_context& to);
+void show_progress(session_pointer self, const command& request, const request_context& to);
+void show_all_progress(session_pointer self, const command& request, const request_context& to);
+void show_counts(session_pointer self, const command& request, const request_context& to);
+void show_members(session_pointer self, const command& request, const request_context& to);
 
 // What they ask other clients.
-void ask_other_client(session_pointer self, const command& request, const answer_slip& to);
-void show_producers(session_pointer self, const command& request, const answer_slip& to);
-void show_all_producers(session_pointer self, const command& request, const answer_slip& to);
+void ask_other_client(session_pointer self, const command& request, const request_context& to);
+void show_producers(session_pointer self, const command& request, const request_context& to);
+void show_all_producers(session_pointer self, const command& request, const request_context& to);
 /// Tools find the client by its name, until it has another one.
 void enter_directory(session_pointer self, std::int32_t version);
-void leave_directory(session_pointer self);
 caf::result<client_reply> ask_client(session_pointer self, const client_question& question);
 /// The client has answered something.
 void take_client_reply(session_pointer self, const command& reply);

@@ -1,12 +1,12 @@
 #pragma once
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <vector>
 
 #include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
 
 namespace cafmq::gateway {
 
@@ -43,5 +43,5 @@ using session_maker = std::function<client_session(const client_connection&, con
 
 } // namespace cafmq::gateway
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::client_input)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::client_output)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_input)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_output)

@@ -8,7 +8,9 @@
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
@@ -21,7 +23,7 @@ struct send_routes {};
 
 } // namespace cafmq::gateway
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::gateway::send_routes)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::send_routes)
 
 namespace cafmq::gateway {
 
@@ -50,7 +52,7 @@ void reply(pointer self, const answer_slip& to, const remoting::answer& what,
 /// Asks the name server; `body_of` writes its reply.
 template <class Reply, class Request, class BodyOf>
 void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
-  self->request(self->state.parts.name_server, caf::infinite, std::move(request))
+  make_request(self, self->state.parts.name_server, caf::infinite, std::move(request))
     .then([=](const Reply& found) { reply(self, to, {}, body_of(found)); },
           [=](const caf::error& why) {
             reply(self, to, {remoting::code_of(code_of(why)), sentence(why)});
@@ -60,7 +62,7 @@ void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
 /// The retry topic of a group is made when its first member comes, which asks for the route before
 /// that. An answer that there is none would hold up what it fails with for half a minute.
 void find_route(pointer self, const answer_slip& to, const get_topic_route& query) {
-  self->request(self->state.parts.name_server, caf::infinite, query)
+  make_request(self, self->state.parts.name_server, caf::infinite, query)
     .then([=](const topic_route& found) { reply(self, to, {}, remoting::route_body(found)); },
           [=](const caf::error& why) {
             if (cafmq::code_of(why) == errc::topic_not_exist && is_retry_topic(query.topic))
@@ -81,13 +83,16 @@ void change_writers(pointer self, const command& request, const answer_slip& to,
   admit_writers wish{{std::string{fields.text("brokerName")}}, may_write};
   if (fields.problem())
     return reply(self, to, {response_code::system_error, sentence(fields.problem())});
-  self
-    ->request(caf::actor_cast<name_server_desk>(self->state.parts.name_server), caf::infinite,
-              std::move(wish))
-    .then([=](const writers_admitted& done) {
-      const auto* const name = may_write ? "addTopicCount" : "wipeTopicCount";
-      reply(self, to, {{}, {}, {{name, std::to_string(done.topics)}}});
-    });
+  make_request(self, caf::actor_cast<name_server_desk>(self->state.parts.name_server),
+               caf::infinite, std::move(wish))
+    .then(
+      [=](const writers_admitted& done) {
+        const auto* const name = may_write ? "addTopicCount" : "wipeTopicCount";
+        reply(self, to, {{}, {}, {{name, std::to_string(done.topics)}}});
+      },
+      [=](const caf::error& why) {
+        reply(self, to, {remoting::code_of(code_of(why)), sentence(why)});
+      });
 }
 
 void serve(pointer self, const command& request, const answer_slip& to) {

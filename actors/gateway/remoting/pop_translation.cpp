@@ -1,17 +1,15 @@
 #include "actors/gateway/remoting/pop_translation.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <utility>
 
+#include "actors/gateway/broker_properties.hpp"
+#include "actors/gateway/receipt_handle.hpp"
 #include "actors/rules/subscription_expression.hpp"
-#include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/short_epoch.hpp"
 
 namespace cafmq::gateway {
 
@@ -19,93 +17,25 @@ namespace {
 
 using remoting::response_code;
 
-constexpr std::string_view handle_property = "POP_CK";
 constexpr std::string_view own_topic = "0"; ///< and not a retry topic
 constexpr std::int32_t pop_max = 32;
 constexpr std::chrono::milliseconds longest_pop{30'000};
 
-// The number in the place of the revive queue.
-constexpr int delivery_bits = 31 - short_epoch_bits;
-constexpr std::int32_t delivery_mask = (1 << delivery_bits) - 1;
-
-/// Of an epoch, or of its short form.
-std::int32_t delivery_number(std::int64_t log_epoch, std::int32_t delivery) {
-  const auto epoch = log_epoch < 0 ? log_epoch : short_epoch(log_epoch);
-  return static_cast<std::int32_t>((-1 - epoch) << delivery_bits)
-         | std::min(delivery, delivery_mask);
-}
-
-/// Where and when an answer gives messages out.
-struct giving {
-  const popped_messages& popped;
-  const session_facts& facts;
-  std::chrono::milliseconds invisible;
-  wall_time_ms time = 0;
-};
-
-/// It begins an answer of its own: clients gather acknowledgements by that, and take the number of
-/// the first for all of them.
-std::string handle_of(const giving& at, queue_offset offset, std::int32_t delivery) {
-  const auto& queue = at.popped.queue.id;
-  std::string result;
-  for (const auto& word :
-       {std::to_string(offset.value), std::to_string(at.time), std::to_string(at.invisible.count()),
-        std::to_string(delivery_number(at.popped.history.log_epoch, delivery)),
-        std::string{own_topic}, at.facts.broker, std::to_string(queue.value),
-        std::to_string(offset.value)})
-    result += (result.empty() ? "" : " ") + word;
-  return result;
-}
-
 /// A client makes the handles itself, as the header of the answer says, which is one for all. So a
 /// message that comes again has its own, and says how often it came.
-void append_again(std::string& out, const giving& at, record_view record, std::int32_t delivery) {
+void append_again(std::string& out, record_view record, std::int32_t delivery,
+                  const receipt_handle& handle, const session_facts& facts) {
   auto properties = properties_without(
-    record.properties, [](std::string_view name) { return name == handle_property; });
-  append_property(properties, handle_property, handle_of(at, record.offset, delivery));
+    record.properties, [](std::string_view name) { return name == receipt_property; });
+  append_property(properties, receipt_property, encode_handle(handle));
   record.reconsume_times += delivery - 1;
-  std::vector<std::uint8_t> copy;
-  encode_copy(copy, record, record.topic, properties);
-  const auto is_ipv4 = record.store_host.address.size() == 4;
-  stamp_record(copy, {record.queue, record.offset, record.position, record.store_timestamp,
-                      is_ipv4 ? load_big_endian<std::uint32_t>(record.store_host.address.data())
-                              : at.facts.broker_address,
-                      record.store_host.port});
-  out.append(reinterpret_cast<const char*>(copy.data()), copy.size());
+  append_with_properties(out, record, properties, facts);
 }
 
-/// The words of a handle that count.
-struct read_handle {
-  wall_time_ms time = 0;
-  std::int32_t number = 0;
-};
-
-template <class T>
-bool read_word(std::string_view& text, T& value) {
-  const auto word = text.substr(0, text.find(' '));
-  text.remove_prefix(std::min(word.size() + 1, text.size()));
-  const auto* const end = word.data() + word.size();
-  const auto [stop, failure] = std::from_chars(word.data(), end, value);
-  return failure == std::errc{} && stop == end;
-}
-
-caf::expected<read_handle> parse_handle(std::string_view text) {
-  read_handle result;
-  std::int64_t start = 0, invisible = 0;
-  if (auto rest = text; read_word(rest, start) && read_word(rest, result.time)
-                        && read_word(rest, invisible) && read_word(rest, result.number))
-    return result;
-  return make_error(errc::system_error,
-                    "\"" + std::string{text} + "\" is no handle of a message (extraInfo)");
-}
-
-/// The group knows since when members pop: what was given out before that is void.
-pop_receipt receipt_of(local_queue queue, queue_offset offset, const read_handle& handle) {
-  return {std::move(queue),
-          {0, -1 - (handle.number >> delivery_bits)},
-          handle.time,
-          offset,
-          handle.number & delivery_mask};
+remoting::command_fields fields_of(const receipt_handle& handle) {
+  return {{"popTime", std::to_string(handle.time)},
+          {"invisibleTime", std::to_string(handle.invisible.count())},
+          {"reviveQid", std::to_string(handle.revive_queue)}};
 }
 
 } // namespace
@@ -148,7 +78,10 @@ caf::expected<pop_messages> read_pop(const remoting::command& request) {
 popped_answer answer_of(const popped_messages& popped, std::chrono::milliseconds invisible,
                         const session_facts& facts, wall_time_ms now) {
   popped_answer result;
-  const giving at{popped, facts, invisible, std::max(now, popped.since)};
+  const auto handle_at = [&](queue_offset offset, std::int32_t delivery) {
+    return handle_of({popped.queue, popped.history, popped.since, offset, delivery}, invisible,
+                     facts.broker, now);
+  };
   queue_offset start = no_offset; // of those that come for the first time
   std::string offsets;
   std::size_t next = 0;
@@ -157,7 +90,7 @@ popped_answer answer_of(const popped_messages& popped, std::chrono::milliseconds
     offsets += (offsets.empty() ? "" : ",") + std::to_string(record.offset.value);
     const auto size = static_cast<std::size_t>(record.size);
     if (const auto delivery = popped.deliveries.at(next++); delivery > 1) {
-      append_again(result.records, at, record, delivery);
+      append_again(result.records, record, delivery, handle_at(record.offset, delivery), facts);
     } else {
       if (start == no_offset) start = record.offset;
       result.records += rest.substr(0, size);
@@ -165,10 +98,8 @@ popped_answer answer_of(const popped_messages& popped, std::chrono::milliseconds
     rest.remove_prefix(size);
   });
   auto& [code, remark, fields] = result.header;
-  fields = {{"popTime", std::to_string(at.time)},
-            {"invisibleTime", std::to_string(invisible.count())},
-            {"reviveQid", std::to_string(delivery_number(popped.history.log_epoch, 1))},
-            {"restNum", "0"}};
+  fields = fields_of(handle_at(start, 1));
+  fields.emplace_back("restNum", "0");
   if (popped.count == 0) {
     code = response_code::polling_timeout;
     remark = "NO_MESSAGE_IN_QUEUE";
@@ -188,7 +119,7 @@ caf::expected<settle_popped> read_settling(const remoting::command& request) {
   result.group.value = fields.text("consumerGroup");
   const local_queue queue{{std::string{fields.text("topic")}}, {fields.small_number("queueId")}};
   const queue_offset offset{fields.number("offset")};
-  const auto handle = parse_handle(fields.text("extraInfo"));
+  auto handle = decode_handle(fields.text("extraInfo"));
   if (static_cast<remoting::request_code>(request.code)
       == remoting::request_code::change_invisible_time) {
     result.outcome = pop_outcome::again;
@@ -196,7 +127,9 @@ caf::expected<settle_popped> read_settling(const remoting::command& request) {
   }
   if (fields.problem()) return fields.problem();
   if (!handle) return handle.error();
-  result.receipts.push_back(receipt_of(queue, offset, *handle));
+  handle->queue = queue.id;
+  handle->offset = offset;
+  result.receipts.push_back(receipt_of(queue.topic, *handle));
   return result;
 }
 
@@ -208,20 +141,15 @@ caf::expected<std::vector<settle_popped>> read_settlings(std::string_view body) 
     settle_popped letter;
     letter.group = one.group;
     for (const auto offset : one.offsets)
-      letter.receipts.push_back(receipt_of(one.queue, offset, {one.time, one.revive_queue}));
+      letter.receipts.push_back(
+        receipt_of(one.queue.topic, {one.time, {}, one.revive_queue, {}, one.queue.id, offset}));
     if (!letter.receipts.empty()) result.push_back(std::move(letter));
   }
   return result;
 }
 
 remoting::answer answer_of(const settle_popped& prolonged, wall_time_ms now) {
-  const auto& receipt = prolonged.receipts.front();
-  return {
-    response_code::success,
-    {},
-    {{"popTime", std::to_string(std::max(now, receipt.since))},
-     {"invisibleTime", std::to_string(prolonged.after.count())},
-     {"reviveQid", std::to_string(delivery_number(receipt.history.log_epoch, receipt.delivery))}}};
+  return {{}, {}, fields_of(handle_of(prolonged.receipts.front(), prolonged.after, {}, now))};
 }
 
 } // namespace cafmq::gateway

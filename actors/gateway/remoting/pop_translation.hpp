@@ -5,20 +5,11 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/gateway/remoting/send_translation.hpp"
+#include "actors/gateway/session_facts.hpp"
 #include "messages/popping.hpp"
 #include "messages/remoting/command.hpp"
 
 namespace cafmq::gateway {
-
-// Clients of RocketMQ 5 can pop. They name a message that they have by a handle of eight words
-// (RocketMQ: ExtraInfoUtil.java):
-//
-//   start of the answer, time, how long it is theirs, revive queue, kind of topic, broker, queue,
-//   offset
-//
-// A revive queue is a thing of Apache's brokers. Ours say in its place which delivery it is, and of
-// which life of the log.
 
 /// Reads request 200050. Errors: system_error, invalid_parameter, subscription_parse_failed.
 caf::expected<pop_messages> read_pop(const remoting::command& request);

@@ -26,70 +26,53 @@ namespace {
 /// Of each kind, that one client may name in its heartbeats.
 constexpr std::size_t groups_max = 10'000;
 
-/// A heartbeat is answered when all groups have heard of it.
-struct open_heartbeat {
-  answer_slip to;
-  int open = 1; ///< groups that have not answered, and the heartbeat itself until all are asked
-};
-using heartbeat_ptr = std::shared_ptr<open_heartbeat>;
-
-void finish_one(session_pointer self, const heartbeat_ptr& beat) {
-  if (--beat->open == 0) answer(self, beat->to, {});
-}
-
-template <class Reply, class Request>
-void tell_group(session_pointer self, const heartbeat_ptr& beat, Request request) {
-  ++beat->open;
+/// A group that refuses the client does not fail the request: its pulls are refused for the same
+/// reason.
+template <class Request>
+void tell_group(session_pointer self, const principal& who, const countdown& open,
+                Request request) {
   const auto group = request.group;
-  self->request(self->state.parts->broker, caf::infinite, std::move(request))
-    .then([=](const Reply&) { finish_one(self, beat); },
-          [=](const caf::error& why) {
-            if (cafmq::code_of(why) == errc::is_slave) return finish_one(self, beat); // usual
-            // Its pulls are refused with the same reason.
-            log::warn("client-not-joined", self->state.client, " is not in group ", group, ": ",
-                      sentence(why));
-            finish_one(self, beat);
-          });
+  self->state.broker.request(
+    who, std::move(request), [=](const auto&) { open.finish(); },
+    [=](const caf::error& why) {
+      if (cafmq::code_of(why) != errc::is_slave) // usual
+        log::warn("client-not-joined", self->state.client, " is not in group ", group, ": ",
+                  sentence(why));
+      open.finish();
+    });
 }
 
-/// Clients look for the retry topic of their group before anything is in it.
-void make_retry_topic(session_pointer self, const heartbeat_ptr& beat, const group_name& group,
-                      const topic_name& topic) {
-  ++beat->open;
-  const auto done = [=] { finish_one(self, beat); };
-  topic_config config;
-  config.topic = topic;
-  config.read_queues = config.write_queues = 1;
-  self->request(self->state.parts->broker, caf::infinite, update_topic{std::move(config), true})
-    .then([=](const topic_changed&) { done(); },
-          [=](const caf::error& why) {
-            const auto member = self->state.consumers.find(group);
-            if (cafmq::code_of(why) != errc::topic_exist_already
-                && member != self->state.consumers.end())
-              member->second.has_retry_topic = false; // the next heartbeat tries again
-            done();
-          });
-}
-
-void join(session_pointer self, const heartbeat_ptr& beat, remoting::heartbeat::consumer& wanted) {
-  auto& session = self->state;
-  auto& member = session.consumers[wanted.group];
-  member.model = wanted.model;
-  member.filters.clear();
-  for (const auto& one : wanted.subscriptions) {
-    if (const auto parsed = subscription_expression::parse(one.expression, one.type))
-      member.filters[one.topic] = parsed->filter();
-    if (is_retry_topic(one.topic) && !std::exchange(member.has_retry_topic, true))
-      make_retry_topic(self, beat, wanted.group, one.topic);
-  }
+join_consumer_group joining_of(const client_id& client, remoting::heartbeat::consumer& wanted) {
   join_consumer_group letter;
   letter.group = wanted.group;
-  letter.client = session.client;
+  letter.client = client;
   letter.model = wanted.model;
   letter.from = wanted.from;
   letter.subscriptions = std::move(wanted.subscriptions);
   letter.sharing.strategy = choosing_strategy;
-  tell_group<group_joined>(self, beat, std::move(letter));
+  return letter;
+}
+
+void join(session_pointer self, const countdown& heartbeat, join_consumer_group wanted) {
+  auto& session = self->state;
+  auto& member = session.consumers[wanted.group];
+  member.model = wanted.model;
+  member.filters.clear();
+  for (const auto& one : wanted.subscriptions)
+    if (const auto parsed = subscription_expression::parse(one.expression, one.type))
+      member.filters[one.topic] = parsed->filter();
+  const bool needs_topic = member.filters.contains(retry_topic_of(wanted.group))
+                           && !std::exchange(member.has_retry_topic, true);
+  const countdown open{needs_topic ? 2U : 1U, heartbeat};
+  if (needs_topic)
+    session.broker.ensure_retry_topic(
+      session.user, wanted.group, [=, group = wanted.group](const caf::error& why) {
+        const auto known = self->state.consumers.find(group);
+        if (why && known != self->state.consumers.end())
+          known->second.has_retry_topic = false; // the next heartbeat tries again
+        open.finish();
+      });
+  tell_group(self, session.user, open, std::move(wanted));
 }
 
 queue_position position_in(request_fields& fields) {
@@ -98,7 +81,7 @@ queue_position position_in(request_fields& fields) {
 
 } // namespace
 
-void take_heartbeat(session_pointer self, const command& request, const answer_slip& to) {
+void take_heartbeat(session_pointer self, const command& request, const request_context& to) {
   auto beat = remoting::read_heartbeat(request.body);
   if (!beat) return refuse(self, to, beat.error());
   auto& session = self->state;
@@ -107,96 +90,84 @@ void take_heartbeat(session_pointer self, const command& request, const answer_s
     return refuse(
       self, to,
       make_error(errc::system_busy, "client " + beat->client.value + " is in too many groups"));
-  if (session.client != beat->client) leave_directory(self);
+  std::vector<join_consumer_group> joinings;
+  for (auto& consumer : beat->consumers)
+    if (!is_permitted(self, to, joinings.emplace_back(joining_of(beat->client, consumer)))) return;
+  if (session.client != beat->client)
+    session.parts->clients->leave(session.client, self->address());
   session.client = beat->client;
-  const auto open = std::make_shared<open_heartbeat>(open_heartbeat{to});
+  session.user = to.who;
+  const auto open = answer_after(self, to, beat->producers.size() + joinings.size());
   for (const auto& group : beat->producers) {
     session.producers.insert(group);
-    tell_group<group_joined>(self, open, join_producer_group{group, session.client, true});
+    tell_group(self, to.who, open, join_producer_group{group, session.client, true});
   }
   enter_directory(self, request.version);
-  for (auto& consumer : beat->consumers)
-    join(self, open, consumer);
-  finish_one(self, open);
+  for (auto& one : joinings)
+    join(self, open, std::move(one));
 }
 
-void take_farewell(session_pointer self, const command& request, const answer_slip& to) {
+void take_farewell(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   auto& session = self->state;
   const client_id client{std::string{fields.text("clientID")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  const auto open = std::make_shared<open_heartbeat>(open_heartbeat{to});
   const group_name consumer{std::string{fields.text_or("consumerGroup", {})}};
   const group_name producer{std::string{fields.text_or("producerGroup", {})}};
+  if (!consumer.value.empty() && !is_permitted(self, to, leave_consumer_group{consumer, client}))
+    return;
   session.groups.erase(consumer);
   session.queues.forget(consumer);
-  if (session.consumers.erase(consumer) > 0)
-    tell_group<group_left>(self, open, leave_consumer_group{consumer, client});
-  if (session.producers.erase(producer) > 0)
-    tell_group<group_left>(self, open, leave_producer_group{producer, client});
-  finish_one(self, open);
+  session.parts->clients->leave_producer_group(session.client, producer);
+  const auto consumers = session.consumers.erase(consumer);
+  const auto producers = session.producers.erase(producer);
+  const auto open = answer_after(self, to, consumers + producers);
+  if (consumers > 0) tell_group(self, to.who, open, leave_consumer_group{consumer, client});
+  if (producers > 0) tell_group(self, to.who, open, leave_producer_group{producer, client});
 }
 
-void list_members(session_pointer self, const command& request, const answer_slip& to) {
+void list_members(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   const group_name group{std::string{fields.text("consumerGroup")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  ask_broker<group_description>(
-    self, to, describe_group{group}, [=](const group_description& found) {
-      std::vector<client_id> members;
-      for (const auto& member : found.members)
-        members.push_back(member.client);
-      if (members.empty())
-        return answer(self, to, {response_code::system_error, "no consumer for this group"});
-      answer(self, to, {}, remoting::members_body(members));
-    });
+  ask_broker(self, to, describe_group{group}, [=](const group_description& found) {
+    std::vector<client_id> members;
+    for (const auto& member : found.members)
+      members.push_back(member.client);
+    if (members.empty())
+      return answer(self, to, {response_code::system_error, "no consumer for this group"});
+    answer(self, to, {}, remoting::members_body(members));
+  });
 }
 
-/// Where nothing is committed, RocketMQ answers 0 for a queue that still has its first message: so
-/// a new group gets what was sent before it came. An error must not look like that: the client
-/// would go on at the end of the queue, and skip messages.
-void find_committed(session_pointer self, const command& request, const answer_slip& to) {
+void find_committed(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   const auto queue = position_in(fields).queue;
-  fetch_offsets query{{std::string{fields.text("consumerGroup")}}, {queue}};
+  const group_name group{std::string{fields.text("consumerGroup")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
   const auto found = [=](queue_offset offset) {
+    if (offset.value < 0)
+      return answer(self, to,
+                    {response_code::query_not_found, "the group has committed nothing here"});
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   };
-  const auto not_found = [=] {
-    answer(self, to, {response_code::query_not_found, "the group has committed nothing here"});
-  };
-  const bool may_begin_at_0 = fields.text_or("setZeroIfNotFound", "true") != "false";
-  self->request(self->state.parts->broker, caf::infinite, std::move(query))
-    .then(
-      [=](const committed_offsets& known) {
-        if (!known.positions.empty() && known.positions.front().offset.value >= 0)
-          return found(known.positions.front().offset);
-        if (!may_begin_at_0) return not_found();
-        self
-          ->request(self->state.parts->broker, caf::infinite,
-                    get_queue_bounds{queue.topic, queue.id})
-          .then(
-            [=](const queue_bounds& bounds) {
-              bounds.min.value <= 0 && bounds.max.value > 0 ? found({0}) : not_found();
-            },
-            [=](const caf::error& why) {
-              cafmq::code_of(why) == errc::topic_not_exist ? not_found() : refuse(self, to, why);
-            });
-      },
-      [=](const caf::error& why) { refuse(self, to, why); });
+  if (fields.text_or("setZeroIfNotFound", "true") != "false")
+    return self->state.broker.find_start(to.who, group, queue, found, refusal{self, to});
+  ask_broker(self, to, fetch_offsets{group, {queue}}, [=](const committed_offsets& known) {
+    found(known.positions.empty() ? no_offset : known.positions.front().offset);
+  });
 }
 
-void take_commit(session_pointer self, const command& request, const answer_slip& to) {
+void take_commit(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   auto position = position_in(fields);
   position.offset.value = fields.number("commitOffset");
   commit_offsets letter{
     {std::string{fields.text("consumerGroup")}}, self->state.client, {position}};
   if (fields.problem()) return refuse(self, to, fields.problem());
+  if (!is_permitted(self, to, letter)) return;
   if (!self->state.queues.may_commit(letter.group, position)) return answer(self, to, {});
-  ask_broker<offsets_committed>(self, to, std::move(letter),
-                                [=](const offsets_committed&) { answer(self, to, {}); });
+  ask_broker(self, to, std::move(letter), [=](const offsets_committed&) { answer(self, to, {}); });
 }
 
 void take_move(session_pointer self, const group_moved& news) {
@@ -247,14 +218,14 @@ void pass_reply(session_pointer self, const take_reply& reply) {
     self->send(self, send_output{});
 }
 
-void take_locks(session_pointer self, const command& request, const answer_slip& to) {
+void take_locks(session_pointer self, const command& request, const request_context& to) {
   const auto wanted = remoting::read_locks(request.body);
   if (!wanted) return refuse(self, to, wanted.error());
   lock_queues letter{wanted->group, wanted->client, {}};
   for (const auto& queue : wanted->queues)
     letter.queues.push_back({queue.topic, queue.id});
   const broker_name broker{self->state.parts->facts.broker};
-  ask_broker<locked_queues>(self, to, std::move(letter), [=](const locked_queues& locked) {
+  ask_broker(self, to, std::move(letter), [=](const locked_queues& locked) {
     std::vector<message_queue> queues;
     for (const auto& queue : locked.queues)
       queues.push_back({queue.topic, broker, queue.id});
@@ -262,19 +233,20 @@ void take_locks(session_pointer self, const command& request, const answer_slip&
   });
 }
 
-void take_unlocks(session_pointer self, const command& request, const answer_slip& to) {
+void take_unlocks(session_pointer self, const command& request, const request_context& to) {
   const auto wanted = remoting::read_locks(request.body);
   if (!wanted) return refuse(self, to, wanted.error());
   unlock_queues letter{wanted->group, wanted->client, {}};
-  for (const auto& queue : wanted->queues) {
+  for (const auto& queue : wanted->queues)
     letter.queues.push_back({queue.topic, queue.id});
-    self->state.queues.forget(wanted->group, letter.queues.back());
-  }
-  self->send(self->state.parts->broker, std::move(letter));
+  if (const auto refused = self->state.broker.notify(to.who, letter))
+    return refuse(self, to, refused);
+  for (const auto& queue : letter.queues)
+    self->state.queues.forget(letter.group, queue);
   answer(self, to, {});
 }
 
-void take_decision(session_pointer self, const command& request, const answer_slip& to) {
+void take_decision(session_pointer self, const command& request, const request_context& to) {
   constexpr std::int32_t commits = 8, rolls_back = 12;
   request_fields fields{request};
   transaction_decision decision;
@@ -285,8 +257,8 @@ void take_decision(session_pointer self, const command& request, const answer_sl
   if (fields.problem()) return refuse(self, to, fields.problem());
   if (state == commits) decision.state = transaction_state::commit;
   if (state == rolls_back) decision.state = transaction_state::rollback;
-  ask_broker<transactions_ended>(self, to, end_transactions{group, {decision}},
-                                 [=](const transactions_ended&) { answer(self, to, {}); });
+  ask_broker(self, to, end_transactions{group, {decision}},
+             [=](const transactions_ended&) { answer(self, to, {}); });
 }
 
 void pass_check(session_pointer self, const check_transactions& check) {
@@ -299,6 +271,10 @@ void pass_check(session_pointer self, const check_transactions& check) {
       check_record(std::span{reinterpret_cast<const std::uint8_t*>(rest.data()), rest.size()});
     if (found.kind != record_kind::valid) break;
     const auto& message = found.record;
+    const auto record = rest.substr(0, static_cast<std::size_t>(found.size));
+    rest.remove_prefix(record.size());
+    if (session.broker.authorize(session.user, decide_transaction{{std::string{message.topic}}}))
+      continue;
     const std::string key{find_property(message.properties, property::unique_key)};
     const remoting::command_fields fields{
       {"commitLogOffset", std::to_string(message.position.value)},
@@ -307,10 +283,7 @@ void pass_check(session_pointer self, const check_transactions& check) {
       {"transactionId", key},
       {"offsetMsgId", offset_message_id(facts.broker_address, facts.broker_port, message.position)},
       {"bname", facts.broker}};
-    const auto size = static_cast<std::size_t>(found.size);
-    is_due |=
-      session.output.ask(request_code::check_transaction_state, fields, rest.substr(0, size));
-    rest.remove_prefix(size);
+    is_due |= session.output.ask(request_code::check_transaction_state, fields, record);
   }
   if (is_due) self->send(self, send_output{});
 }

@@ -6,6 +6,7 @@
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/pull_translation.hpp"
+#include "actors/support/request_actor.hpp"
 
 namespace cafmq::gateway {
 
@@ -31,42 +32,43 @@ caf::expected<message_filter> filter_of(const broker_session_state& session,
                                                     + topic.value + "; its next heartbeat says so");
 }
 
-void commit(session_pointer self, const group_name& group, const queue_position& position) {
+void commit(session_pointer self, const request_context& to, const group_name& group,
+            const queue_position& position) {
   commit_offsets letter{group, self->state.client, {position}};
-  self->request(self->state.parts->broker, caf::infinite, std::move(letter))
-    .then([](const offsets_committed&) {}, [](const caf::error&) {});
+  self->state.broker.request(
+    to.who, std::move(letter), [](const offsets_committed&) {}, [](const caf::error&) {});
 }
 
 void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::part& part) {
-  if (self->state.pulls.erase(to.opaque) > 0) answer(self, to, answer_of(part.from), part.records);
+  if (self->state.pulls.erase(to.opaque) > 0) deliver(self, to, answer_of(part.from), part.records);
 }
 
-void start_pull(session_pointer self, const pull_messages& letter, const answer_slip& to) {
+void start_pull(session_pointer self, const pull_messages& letter, const request_context& to) {
   auto& ahead = self->state.ahead;
   const auto clients =
-    self->state.client.value.empty() ? 0 : self->state.parts->clients->clients.size();
+    self->state.client.value.empty() ? 0 : self->state.parts->clients->all().size();
   if (const auto here = ahead.find(letter, self->clock().now()))
     return answer_pull(self, to, *here);
-  self->request(self->state.parts->broker, caf::infinite, ahead.widened(letter, clients))
-    .then(
-      [=](const pulled_messages& pulled) {
-        auto& session = self->state;
-        if (!session.pulls.contains(to.opaque)) return;
-        answer_pull(self, to, session.ahead.keep(letter, pulled, self->clock().now()));
-        if (session.ahead.empty() || std::exchange(session.is_forgetting, true)) return;
-        self->delayed_send(self, read_ahead::kept_for, forget_ahead{});
-      },
-      [=](const caf::error& why) {
-        if (self->state.pulls.erase(to.opaque) > 0) refuse(self, to, why);
-      });
+  self->state.broker.request(
+    to.who, ahead.widened(letter, clients),
+    [=](const pulled_messages& pulled) {
+      auto& session = self->state;
+      if (!session.pulls.contains(to.opaque)) return;
+      answer_pull(self, to, session.ahead.keep(letter, pulled, self->clock().now()));
+      if (session.ahead.empty() || std::exchange(session.is_forgetting, true)) return;
+      self->delayed_send(self, read_ahead::kept_for, forget_ahead{});
+    },
+    [=](const caf::error& why) {
+      if (self->state.pulls.erase(to.opaque) > 0) refuse(self, to, why);
+    });
 }
 
 /// Pulls when the queue is the client's; else the client is told later that nothing has come.
 void claim_and_pull(session_pointer self, const choosing_group& group, pull_messages letter,
-                    const answer_slip& to) {
+                    const request_context& to) {
   const local_queue queue{letter.topic, letter.queue};
   const auto later = [=] { self->delayed_send(self, wait_for_queue, end_pull{to.opaque}); };
-  self->request(group, caf::infinite, claim_queue{self->state.client, queue})
+  make_request(self, group, caf::infinite, claim_queue{self->state.client, queue})
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
@@ -80,10 +82,11 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
 
 } // namespace
 
-void take_pull(session_pointer self, const command& request, const answer_slip& to) {
+void take_pull(session_pointer self, const command& request, const request_context& to) {
   auto& session = self->state;
   auto pull = read_pull(request);
   if (!pull) return refuse(self, to, pull.error());
+  if (!is_permitted(self, to, pull->letter)) return; // it may be served from what was read ahead
   auto filter = filter_of(session, *pull);
   if (!filter) return refuse(self, to, filter.error());
   auto& letter = pull->letter;
@@ -98,7 +101,7 @@ void take_pull(session_pointer self, const command& request, const answer_slip& 
   if (const queue_position position{queue, pull->committed};
       pull->committed != no_offset
       && session.queues.may_commit_again(letter.group, position, self->clock().now()))
-    commit(self, letter.group, position);
+    commit(self, to, letter.group, position);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
   const auto group = session.groups.find(letter.group);
   if (member == session.consumers.end() || letter.broadcasting || group == session.groups.end())
@@ -153,7 +156,7 @@ void leave_unused_queues(session_pointer self, const group_name& group) {
   release_queues letter{group, session.client, {}};
   for (const auto& queue : session.queues.take_unused(group, self->clock().now(), is_waiting))
     letter.queues.push_back({queue, no_offset});
-  if (!letter.queues.empty()) self->send(session.parts->broker, std::move(letter));
+  if (!letter.queues.empty()) session.broker.notify(session.user, std::move(letter));
 }
 
 } // namespace cafmq::gateway

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/remoting/bodies.hpp"
@@ -23,9 +24,9 @@ constexpr std::chrono::seconds question_limit{10};
 
 using other_session = typed_handle<client_reply(client_question)>;
 
-void pass_on(session_pointer self, const answer_slip& to, const other_session& other,
+void pass_on(session_pointer self, const request_context& to, const other_session& other,
              client_question question) {
-  self->request(other, caf::infinite, std::move(question))
+  make_request(self, other, caf::infinite, std::move(question))
     .then(
       [=](const client_reply& reply) {
         remoting::answer result{static_cast<response_code>(reply.code), reply.remark, {}};
@@ -40,29 +41,25 @@ void pass_on(session_pointer self, const answer_slip& to, const other_session& o
 
 /// A member that speaks our own protocol: the broker knows its queues.
 void show_own_member(session_pointer self, const client_id& client, const group_name& group,
-                     const answer_slip& to) {
-  ask_broker<group_description>(
-    self, to, describe_group{group}, [=](const group_description& found) {
-      const auto member = std::ranges::find(found.members, client, &member_summary::client);
-      if (member == found.members.end())
-        return answer(
-          self, to,
-          {response_code::system_error, "client " + client.value + " is not online here"});
-      answer(self, to, {}, remoting::running_body(*member, {self->state.parts->facts.broker}));
-    });
+                     const request_context& to) {
+  ask_broker(self, to, describe_group{group}, [=](const group_description& found) {
+    const auto member = std::ranges::find(found.members, client, &member_summary::client);
+    if (member == found.members.end())
+      return answer(
+        self, to, {response_code::system_error, "client " + client.value + " is not online here"});
+    answer(self, to, {}, remoting::running_body(*member, {self->state.parts->facts.broker}));
+  });
 }
 
 } // namespace
 
 /// Requests 307 and 309 go to the client as they are; the second brings the message along.
-void ask_other_client(session_pointer self, const command& request, const answer_slip& to) {
+void ask_other_client(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   const client_id client{std::string{fields.text("clientId")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  const auto& directory = self->state.parts->clients->clients;
-  const auto known = directory.find(client);
-  const auto other =
-    known == directory.end() ? caf::actor{} : caf::actor_cast<caf::actor>(known->second.session);
+  if (!is_permitted(self, to, administer_broker{})) return;
+  const auto other = caf::actor_cast<caf::actor>(self->state.parts->clients->session_of(client));
   const bool is_look = static_cast<request_code>(request.code) == request_code::get_running_info;
   if (!other && is_look)
     return show_own_member(self, client, {std::string{fields.text("consumerGroup")}}, to);
@@ -80,11 +77,10 @@ void ask_other_client(session_pointer self, const command& request, const answer
   const auto place = parse_offset_message_id(fields.text("msgId"));
   if (!place) return refuse(self, to, place.error());
   question.fields["brokerName"] = self->state.parts->facts.broker;
-  ask_broker<found_messages>(self, to, view_message{place->position},
-                             [=](const found_messages& found) mutable {
-                               question.body = found.records.view();
-                               pass_on(self, to, session, std::move(question));
-                             });
+  ask_broker(self, to, view_message{place->position}, [=](const found_messages& found) mutable {
+    question.body = found.records.view();
+    pass_on(self, to, session, std::move(question));
+  });
 }
 
 void enter_directory(session_pointer self, std::int32_t version) {
@@ -92,15 +88,10 @@ void enter_directory(session_pointer self, std::int32_t version) {
   const auto& facts = session.parts->facts;
   std::array<std::uint8_t, 4> address;
   store_big_endian(address.data(), facts.client_address);
-  session.parts->clients->clients[session.client] = {
-    self->address(), address_text(address) + ":" + std::to_string(facts.client_port),
-    session.producers, version};
-}
-
-void leave_directory(session_pointer self) {
-  auto& clients = self->state.parts->clients->clients;
-  const auto known = clients.find(self->state.client);
-  if (known != clients.end() && known->second.session == self->address()) clients.erase(known);
+  session.parts->clients->enter(session.client,
+                                {self->address(),
+                                 address_text(address) + ":" + std::to_string(facts.client_port),
+                                 session.producers, version});
 }
 
 caf::result<client_reply> ask_client(session_pointer self, const client_question& question) {
@@ -136,10 +127,10 @@ void end_client_question(session_pointer self, std::int32_t opaque) {
 namespace {
 
 /// The clients that send as members of `group`; empty: of any.
-std::vector<remoting::producer_client> producers_of(const client_directory& directory,
+std::vector<remoting::producer_client> producers_of(const client_registry& directory,
                                                     const group_name& group) {
   std::vector<remoting::producer_client> result;
-  for (const auto& [client, entry] : directory.clients)
+  for (const auto& [client, entry] : directory.all())
     for (const auto& one : entry.producers)
       if (group.value.empty() || one == group) result.push_back({one, client, entry.address});
   return result;
@@ -147,10 +138,11 @@ std::vector<remoting::producer_client> producers_of(const client_directory& dire
 
 } // namespace
 
-void show_producers(session_pointer self, const command& request, const answer_slip& to) {
+void show_producers(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   const group_name group{std::string{fields.text("producerGroup")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
+  if (!is_permitted(self, to, administer_broker{})) return;
   const auto found = producers_of(*self->state.parts->clients, group);
   if (found.empty())
     return answer(self, to,
@@ -159,7 +151,8 @@ void show_producers(session_pointer self, const command& request, const answer_s
   answer(self, to, {}, remoting::producers_body(found));
 }
 
-void show_all_producers(session_pointer self, const command&, const answer_slip& to) {
+void show_all_producers(session_pointer self, const command&, const request_context& to) {
+  if (!is_permitted(self, to, administer_broker{})) return;
   answer(self, to, {},
          remoting::all_producers_body(producers_of(*self->state.parts->clients, {}),
                                       self->state.parts->clock()));

@@ -2,6 +2,8 @@
 
 #include "actors/gateway/client_queues.hpp"
 
+namespace client_queues_test {
+
 using namespace cafmq;
 using namespace std::chrono_literals;
 using gateway::client_queues;
@@ -54,3 +56,5 @@ TEST_CASE("client_queues: where a group was moved, old commits do not count") {
   CHECK_FALSE(queues.redirect(billing, first, {100})); // it goes on there
   CHECK(queues.may_commit(billing, {first, {7}}));
 }
+
+} // namespace client_queues_test

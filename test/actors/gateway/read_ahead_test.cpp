@@ -3,6 +3,8 @@
 #include "actors/gateway/read_ahead.hpp"
 #include "messages/codec/record.hpp"
 
+namespace read_ahead_test {
+
 using namespace cafmq;
 using namespace cafmq::gateway;
 
@@ -101,3 +103,5 @@ TEST_CASE(
   ahead.forget_old(start + read_ahead::kept_for + 1ms);
   CHECK(ahead.empty());
 }
+
+} // namespace read_ahead_test

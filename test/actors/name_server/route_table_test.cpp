@@ -5,7 +5,7 @@
 
 using namespace std::chrono_literals;
 
-namespace cafmq {
+namespace cafmq::route_table_test {
 namespace {
 
 using names = std::vector<topic_name>;
@@ -271,6 +271,27 @@ TEST_CASE("route_table: a new master gets the topics of its whole cluster, other
   CHECK(routes.add(newcomer, start).cluster_topics == std::vector{everywhere});
 }
 
+TEST_CASE("route_table: a topic that was created on each master of its time is cluster-wide") {
+  const auto made_at = [](const char* name, wall_time_ms time) {
+    auto result = topic(name);
+    result.attributes[inferred_scope_attribute] = "true";
+    result.created = time;
+    return result;
+  };
+  const auto born_at = [](const char* name, wall_time_ms time, std::vector<topic_config> topics) {
+    auto result = master(name, 1, std::move(topics));
+    result.version.timestamp = time;
+    result.is_new = true;
+    return result;
+  };
+  const auto on_both = made_at("on-both", 20);
+  route_table routes;
+  routes.add(born_at("a", 10, {on_both, made_at("on-a-only", 20)}), start);
+  CHECK(routes.add(born_at("b", 11, {on_both}), start).cluster_topics == std::vector{on_both});
+  CHECK(routes.add(born_at("c", 30, {}), start).cluster_topics == std::vector{on_both});
+  CHECK(routes.add(born_at("d", 30, {}), start).cluster_topics == std::vector{on_both});
+}
+
 TEST_CASE("route_table: topics and brokers are listed sorted") {
   route_table routes;
   auto other = master("a", 1, {topic("z"), topic("b")});
@@ -285,4 +306,4 @@ TEST_CASE("route_table: topics and brokers are listed sorted") {
 }
 
 } // namespace
-} // namespace cafmq
+} // namespace cafmq::route_table_test

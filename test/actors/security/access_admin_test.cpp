@@ -2,6 +2,8 @@
 
 #include "actors/security/access_admin.hpp"
 
+namespace access_admin_test {
+
 using namespace cafmq;
 using namespace cafmq::gateway;
 using remoting::response_code;
@@ -49,3 +51,5 @@ TEST_CASE("access_admin: policies of a user") {
   CHECK(is(ask(3'008, "User:anna"), response_code::success));
   CHECK(ask(3'010, "").body.empty());
 }
+
+} // namespace access_admin_test

@@ -81,7 +81,11 @@ TEST_CASE("bodies: tools change several topics and groups at once") {
   const auto& topic = topics->front().config;
   CHECK(topic.topic == topic_name{"t"});
   CHECK(topic.write_queues == 3);
-  CHECK(topic.attributes == decltype(topic.attributes){{"message.type", "FIFO"}});
+  const attribute_changes changes{{"message.type", "FIFO"}, {"other", std::nullopt}};
+  CHECK(topics->front().changes == changes);
+  CHECK(*read_attribute_changes("+message.type=FIFO,-other") == changes);
+  CHECK_FALSE(read_attribute_changes("+message.type"));
+  CHECK_FALSE(read_attribute_changes("-message.type=FIFO"));
   CHECK_FALSE(read_topic_changes("[]"));
 }
 

@@ -11,6 +11,7 @@
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
@@ -72,7 +73,7 @@ void go_on(pointer self, const std::shared_ptr<reading>& wanted) {
       if (!wanted->take(*found)) return wanted->then(false);
       continue;
     }
-    self->request(self->state.parts.cold_reader, caf::infinite, pull)
+    make_request(self, self->state.parts.cold_reader, caf::infinite, pull)
       .then(
         [=](const pulled_messages& found) {
           if (!wanted->take(found)) return wanted->then(false);
@@ -127,7 +128,9 @@ void judge(pointer self, decisions& all, const record_view& half) {
   const auto index = found.mapped();
   const auto& wanted = all.request.decisions[index];
   const auto facts = facts_of(half);
-  if (facts.unique_key != wanted.unique_key || facts.group != all.request.producer_group.value) {
+  const auto& is_permitted = all.request.is_permitted;
+  if (facts.unique_key != wanted.unique_key || facts.group != all.request.producer_group.value
+      || (is_permitted && !is_permitted({own_topic_of(half.properties)}))) {
     state.table.release(half.offset);
     all.answer.ends[index] = transaction_end::gone;
     return;
@@ -283,9 +286,8 @@ void begin_at(pointer self, const settled_halves& known) {
 
 /// The store may be RocketMQ's, which keeps its progress like the offsets of a group.
 void begin_as_rocketmq(pointer self) {
-  self
-    ->request(self->state.parts.metadata_store, caf::infinite,
-              load_offsets{{std::string{transaction_group}}})
+  make_request(self, self->state.parts.metadata_store, caf::infinite,
+               load_offsets{{std::string{transaction_group}}})
     .then(
       [=](const group_progress& progress) {
         settled_halves known;

@@ -6,6 +6,8 @@
 #include "messages/type_ids.hpp"
 #include "support/broker_stage.hpp"
 
+namespace broker_session_actor_test {
+
 using namespace cafmq;
 using namespace cafmq::test;
 using gateway::client_input;
@@ -147,7 +149,8 @@ TEST_CASE_FIXTURE(session_stage,
 TEST_CASE_FIXTURE(session_stage, "broker_session: a broker that cannot tell a group's offset does "
                                  "not say that there is none") {
   const auto offset = R"("consumerGroup":"CG","topic":"orders","queueId":"0")";
-  CHECK(code(ask(14, offset)) == response_code::query_not_found); // nothing was ever committed
+  const auto committed_only = std::string{offset} + R"(,"setZeroIfNotFound":"false")";
+  CHECK(code(ask(14, committed_only)) == response_code::query_not_found);
   const auto busy = system.spawn([](caf::event_based_actor*) -> caf::behavior {
     return {[](const fetch_offsets&) -> caf::result<committed_offsets> {
       return make_error(errc::system_busy, "the group is being loaded");
@@ -167,3 +170,5 @@ TEST_CASE_FIXTURE(session_stage, "broker_session: nothing follows a frame that c
   system.send(session, client_input{std::vector<char>{0, 0, 0, 5, 0, 0, 0, 1, '['}});
   CHECK(ask(9'999, "").empty());
 }
+
+} // namespace broker_session_actor_test

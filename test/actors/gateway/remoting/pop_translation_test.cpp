@@ -5,6 +5,8 @@
 #include "messages/codec/record.hpp"
 #include "messages/short_epoch.hpp"
 
+namespace pop_translation_test {
+
 using namespace cafmq;
 using namespace cafmq::gateway;
 using remoting::command;
@@ -132,3 +134,5 @@ TEST_CASE("pop_translation: a handle that is none is refused") {
   CHECK(settled->outcome == pop_outcome::again);
   CHECK(settled->after == std::chrono::milliseconds{5});
 }
+
+} // namespace pop_translation_test

@@ -2,6 +2,8 @@
 
 #include "actors/gateway/remoting/pull_translation.hpp"
 
+namespace pull_translation_test {
+
 using namespace cafmq;
 using remoting::response_code;
 
@@ -51,3 +53,5 @@ TEST_CASE("pull_translation: each outcome has its code, and all have the offsets
   CHECK(code(pull_status::offset_illegal) == response_code::pull_offset_moved);
   CHECK(code(pull_status::history_changed) == response_code::pull_offset_moved);
 }
+
+} // namespace pull_translation_test

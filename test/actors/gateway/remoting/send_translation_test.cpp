@@ -1,9 +1,12 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/remoting/send_translation.hpp"
+#include "actors/gateway/send_preparation.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+
+namespace send_translation_test {
 
 using namespace cafmq;
 using namespace cafmq::gateway;
@@ -138,3 +141,5 @@ TEST_CASE("send_translation: a missing field is named") {
   request.fields.erase(request.fields.begin() + 2);
   CHECK(sentence(read(request).error()) == "request 310 has no field e");
 }
+
+} // namespace send_translation_test

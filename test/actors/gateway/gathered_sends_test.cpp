@@ -1,27 +1,27 @@
 #include <doctest/doctest.h>
 
-#include "actors/gateway/remoting/gathered_sends.hpp"
+#include "actors/gateway/gathered_sends.hpp"
+
+namespace gathered_sends_test {
 
 using namespace cafmq;
 using namespace cafmq::gateway;
 
 namespace {
 
-void add(gathered_sends& to, std::int32_t queue, std::int32_t opaque, std::size_t bytes = 10,
-         std::int32_t count = 1) {
+void add(gathered_sends<std::int32_t>& to, std::int32_t queue, std::int32_t opaque,
+         std::size_t bytes = 10, std::int32_t count = 1) {
   send_batch batch;
   batch.topic.value = "orders";
   batch.queue.value = queue;
   batch.count = count;
-  remoting::answer_slip slip;
-  slip.opaque = opaque;
-  to.add(std::move(batch), byte_block::bytes(bytes, static_cast<std::uint8_t>(opaque)), {}, slip);
+  to.add(std::move(batch), byte_block::bytes(bytes, static_cast<std::uint8_t>(opaque)), {}, opaque);
 }
 
 } // namespace
 
 TEST_CASE("gathered_sends: those for one queue are one batch, in their order") {
-  gathered_sends sends;
+  gathered_sends<std::int32_t> sends;
   add(sends, 1, 1, 10, 3);
   add(sends, 2, 2);
   add(sends, 1, 3, 20);
@@ -39,13 +39,13 @@ TEST_CASE("gathered_sends: those for one queue are one batch, in their order") {
   receipt.first_position.value = 5'000;
   std::vector<std::int64_t> told;
   first.share(receipt, [&](const auto& one, const send_receipt& own) {
-    told.insert(told.end(), {one.to.opaque, own.first_offset.value, own.first_position.value});
+    told.insert(told.end(), {one.to, own.first_offset.value, own.first_position.value});
   });
   CHECK(told == std::vector<std::int64_t>{1, 100, 5'000, 3, 103, 5'010});
 }
 
 TEST_CASE("gathered_sends: a batch that is refused is split into what the client sent") {
-  gathered_sends sends;
+  gathered_sends<std::int32_t> sends;
   add(sends, 1, 1, 10, 2);
   add(sends, 1, 2, 20);
   auto whole = std::move(sends.take().front());
@@ -56,12 +56,14 @@ TEST_CASE("gathered_sends: a batch that is refused is split into what the client
   CHECK(parts[0].drafts == byte_block::bytes(10, 1));
   CHECK(parts[1].batch.count == 1);
   CHECK(parts[1].drafts == byte_block::bytes(20, 2));
-  CHECK(parts[1].members.front().to.opaque == 2);
+  CHECK(parts[1].members.front().to == 2);
 }
 
 TEST_CASE("gathered_sends: a batch does not grow without end") {
-  gathered_sends sends;
+  gathered_sends<std::int32_t> sends;
   for (int i = 0; i < 3; ++i)
     add(sends, 1, i, 40'000);
   CHECK(sends.take().size() == 3);
 }
+
+} // namespace gathered_sends_test

@@ -1,0 +1,76 @@
+#include "actors/gateway/broker_properties.hpp"
+
+#include <span>
+#include <vector>
+
+#include "messages/codec/big_endian.hpp"
+#include "messages/codec/properties.hpp"
+
+namespace cafmq::gateway {
+
+namespace {
+
+const std::string& encoded_broker_properties() {
+  static const auto block = [] {
+    std::string result;
+    append_property(result, region_property, region);
+    append_property(result, trace_property, "true");
+    return result;
+  }();
+  return block;
+}
+
+bool needs_completion(std::string_view properties) {
+  const auto& added = encoded_broker_properties();
+  return !properties.ends_with(added) && find_property(properties, region_property).empty()
+         && properties.size() + added.size() <= properties_bytes_max;
+}
+
+/// The properties are the last field of a record. Ours go first, because the last one of a stored
+/// block may lack its terminator.
+void append_completed(std::string& out, std::string_view bytes, std::string_view properties) {
+  const auto& added = encoded_broker_properties();
+  const auto start = out.size();
+  const auto head = bytes.size() - properties.size();
+  out.append(bytes.substr(0, head)).append(added).append(properties);
+  auto* record = reinterpret_cast<std::uint8_t*>(out.data() + start);
+  store_big_endian(record, static_cast<std::int32_t>(bytes.size() + added.size()));
+  store_big_endian(record + head - sizeof(std::int16_t),
+                   static_cast<std::int16_t>(properties.size() + added.size()));
+}
+
+} // namespace
+
+void append_broker_properties(std::string& block) { block += encoded_broker_properties(); }
+
+void append_with_properties(std::string& out, const record_view& record,
+                            std::string_view properties, const session_facts& facts) {
+  std::vector<std::uint8_t> copy;
+  encode_copy(copy, record, record.topic, properties);
+  const auto& [address, port] = record.store_host;
+  stamp_record(copy, {record.queue, record.offset, record.position, record.store_timestamp,
+                      address.size() == 4 ? load_big_endian<std::uint32_t>(address.data())
+                                          : facts.broker_address,
+                      port});
+  out.append(reinterpret_cast<const char*>(copy.data()), copy.size());
+}
+
+std::string_view for_delivery(std::string_view records, std::string& buffer) {
+  buffer.clear();
+  std::size_t at = 0, copied = 0;
+  const std::span bytes{reinterpret_cast<const std::uint8_t*>(records.data()), records.size()};
+  for_each_record(bytes, [&](const record_view& record) {
+    const auto size = static_cast<std::size_t>(record.size);
+    if (needs_completion(record.properties)) {
+      if (copied == 0) buffer.reserve(records.size() + records.size() / 2);
+      buffer.append(records.substr(copied, at - copied));
+      append_completed(buffer, records.substr(at, size), record.properties);
+      copied = at + size;
+    }
+    at += size;
+  });
+  if (copied == 0) return records;
+  return buffer.append(records.substr(copied));
+}
+
+} // namespace cafmq::gateway

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "actors/gateway/broker_port_actor.hpp"
+#include "actors/gateway/gathered_sends.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq::gateway {
+
+/// Takes the prepared sends of one session to the broker: it authorizes each, chooses a queue
+/// where the client has not, and batches what arrives together.
+///
+/// A `Ticket` responds to one request, with `stored(receipt, sent_messages)` or `refused(error)`.
+template <class Ticket>
+class send_pipeline {
+public:
+  explicit send_pipeline(const broker_port& broker) : broker_(broker) {}
+
+  void submit(const principal& who, translated_send&& send, const Ticket& to) {
+    if (!send.is_plain) flush(); // earlier sends stay ahead
+    auto* batch = std::get_if<send_batch>(&send.letter);
+    if (batch == nullptr) return send_back(who, std::move(send), to);
+    if (const auto why = broker_.authorize(who, *batch)) return to.refused(why);
+    if (send.sent.queue.value < 0) return choose_queue(std::move(send), to);
+    waiting_.add(std::move(*batch), std::move(send.drafts), std::move(send.sent), to);
+    if (!send.is_plain) flush();
+  }
+
+  /// The session calls it when it has decoded all input that has arrived.
+  void flush() {
+    for (auto& one : waiting_.take())
+      store(std::move(one));
+  }
+
+private:
+  using run = typename gathered_sends<Ticket>::run;
+
+  void store(run sends) {
+    sends.batch.drafts = byte_block{std::move(sends.drafts)};
+    const auto kept = std::make_shared<run>(std::move(sends));
+    broker_.request(
+      principal::unrestricted(), kept->batch,
+      [kept](const send_receipt& receipt) {
+        kept->share(receipt, [](auto& one, const send_receipt& own) {
+          one.to.stored(own, std::move(one.sent));
+        });
+      },
+      [this, kept](const caf::error& why) { split_or_refuse(*kept, why); });
+  }
+
+  /// An invalid message must not fail the others of its batch.
+  void split_or_refuse(const run& sends, const caf::error& why) {
+    if (sends.members.size() > 1 && code_of(why) == errc::message_illegal)
+      for (auto& one : sends.split())
+        store(std::move(one));
+    else
+      for (const auto& one : sends.members)
+        one.to.refused(why);
+  }
+
+  void send_back(const principal& who, translated_send send, const Ticket& to) {
+    auto& message = std::get<return_messages>(send.letter);
+    message.records = byte_block{std::move(send.drafts)};
+    broker_.request(
+      who, std::move(message),
+      [to, sent = std::move(send.sent)](const send_receipt& receipt) { to.stored(receipt, sent); },
+      [to](const caf::error& why) { to.refused(why); });
+  }
+
+  void choose_queue(translated_send send, const Ticket& to) {
+    get_topic_configs query{std::get<send_batch>(send.letter).topic};
+    auto choose = [this, to, one = std::move(send)](const topic_configs& known) mutable {
+      const auto queues =
+        static_cast<std::uint32_t>(std::max(known.topics.front().write_queues, 1));
+      auto& batch = std::get<send_batch>(one.letter);
+      batch.queue = one.sent.queue = {static_cast<std::int32_t>(next_queue_++ % queues)};
+      waiting_.add(std::move(batch), std::move(one.drafts), std::move(one.sent), to);
+      flush();
+    };
+    broker_.request(principal::unrestricted(), std::move(query), std::move(choose),
+                    [to](const caf::error& why) { to.refused(why); });
+  }
+
+  const broker_port& broker_;
+  gathered_sends<Ticket> waiting_;
+  std::uint32_t next_queue_ = 0;
+};
+
+} // namespace cafmq::gateway

@@ -1,0 +1,160 @@
+#include "actors/gateway/send_preparation.hpp"
+
+#include <utility>
+
+#include "actors/gateway/broker_properties.hpp"
+#include "actors/gateway/receipt_handle.hpp"
+#include "messages/codec/base64.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/errors.hpp"
+#include "messages/names.hpp"
+
+namespace cafmq::gateway {
+
+namespace {
+
+constexpr std::string_view half_mark = "TRAN_MSG";
+
+/// What the properties of a message ask for.
+struct wishes {
+  std::string_view unique_key;
+  bool is_request = false; ///< its sender waits for a reply
+  bool is_half = false;
+  bool wait_store = true;
+  bool is_special = false; ///< the broker looks at each of these
+};
+
+wishes wishes_of(std::string_view properties) {
+  wishes result;
+  for_each_property(properties, [&](std::string_view name, std::string_view value) {
+    if (name == property::unique_key)
+      result.unique_key = value;
+    else if (name == property::wait)
+      result.wait_store = value != "false";
+    else if (name == half_mark)
+      result.is_half = value == "true";
+    else if (name == property::reply_to_client)
+      result.is_request = true;
+    else if (name == property::delay || name == property::priority
+             || name.starts_with(property::timer_prefix))
+      result.is_special = true;
+  });
+  return result;
+}
+
+/// What all messages of a request have in common.
+struct envelope {
+  draft common;
+  const session_facts& facts;
+  unique_key_source& keys;
+  wall_time_ms now;
+};
+
+/// Appends the draft of one message, with what a broker adds to its properties.
+caf::error add_message(const envelope& from, const decoded_message& one, translated_send& result) {
+  const auto& [body, own, flag] = one;
+  const auto wanted = wishes_of(own);
+  result.is_plain = result.is_plain && !wanted.is_special && !wanted.is_half;
+  auto properties = properties_without(own, [](std::string_view name) {
+    return name == receipt_property || name == property::cluster || name == region_property
+           || name == trace_property;
+  });
+  std::string key{wanted.unique_key};
+  if (key.empty()) {
+    key = from.keys.next(from.now);
+    append_property(properties, property::unique_key, key);
+  }
+  if (wanted.is_request) append_property(properties, property::cluster, from.facts.cluster);
+  append_broker_properties(properties);
+  if (properties.size() > properties_bytes_max)
+    return make_error(errc::message_illegal,
+                      "the properties of the message take " + std::to_string(properties.size())
+                        + " bytes; the limit is " + std::to_string(properties_bytes_max));
+  auto message = from.common;
+  message.flag = flag;
+  message.body = body;
+  message.properties = properties;
+  if (result.drafts.empty())
+    result.sent.unique_key = std::move(key);
+  else
+    result.sent.starts.push_back(static_cast<std::int64_t>(result.drafts.size()));
+  encode_draft(result.drafts, message);
+  return {};
+}
+
+/// The broker counts how often the group has failed with it, and decides where it goes.
+return_messages returned_by(const topic_name& retry_topic, std::string_view properties,
+                            std::int64_t failures, std::int64_t failures_max) {
+  return_messages letter;
+  letter.group.value = retry_topic.value.substr(retry_topic_prefix.size());
+  letter.failures = static_cast<std::int32_t>(failures);
+  letter.retries_max = static_cast<std::int32_t>(failures_max);
+  if (const auto level = find_property(properties, property::delay); !level.empty())
+    letter.delay_level = static_cast<std::int32_t>(positive_number(level));
+  return letter;
+}
+
+/// A recall handle has five words: v1, topic, broker, time, unique key (RocketMQ:
+/// RecallMessageHandle.java).
+std::string recall_prefix(std::string_view topic, const session_facts& facts) {
+  return "v1 " + std::string{topic} + " " + facts.broker + " ";
+}
+
+} // namespace
+
+caf::expected<translated_send> prepare_send(const decoded_send& request, const session_facts& facts,
+                                            unique_key_source& keys, wall_time_ms now) {
+  envelope all{{}, facts, keys, now};
+  all.common.topic = request.topic;
+  all.common.sys_flag = request.sys_flag & ~sys_flag::transaction_mask;
+  all.common.born_timestamp = request.born_timestamp;
+  all.common.born_address = facts.client_address;
+  all.common.born_port = facts.client_port;
+  all.common.reconsume_times = request.reconsume_times;
+
+  const auto properties = request.message.properties;
+  translated_send result;
+  result.sent.queue = request.queue;
+  result.is_plain = true;
+  result.drafts.reserve(request.message.body.size() + properties.size() + 256);
+  const bool is_batch = !request.batch.empty();
+  for (const auto& one : is_batch ? std::span{request.batch} : std::span{&request.message, 1})
+    if (auto refused = add_message(all, one, result)) return refused;
+
+  auto& batch = std::get<send_batch>(result.letter);
+  batch.topic.value = request.topic;
+  if (is_retry_topic(batch.topic) && !is_batch) {
+    result.letter =
+      returned_by(batch.topic, properties, request.reconsume_times, request.retries_max);
+    result.is_plain = false;
+    return result;
+  }
+  if (!result.is_plain)
+    if (const auto wish = wish_of(properties, now); wish.level == 0 && wish.due > 0)
+      result.sent.recall_handle =
+        base64_url(recall_prefix(request.topic, facts) + std::to_string(wish.due) + " "
+                   + result.sent.unique_key);
+  const auto wanted = wishes_of(properties);
+  batch.producer_group.value = request.producer_group;
+  batch.queue = request.queue;
+  batch.count = static_cast<std::int32_t>(result.sent.starts.size()) + 1;
+  batch.wait_store = wanted.wait_store;
+  batch.any_type = request.any_type;
+  batch.half = wanted.is_half;
+  result.is_plain = result.is_plain && !wanted.is_half; // the header of a batch may say so, too
+  return result;
+}
+
+caf::expected<recall_message> prepare_recall(std::string_view topic, std::string_view handle,
+                                             const session_facts& facts) {
+  const auto words = from_base64(handle);
+  const auto prefix = recall_prefix(topic, facts);
+  if (topic.empty() || !words || !words->starts_with(prefix) || words->rfind(' ') < prefix.size())
+    return make_error(errc::invalid_parameter, "the handle does not belong to a message of topic "
+                                                 + std::string{topic} + " on broker "
+                                                 + facts.broker);
+  return recall_message{words->substr(words->rfind(' ') + 1), {std::string{topic}}};
+}
+
+} // namespace cafmq::gateway

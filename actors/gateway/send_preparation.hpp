@@ -1,0 +1,69 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "actors/gateway/session_facts.hpp"
+#include "messages/admin.hpp"
+#include "messages/codec/message_id.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
+#include "messages/producing.hpp"
+
+namespace cafmq::gateway {
+
+/// What a client is told of its messages beside their place.
+struct sent_messages {
+  queue_id queue;              ///< that the client wants; below 0: any
+  std::string unique_key;      ///< of the first message
+  std::string recall_handle{}; ///< of a message with a delivery time of its own
+  std::vector<std::int64_t>
+    starts{}; ///< of the second record and the others, in bytes from the first
+};
+
+/// A client's send as brokers want it.
+struct translated_send {
+  /// Still without its records. A message for a retry topic comes from a consumer that could not
+  /// give it back.
+  std::variant<send_batch, return_messages> letter;
+  byte_block::bytes drafts;
+  sent_messages sent;
+  bool is_plain = false; ///< others for the same queue may be stored with it as one batch
+};
+
+struct decoded_message {
+  std::string_view body;
+  std::string_view properties; ///< an encoded block
+  std::int32_t flag = 0;
+};
+
+/// A send request of any protocol. The views point into the request.
+struct decoded_send {
+  std::string_view producer_group;
+  std::string_view topic;
+  queue_id queue; ///< below 0: the broker chooses
+  std::int32_t sys_flag = 0;
+  wall_time_ms born_timestamp = 0;
+  std::int32_t reconsume_times = 0;
+  std::int32_t retries_max = -1; ///< for a retry topic; below 0: as the group is set
+  bool any_type = false;         ///< as in `send_batch`
+  /// Of a batch only its properties count, for all messages: WAIT and TRAN_MSG.
+  decoded_message message;
+  std::vector<decoded_message> batch; ///< empty: `message` alone
+};
+
+/// Gives each message a unique key and the broker's properties, and decides whether the request
+/// is a send, a half message or a retry. Error: message_illegal.
+caf::expected<translated_send> prepare_send(const decoded_send& request, const session_facts& facts,
+                                            unique_key_source& keys, wall_time_ms now);
+
+/// The recall for a `recall_handle`. Error: invalid_parameter, if it is not of this topic and
+/// broker.
+caf::expected<recall_message> prepare_recall(std::string_view topic, std::string_view handle,
+                                             const session_facts& facts);
+
+} // namespace cafmq::gateway

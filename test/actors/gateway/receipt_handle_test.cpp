@@ -1,0 +1,19 @@
+#include <doctest/doctest.h>
+
+#include "actors/gateway/receipt_handle.hpp"
+#include "messages/short_epoch.hpp"
+
+using namespace cafmq;
+using namespace cafmq::gateway;
+
+TEST_CASE("receipt_handle: its text alone names the broker and the delivery") {
+  const pop_receipt given{{{"orders"}, {3}}, {0, short_epoch(77)}, 5'000, {42}, 2};
+  const auto handle = handle_of(given, std::chrono::seconds{30}, "broker-a", 4'000);
+  const auto decoded = decode_handle(encode_handle(handle));
+  REQUIRE(decoded);
+  CHECK(*decoded == handle);
+  CHECK(decoded->broker == "broker-a");
+  CHECK(receipt_of({"orders"}, *decoded) == given);
+  for (const auto* wrong : {"", "1 2 3", "1 2 x 4", "1 2 3 4 0 broker-a x 7"})
+    CHECK_FALSE_MESSAGE(decode_handle(wrong), wrong);
+}
