@@ -2,6 +2,7 @@
 
 #include <caf/io/middleman.hpp>
 #include <caf/logger.hpp>
+#include <caf/scheduler/abstract_coordinator.hpp>
 #include <limits>
 #include <pthread.h>
 
@@ -27,6 +28,9 @@ void log_host::end() {
 }
 
 void log_host::exec_later(caf::resumable* log) {
+  // CAF also passes the actors that the log wakes. They would displace each other in `next_`, and
+  // never run again.
+  if (log->subtype() != caf::resumable::io_actor) return system_->scheduler().enqueue(log);
   const bool is_visit = may_visit_ && std::this_thread::get_id() == sockets_.thread_id()
                         && !file_work_comes_ && was_quick_ && flush_time() <= quick_flush_max_;
   if (is_visit) return visited_.exec_later(log);

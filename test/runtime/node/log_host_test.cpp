@@ -77,6 +77,25 @@ TEST_CASE_FIXTURE(stage, "log_host: what other threads send, and all of a synchr
   CHECK_FALSE(visits(synchronous));
 }
 
+TEST_CASE_FIXTURE(stage, "log_host: every actor that the log wakes runs, in another thread") {
+  struct ordinary_actor : thread_probe {
+    subtype_t subtype() const override { return scheduled_actor; }
+  };
+  struct waking_log : thread_probe {
+    resume_result resume(caf::execution_unit* unit, std::size_t limit) override {
+      unit->exec_later(&first);
+      unit->exec_later(&second);
+      return thread_probe::resume(unit, limit);
+    }
+    ordinary_actor first, second;
+  } log;
+  log_host host{*system, false};
+  host.exec_later(&log);
+  const auto own = log.await();
+  REQUIRE(log.second.await() != own);
+  CHECK(log.first.await() != own);
+}
+
 TEST_CASE("log_host: it is there until the actor system has ended, for reminders that come late") {
   auto system = std::make_optional(make_actor_system({.scheduler_threads = 1}));
   auto host = std::make_shared<log_host>(**system, true);
