@@ -96,9 +96,10 @@ function(cafmq_folder name)
   target_link_libraries(cafmq_${name} PRIVATE cafmq_warnings)
 endfunction()
 
+# Serialization is a virtual call per field, so it gains nothing from -O2.
 # CAF reads each element of a vector into a new one, which GCC 12 takes for a use of the new one.
 set_source_files_properties(messages/register_messages.cpp PROPERTIES COMPILE_OPTIONS
-                            "$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>")
+                            "$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>" COMPILE_FLAGS "${cold_flags}")
 cafmq_folder(messages)
 target_link_libraries(cafmq_messages PUBLIC CAF::core PRIVATE nlohmann_json::nlohmann_json Codecs::isal Codecs::lz4 Codecs::zstd
                       OpenSSL::Crypto simdjson::simdjson ZLIB::ZLIB)

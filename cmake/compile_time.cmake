@@ -1,9 +1,23 @@
 # What keeps the build short: unity groups, a precompiled header, and less optimization where no message passes.
 
 # Code that waits for people, files or whole processes. With -O1 and without line tables it compiles in two thirds of the time.
-set(cold_folders config actors/controller actors/name_server actors/broker/metadata_store
-    runtime/admin runtime/cli runtime/console runtime/format runtime/metrics runtime/node runtime/testing)
+set(cold_folders config actors/controller actors/name_server actors/broker/metadata_store actors/broker/producer_group
+    actors/client/routing runtime/admin runtime/cli runtime/console runtime/format runtime/metrics runtime/node runtime/storage
+    runtime/testing)
 list(JOIN cold_folders "|" cold_folders)
+if(standalone AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+  set(cold_flags "-O1 -g0")
+endif()
+
+# Each unit costs some seconds before its own code. So these trees are one group each,
+set(whole_trees actors/controller runtime/cli test/messages test/actors/broker/deferred test/actors/client test/actors/controller
+    test/actors/gateway test/runtime/admin test/runtime/testing)
+list(JOIN whole_trees "|" whole_trees)
+# and the logic of these folders joins that of their subsystem.
+set(small_folders "actors/client|actors/gateway|actors/broker/(deferred|message_queue|producer_group|replication)")
+
+# By default GCC spends an eighth of its time on collecting garbage. With this a job still takes less than 2 GB.
+target_compile_options(cafmq_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
 # The files of a folder are compiled together: they read the same headers and instantiate the same templates. Actors are a group
 # of their own, so that a change of the logic is quick to test.
@@ -12,18 +26,20 @@ function(cafmq_compile_together target)
   foreach(source ${ARGN})
     file(RELATIVE_PATH path "${PROJECT_SOURCE_DIR}" "${source}")
     get_filename_component(folder "${path}" DIRECTORY)
-    if(folder MATCHES "^(actors/controller|runtime/cli)/(raft|bench|commands|local_cluster|scenario)$")
-      set(folder ${CMAKE_MATCH_1}) # these share most of their templates with their parent
+    if(folder MATCHES "^(${whole_trees})/")
+      set(folder ${CMAKE_MATCH_1})
+    elseif(NOT path MATCHES "_actor.cpp$" AND folder MATCHES "^(${small_folders})")
+      string(REGEX MATCH "^actors/[a-z]+" folder "${folder}")
     endif()
     string(REGEX REPLACE "[^a-z]" "_" group "${folder}")
     if(path MATCHES "_actor.cpp$")
       string(APPEND group "_actors")
     endif()
     set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${group})
-    if(standalone AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND path MATCHES "^(${cold_folders})/")
+    if("${folder}/" MATCHES "^(${cold_folders})/")
       # An option on the source itself would take it out of its group.
       set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_${group}_cxx.cxx"
-                                  PROPERTIES COMPILE_FLAGS "-O1 -g0")
+                                  PROPERTIES COMPILE_FLAGS "${cold_flags}")
     endif()
   endforeach()
 endfunction()
@@ -35,13 +51,11 @@ function(cafmq_add_precompiled name)
   endif()
   file(GENERATE OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp" CONTENT "")
   add_library(${name} OBJECT "${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp")
-  target_link_libraries(${name} PRIVATE cafmq_warnings CAF::core nlohmann_json::nlohmann_json)
+  target_link_libraries(${name} PRIVATE cafmq_warnings CAF::core)
   target_compile_options(${name} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
   target_precompile_headers(${name} PRIVATE
-    <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <filesystem> <fstream> <functional> <map>
-    <memory> <mutex> <optional> <set> <span> <sstream> <string> <thread> <unordered_map> <variant> <vector>
-    <caf/actor_system.hpp> <caf/actor_system_config.hpp> <caf/event_based_actor.hpp> <caf/scoped_actor.hpp> <caf/send.hpp>
-    <caf/stateful_actor.hpp> <caf/typed_event_based_actor.hpp> <caf/typed_response_promise.hpp> <nlohmann/json.hpp> ${ARGN})
+    <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <functional> <map> <memory> <mutex> <optional>
+    <set> <span> <sstream> <string> <thread> <unordered_map> <variant> <vector> <caf/expected.hpp> <caf/make_message.hpp> ${ARGN})
 endfunction()
 
 # The variable `precompiled` names the header.
@@ -51,5 +65,7 @@ function(cafmq_use_precompiled target)
   endif()
 endfunction()
 
+set(actor_headers <caf/actor_system.hpp> <caf/event_based_actor.hpp> <caf/scoped_actor.hpp> <caf/send.hpp> <caf/stateful_actor.hpp>
+    <caf/typed_event_based_actor.hpp> <caf/typed_response_promise.hpp>)
 set(precompiled cafmq_precompiled)
-cafmq_add_precompiled(${precompiled})
+cafmq_add_precompiled(${precompiled} ${actor_headers})

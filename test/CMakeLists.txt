@@ -3,7 +3,7 @@ find_path(DOCTEST_INCLUDE_DIR NAMES doctest/doctest.h REQUIRED)
 # What they test is optimized; they themselves need not be.
 add_compile_options(-O0 -g0)
 set(precompiled cafmq_test_precompiled)
-cafmq_add_precompiled(${precompiled} <doctest/doctest.h>)
+cafmq_add_precompiled(${precompiled} ${actor_headers} <doctest/doctest.h> <filesystem> <fstream>)
 
 # What several test programs share is compiled once.
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
