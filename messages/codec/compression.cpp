@@ -129,6 +129,7 @@ text_result compress(std::string_view body, compression kind, int level) {
     case compression::lz4: {
       LZ4F_preferences_t preferences{};
       preferences.compressionLevel = level;
+      preferences.frameInfo.blockMode = LZ4F_blockIndependent; // Java's reader takes no others
       out.resize(LZ4F_compressFrameBound(body.size(), &preferences));
       size = LZ4F_compressFrame(out.data(), out.size(), body.data(), body.size(), &preferences);
       if (LZ4F_isError(size)) return failure("LZ4 refused it");

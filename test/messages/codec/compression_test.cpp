@@ -62,3 +62,10 @@ TEST_CASE("compression: every truncation and an unknown kind are errors") {
   }
   CHECK_FALSE(decompress("abc", 1 | (5 << 8), 1000));
 }
+
+TEST_CASE("compression: LZ4 frames have independent blocks, which the Java client requires") {
+  constexpr int independence = 0x20; // in the byte after the magic number
+  CHECK(
+    (cafmq::compress(std::string(300'000, 'x'), cafmq::compression::lz4, 5)->at(4) & independence)
+    != 0);
+}
