@@ -52,6 +52,10 @@ std::size_t metadata_tables::settle(const log_past& past) {
   const auto knows_topics = !topics_.topics.empty();
   auto has_gone = [&](const auto& entry) {
     auto then_created = created.find(entry.first);
+    // An old table, such as topics.json.bak, says nothing of a topic that was created after it.
+    if (then_created != created.end() && topics_.version.timestamp > 0
+        && then_created->second > topics_.version.timestamp)
+      return false;
     return !topics_.topics.contains(entry.first)
            || (then_created != created.end()
                && is_other_topic(then_created->second, created_at(entry.first)));

@@ -225,5 +225,16 @@ TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is n
   }
 }
 
+TEST_CASE("metadata_tables: a topic table that is older than a topic does not drop its offsets") {
+  metadata_tables tables;
+  tables.set_topics({{2, 200}, {made("bills", 100), made("orders", 200)}});
+  tables.set_offsets(offset("g", "orders", 0, 5));
+  for (const wall_time_ms written : {100, 300}) {
+    auto again = read_again(tables, {{1, written}, {made("bills", 100)}});
+    again.settle({});
+    CHECK(again.offsets_of({"g"}).size() == (written < 200 ? 1 : 0));
+  }
+}
+
 } // namespace
 } // namespace cafmq::metadata_tables_test::metadata_tables_test
