@@ -93,6 +93,8 @@ struct broker_config {
   /// With controllers: a slave that has not caught up for so long no longer counts as in sync.
   std::chrono::milliseconds ha_max_time_slave_not_catchup{15'000};
   store_config store;
+  /// SYNC_MASTER: sends are refused with fewer replicas in sync, the master included.
+  std::int32_t min_in_sync_replicas = 1;
 };
 
 } // namespace cafmq

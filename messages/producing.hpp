@@ -36,6 +36,10 @@ struct send_batch {
   std::shared_ptr<void> charge;                  ///< room in memory, given back with the last copy
   std::chrono::steady_clock::time_point taken{}; ///< when it came
   message_type type = message_type::normal;      ///< of its first message
+  /// The broker has accepted these messages before, so today's limits for sends do not apply.
+  bool was_accepted = false;
+  /// With `repeated`: no earlier attempt lies before this position.
+  log_position not_before{};
 };
 CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
               any_type)

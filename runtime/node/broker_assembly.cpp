@@ -121,11 +121,11 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
            caf::actor_system& in, const delay_host_handle& broker) {
     const local_queue waiting{{std::string{timer_topic}}, {0}};
     const local_queue marks{{std::string{timer_marks_topic}}, {0}};
-    auto made =
-      spawn_timer(in, {broker, clock, [view] { return view->deletions(); },
-                       [=](queue_offset from) { return view->codes(waiting, from, units_at_once); },
-                       [=] { return view->max(waiting); }, [=] { return view->max(marks); },
-                       view->max(waiting), view->newest_time(), bytes_max});
+    auto made = spawn_timer(
+      in, {broker, clock, [view] { return view->deletions(); },
+           [=](queue_offset from) { return view->codes(waiting, from, units_at_once); },
+           [=] { return view->max(waiting); }, [=] { return view->max(marks); }, view->max(waiting),
+           view->newest_time(), bytes_max, [=] { return view->offsets(waiting).min; }});
     owned->push_back(made.address());
     return made;
   };
@@ -204,9 +204,10 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   broker_assembly made;
   const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
   const auto lease = std::make_shared<write_lease>();
-  made.commit_log_ = spawn_commit_log(system, ports.where, config.store,
-                                      {store, counters, ports.clock, ports.local_hour, ports.log,
-                                       lease, config.slave_timeout, config.slow_request});
+  made.commit_log_ =
+    spawn_commit_log(system, ports.where, config.store,
+                     {store, counters, ports.clock, ports.local_hour, ports.log, lease,
+                      config.slave_timeout, config.slow_request, config.min_in_sync_replicas});
   made.metadata_store_ = spawn_metadata_store(system, ports.where,
                                               {loaded->tables, std::move(ports.metadata),
                                                ports.clock, config.flush_consumer_offset_interval,

@@ -69,6 +69,9 @@ public:
   /// The same, and its disk keeps only what was synced. (Files of config/ are synced as they are
   /// replaced.)
   void power_cut(const std::string& name = "broker-a");
+  void move_clock(const std::string& name, std::chrono::milliseconds by) {
+    cluster_.move_clock(name, by);
+  }
   /// The disk of a broker, to let it fail; also before the broker's first start.
   faulty_directory& disk(const std::string& broker = "broker-a");
   /// Null while it does not run.

@@ -59,6 +59,7 @@ void deliver(caf::event_based_actor* self, const delay_host_handle& broker, mess
     due.batch.count = one.count;
     due.batch.drafts = byte_block{std::move(one.drafts)};
     due.batch.repeated = one.may_be_there;
+    due.batch.not_before = one.not_before;
     due.batch.type = type;
     deliver_one(self, broker, due, end_one);
   }

@@ -5,14 +5,14 @@
 
 namespace cafmq {
 
-void due_batches::add(due_message message, bool may_be_there) {
+void due_batches::add(due_message message, bool may_be_there, log_position waited_at) {
   bytes_ += message.draft.size();
   const auto last = std::find_if(batches_.rbegin(), batches_.rend(),
                                  [&](const due_batch& one) { return one.to == message.own; });
   const bool fits = last != batches_.rend() && !may_be_there && !last->may_be_there
                     && last->drafts.size() + message.draft.size() <= bytes_max_;
   if (!fits) {
-    batches_.push_back({message.own, 1, std::move(message.draft), may_be_there});
+    batches_.push_back({message.own, 1, std::move(message.draft), may_be_there, waited_at});
     return;
   }
   ++last->count;

@@ -18,6 +18,7 @@ struct due_batch {
   std::int32_t count = 0;
   std::vector<std::uint8_t> drafts;
   bool may_be_there = false; ///< delivered already, before this broker led
+  log_position not_before{}; ///< as in `send_batch`
 };
 
 /// Messages that are due, gathered for their queues in the order in which they come.
@@ -26,7 +27,8 @@ public:
   explicit due_batches(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// What may be there stays by itself, since the former leader made other batches.
-  void add(due_message message, bool may_be_there);
+  /// `waited_at`: where it waits, unless it may have moved since an earlier delivery.
+  void add(due_message message, bool may_be_there, log_position waited_at = {});
   std::size_t bytes() const { return bytes_; }
   std::vector<due_batch> take();
 

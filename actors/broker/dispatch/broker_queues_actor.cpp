@@ -89,6 +89,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   if (!batch.charge)
     if (auto refused = take_room(broker, batch)) return refused;
   batch.type = type_of(batch);
+  batch.was_accepted = false;
   if (is_reply_topic(topic.topic, broker.config)) pass_replies(self, batch);
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;
@@ -234,7 +235,9 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
     return make_error(errc::topic_not_exist,
                       "topic " + batch.topic.value + " is just being made or deleted");
   }
-  batch.queue.value %= std::max({1, topic->read_queues, topic->write_queues});
+  batch.queue.value %=
+    topic->read_queues > 0 ? topic->read_queues : std::max(topic->write_queues, 1);
+  batch.was_accepted = true;
   batch.taken = self->clock().now();
   if (auto refused = take_room(broker, batch)) return refused;
   auto queue = queue_actor(self, *topic, batch.queue);

@@ -33,6 +33,12 @@ caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
                                                + duration_text(wish.due - now) + "; the limit is "
                                                + duration_text(longest.count())
                                                + " (timerMaxDelaySec, and fileReservedTime)");
+  if (wish.level > 0 && levels.delay(wish.level) > store.file_reserved_time)
+    return make_error(
+      errc::message_illegal,
+      "delay level " + std::to_string(wish.level) + " waits "
+        + duration_text(levels.delay(wish.level).count())
+        + ", longer than the broker keeps messages; use a lower level, or raise fileReservedTime");
   auto waiting = put_off(checked.record, batch.queue, wish.due);
   if (!waiting) return std::move(waiting.error());
   const auto level = wish.level > 0 ? levels.capped(wish.level) - 1 : timer_level;

@@ -30,6 +30,7 @@ struct commit_log_parts {
   std::shared_ptr<const write_lease> lease{};  ///< null: nobody else can be the master
   std::chrono::milliseconds copy_limit{3'000}; ///< that a send waits for its copies
   std::chrono::milliseconds slow_request{0};   ///< a send that takes longer is told of; 0: none is
+  std::int32_t replicas_min = 1;               ///< minInSyncReplicas
 };
 
 /// Starts the only writer of a store, with a flusher that ends before it. An exit message is the

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/rules/name_rules.hpp"
+#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 
@@ -18,6 +20,19 @@ constexpr std::size_t same_hash_max = 64;
 
 std::string_view unique_key_of(const record_view& record) {
   return find_property(record.properties, property::unique_key);
+}
+
+/// A unique key alone is not enough: applications, retries and resends reuse it. Other properties
+/// may differ, since a broker adds the time of delivery.
+bool is_same_write(const record_view& stored, const record_view& sent) {
+  const auto agree = [&](std::string_view name) {
+    return find_property(stored.properties, name) == find_property(sent.properties, name);
+  };
+  return stored.born_timestamp == sent.born_timestamp && stored.flag == sent.flag
+         && stored.reconsume_times == sent.reconsume_times && agree(property::unique_key)
+         && agree(property::tags) && agree(property::keys) && stored.body == sent.body
+         && (is_open_to_clients({std::string{sent.topic}}) // else it waits for its own topic
+             || own_topic_of(stored.properties) == own_topic_of(sent.properties));
 }
 
 /// Records of the log that may be `first`, which has `key`.
@@ -46,7 +61,8 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
 /// The batch if it lies at `position`: as it was sent, message behind message.
 std::optional<earlier_send> batch_at(const store_contents& contents, const send_batch& batch,
                                      log_position position) {
-  if (contents.deletions.covers(batch.topic.value, position)) return std::nullopt;
+  if (position < batch.not_before || contents.deletions.covers(batch.topic.value, position))
+    return std::nullopt;
   const log_position log_end{contents.log_end.load(std::memory_order_relaxed)};
   const auto reading = contents.log.read(position);
   auto stored = reading.bytes;
@@ -59,8 +75,7 @@ std::optional<earlier_send> batch_at(const store_contents& contents, const send_
     if (sent.kind != record_kind::valid || found.kind != record_kind::valid) return std::nullopt;
     const auto& record = found.record;
     if (record.topic != batch.topic.value || record.queue != batch.queue
-        || unique_key_of(record) != unique_key_of(sent.record)
-        || record.reconsume_times != sent.record.reconsume_times) // a retry keeps its key
+        || !is_same_write(record, sent.record))
       return std::nullopt;
     if (!result)
       result =

@@ -15,9 +15,9 @@ struct earlier_send {
 };
 
 /// nullopt when nothing was stored, or others came behind a torn batch, so that it cannot be
-/// completed. Messages are the same when their unique keys are. Looks an hour back in the key
-/// index; without one at the last few thousand messages of the queue. For the writer's thread,
-/// which has published what it stored.
+/// completed. Messages are the same when unique key, born time and content are. Looks an hour back
+/// in the key index; without one at the last few thousand messages of the queue. For the writer's
+/// thread, which has published what it stored.
 std::optional<earlier_send> find_earlier_send(const store_contents& contents,
                                               const send_batch& batch);
 

@@ -89,7 +89,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
 /// What a producer may not send.
 caf::expected<void> message_store::check(const send_batch& batch) const {
   if (auto reason = refusal()) return unavailable(*reason);
-  const draft_limits limits{contents_->config.max_message_size};
+  const draft_limits limits{batch.was_accepted ? INT32_MAX : contents_->config.max_message_size};
   return validate_drafts(batch.drafts.span(), batch.topic.value, batch.count, limits);
 }
 

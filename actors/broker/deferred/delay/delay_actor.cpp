@@ -52,6 +52,7 @@ struct delay_state {
   static inline const char* name = "delay";
 
   delay_parts parts;
+  std::int32_t level_count = 0;
   std::vector<level_state> levels; ///< none: the progress is not known yet
 };
 
@@ -133,7 +134,7 @@ void begin(pointer self) {
     .then(
       [=](const group_progress& known) {
         auto& state = self->state;
-        for (std::int32_t level = 0; level < state.parts.levels.count(); ++level) {
+        for (std::int32_t level = 0; level < state.level_count; ++level) {
           const auto position =
             std::ranges::find(known.offsets, queue_id{level},
                               [](const queue_position& each) { return each.queue.id; });
@@ -144,7 +145,7 @@ void begin(pointer self) {
              is_known ? position->history : queue_history{}, false, false,
              is_known ? position->offset : queue_offset{}});
         }
-        for (std::int32_t level = 0; level < state.parts.levels.count(); ++level)
+        for (std::int32_t level = 0; level < state.level_count; ++level)
           if (state.parts.end(level).value > 0) use(self, static_cast<std::size_t>(level));
       },
       [=](caf::error& why) {
@@ -156,7 +157,7 @@ void begin(pointer self) {
 
 delayed_count count_waiting(const delay_state& state) {
   delayed_count result;
-  for (std::int32_t level = 0; level < state.parts.levels.count(); ++level) {
+  for (std::int32_t level = 0; level < state.level_count; ++level) {
     const auto index = static_cast<std::size_t>(level);
     const auto done = index < state.levels.size() ? state.levels[index].delivered.value : 0;
     result.messages += std::max<std::int64_t>(state.parts.end(level).value - done, 0);
@@ -164,9 +165,18 @@ delayed_count count_waiting(const delay_state& state) {
   return result;
 }
 
+/// Messages may wait on levels that messageDelayLevel no longer has. They count as on its last one.
+std::int32_t levels_in_use(const delay_parts& parts) {
+  auto count = static_cast<std::int32_t>(delay_levels::count_max);
+  while (count > parts.levels.count() && parts.end(count - 1).value == 0)
+    --count;
+  return count;
+}
+
 caf::behavior delay_actor(pointer self, const delay_parts& parts) {
   make_safe(self);
   self->state.parts = parts;
+  self->state.level_count = levels_in_use(parts);
   self->set_exit_handler([=](caf::exit_msg& message) {
     self->state.parts = {};
     self->quit(std::move(message.reason));

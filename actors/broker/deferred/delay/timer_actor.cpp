@@ -125,6 +125,7 @@ void begin_at(timer_pointer self, const timer_mark& known) {
   auto& state = self->state;
   // The clock may have been set back since the former master has delivered its last ones.
   state.index.emplace(known, std::max(state.parts.clock(), state.parts.newest_stored));
+  state.index->skip_to(state.parts.begin());
   state.found = due_batches{state.parts.batch_bytes_max};
   add_new(self);
   watch(self);
@@ -140,8 +141,9 @@ void begin(timer_pointer self) {
       for_each_record(found->records.span(),
                       [&](const record_view& record) { mark = read_timer_mark(record.body); });
     if (mark) return begin_at(self, confined(*mark, self->state.parts.former_end));
-    // It may not be copied yet, as far as is known. A damaged one is as if there were none.
-    if (found != nullptr && !found->damaged.empty()) return begin_at(self, {});
+    // A damaged mark is as if there were none. An expired one spoke only of timers that lay before
+    // it, and have expired too. Else it is not replicated yet.
+    if (found != nullptr && found->next >= end) return begin_at(self, {});
     self->state.has_begun = false;
     self->delayed_send(self, rest_after_failure, level_used{timer_level});
   });
@@ -211,7 +213,7 @@ void take_found(timer_pointer self, const pulled_messages& found, std::size_t en
     if (!message || state.index->is_recalled(recall_name(record.properties))
         || deletions.covers(message->own.topic.value, record.position))
       return;
-    state.found.add(std::move(*message), timer.may_be_there);
+    state.found.add(std::move(*message), timer.may_be_there, record.position);
   });
   while (state.at < end && state.due[state.at].offset < found.next)
     ++state.at;

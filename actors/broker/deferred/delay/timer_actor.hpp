@@ -24,8 +24,9 @@ struct timer_parts {
   std::function<queue_offset()> end;             ///< behind the last message that waits here
   std::function<queue_offset()> newest_mark_end; ///< behind the last mark in the log
   queue_offset former_end; ///< where the queue of waiting messages ended before this broker led
-  wall_time_ms newest_stored = 0;  ///< when the last message was stored before this broker led
-  std::size_t batch_bytes_max = 0; ///< what the log surely takes at once
+  wall_time_ms newest_stored = 0;      ///< when the last message was stored before this broker led
+  std::size_t batch_bytes_max = 0;     ///< what the log surely takes at once
+  std::function<queue_offset()> begin; ///< the first waiting message that has not expired
 };
 
 /// Starts the actor that brings messages to their queues which have a delivery time of their own.

@@ -20,20 +20,25 @@ waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next,
 void waiting_level::take(const pulled_messages& found) {
   if (found.next < next_) known_ = taken_ = found.next; // the log has lost its end
   next_ = found.next;
+  end_ = std::max(found.max, found.next);
+  seen_end_ = std::min(seen_end_, end_);
   block_ = found.records;
   rest_ = block_.span();
   if (rest_.empty()) taken_ = std::max(taken_, next_); // these were damaged, or are gone
 }
 
-/// What was stored in the future, by a clock that was set back since, counts as stored when that
-/// is seen.
+/// A store time in the future shows that the clock was set back. All that the queue holds at that
+/// moment counts as stored by then, so these messages wait together and not one after another.
 wall_time_ms waiting_level::due_time(const record_view& record, wall_time_ms now) {
-  auto stored = record.store_timestamp;
-  if (stored > now) {
-    if (stored - ahead_ > now) ahead_ = stored - now;
-    stored -= ahead_;
+  const auto stored = [&] {
+    return record.offset < seen_end_ ? std::min(record.store_timestamp, seen_at_)
+                                     : record.store_timestamp;
+  };
+  if (stored() > now) {
+    seen_at_ = now;
+    seen_end_ = end_;
   }
-  return stored + delay_.count();
+  return stored() + delay_.count();
 }
 
 std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {
@@ -63,7 +68,9 @@ std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t byt
     if (was_delivered(record, due)) continue;
     auto message = bring_back(record);
     if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
-    batches.add(std::move(*message), due <= began_ + looked_back_for);
+    const bool may_be_there =
+      due <= began_ + looked_back_for || record.offset < std::max(known_, seen_end_);
+    batches.add(std::move(*message), may_be_there, record.position);
   }
   taken_ = std::max(taken_, next_);
   return batches.take();

@@ -46,7 +46,10 @@ private:
   queue_offset taken_;
   byte_block block_;
   std::span<const std::uint8_t> rest_; ///< of `block_`
-  wall_time_ms ahead_ = 0; ///< how far store times are ahead of a clock that was set back
+  queue_offset end_;                   ///< of the queue, at the last pull
+  /// Messages before `seen_end_` existed at `seen_at_`, whatever their store times say.
+  queue_offset seen_end_;
+  wall_time_ms seen_at_ = 0;
 };
 
 } // namespace cafmq

@@ -230,9 +230,27 @@ namespace {
 
 // -- the beginning --------------------------------------------------------------------------------
 
+/// The first offset of a topic's queue that has not expired.
+queue_offset first_kept(pointer self, std::string_view topic) {
+  pull_messages oldest;
+  oldest.group.value = transaction_group;
+  oldest.topic.value = topic;
+  oldest.from = {-1}; // the answer to an offset that cannot be says where the queue begins
+  const auto found = self->state.parts.read(oldest);
+  return found ? found->min : queue_offset{};
+}
+
 void begin_later(pointer self) {
   self->state.has_failed = true;
   look_later(self);
+}
+
+/// Like `read`, but the next step starts from the mailbox: there may be very many of them.
+void read_step(pointer self, wanted_records wanted) {
+  wanted.then = [self, then = std::move(wanted.then)](bool all_tried) {
+    self->send(self, recovery_step{[=] { then(all_tried); }});
+  };
+  read(self, std::move(wanted));
 }
 
 /// What is open is read as a whole, since of several copies only the last one counts.
@@ -247,13 +265,14 @@ void read_open(pointer self) {
     look_later(self);
     return;
   }
-  read(self, {half_topic, wanted, [=](const record_view& half) { self->state.table.learn(half); },
-              [=](bool all_tried) {
-                if (!all_tried) return begin_later(self);
-                self->state.table.pass(
-                  wanted, self->state.parts.clock()); // those that the disk has damaged
-                read_open(self);
-              }});
+  read_step(self,
+            {half_topic, wanted, [=](const record_view& half) { self->state.table.learn(half); },
+             [=](bool all_tried) {
+               if (!all_tried) return begin_later(self);
+               self->state.table.pass(wanted,
+                                      self->state.parts.clock()); // those that the disk has damaged
+               read_open(self);
+             }});
 }
 
 void read_notes(pointer self, queue_offset from) {
@@ -263,25 +282,21 @@ void read_notes(pointer self, queue_offset from) {
   std::vector<queue_offset> wanted;
   for (auto note = from; note < end; note = note + 1)
     wanted.push_back(note);
-  read(self,
-       {half_ends_topic, std::move(wanted),
-        [=](const record_view& note) { self->state.table.learn(read_note(note), note.offset); },
-        [=](bool all_tried) {
-          if (!all_tried) return begin_later(self);
-          read_notes(self, end);
-        }});
+  read_step(
+    self, {half_ends_topic, std::move(wanted),
+           [=](const record_view& note) { self->state.table.learn(read_note(note), note.offset); },
+           [=](bool all_tried) {
+             if (!all_tried) return begin_later(self);
+             read_notes(self, end);
+           }});
 }
 
 void begin_at(pointer self, const settled_halves& known) {
   auto& state = self->state;
   state.table = transaction_table{state.config, known};
-  pull_messages oldest;
-  oldest.group.value = transaction_group;
-  oldest.topic.value = half_topic;
-  oldest.from = {-1}; // the answer to an offset that cannot be says where the queue begins
-  if (const auto found = state.parts.read(oldest)) state.table.expire(found->min);
+  state.table.expire(first_kept(self, half_topic));
   state.table.grow(state.parts.end(half_topic));
-  read_notes(self, known.notes);
+  read_notes(self, std::max(known.notes, first_kept(self, half_ends_topic)));
 }
 
 /// The store may be RocketMQ's, which keeps its progress like the offsets of a group.
@@ -307,34 +322,34 @@ void begin_before(pointer self, settled_halves known, log_position note) {
   if (known.halves.value == 0) return begin_at(self, known);
   const auto last = known.halves + -1;
   const auto is_newer = std::make_shared<bool>(false);
-  read(self, {half_topic,
-              {last},
-              [=](const record_view& half) { *is_newer = half.position > note; },
-              [=](bool all_tried) {
-                if (!all_tried) return begin_later(self);
-                if (!*is_newer) return begin_at(self, known);
-                begin_before(self, {last, known.notes}, note);
-              }});
+  read_step(self, {half_topic,
+                   {last},
+                   [=](const record_view& half) { *is_newer = half.position > note; },
+                   [=](bool all_tried) {
+                     if (!all_tried) return begin_later(self);
+                     if (!*is_newer) return begin_at(self, known);
+                     begin_before(self, {last, known.notes}, note);
+                   }});
 }
 
 /// The last note says how far the former master was. One that the disk has damaged is as if it were
 /// not there.
 void begin_behind(pointer self, queue_offset notes_end) {
-  if (notes_end.value == 0) return begin_as_rocketmq(self);
+  if (notes_end <= first_kept(self, half_ends_topic)) return begin_as_rocketmq(self);
   const auto last = std::make_shared<std::optional<half_note>>();
   const auto position = std::make_shared<log_position>();
-  read(self, {half_ends_topic,
-              {notes_end + -1},
-              [=](const record_view& note) {
-                *last = read_note(note);
-                *position = note.position;
-              },
-              [=](bool all_tried) {
-                if (!all_tried) return begin_later(self);
-                if (!*last) return begin_behind(self, notes_end + -1);
-                if (!(*last)->settled) return begin_as_rocketmq(self);
-                begin_before(self, *(*last)->settled, *position);
-              }});
+  read_step(self, {half_ends_topic,
+                   {notes_end + -1},
+                   [=](const record_view& note) {
+                     *last = read_note(note);
+                     *position = note.position;
+                   },
+                   [=](bool all_tried) {
+                     if (!all_tried) return begin_later(self);
+                     if (!*last) return begin_behind(self, notes_end + -1);
+                     if (!(*last)->settled) return begin_as_rocketmq(self);
+                     begin_before(self, *(*last)->settled, *position);
+                   }});
 }
 
 } // namespace
@@ -371,6 +386,7 @@ caf::behavior transaction_actor(pointer self, const broker_config& config,
       return delayed_count{state.table.open_count()};
     },
     [=](const level_used&) { look_later(self); },
+    [](const recovery_step& step) { step.run(); },
     [=](note_ends) { write_note(self); },
     [=](const look_at_open& reminder) { look(self, reminder); },
     [=](const delivering::refused_delivery& one) {

@@ -27,6 +27,11 @@ struct look_at_open {
   caf::actor_clock::time_point at;
 };
 
+/// To itself, while it reads which transactions are open.
+struct recovery_step {
+  std::function<void()> run;
+};
+
 /// What a producer has decided, on its way.
 struct decisions {
   end_transactions request;
@@ -89,3 +94,4 @@ caf::result<open_transactions> list(pointer self, const list_transactions& reque
 
 CAFMQ_LOCAL_MESSAGE(cafmq::transactions::note_ends)
 CAFMQ_LOCAL_MESSAGE(cafmq::transactions::look_at_open)
+CAFMQ_LOCAL_MESSAGE(cafmq::transactions::recovery_step)

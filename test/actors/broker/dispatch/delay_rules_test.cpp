@@ -109,4 +109,12 @@ TEST_CASE("delay_rules: of messages with one key the last that waits is found") 
   CHECK_FALSE(find_waiting(found, "other", now));
 }
 
+TEST_CASE("delay_rules: a level that outlasts retention is refused") {
+  store_config store;
+  store.file_reserved_time = 1h;
+  auto one_hour = batch_with({{"DELAY", "17"}}), two_hours = batch_with({{"DELAY", "18"}});
+  CHECK(put_off(one_hour, store));
+  CHECK_FALSE(put_off(two_hours, store));
+}
+
 } // namespace delay_rules_test

@@ -100,4 +100,27 @@ TEST_CASE("D13: a batch that a crash has torn is completed, while nothing came b
   CHECK_FALSE(s.store->find_earlier(repeated_batch(0, {"x", "y"})));
 }
 
+TEST_CASE("earlier_send: another write with the same unique key is not a repetition") {
+  test::store_stage<memory_directory> s;
+  s.open();
+  const auto batch = repeated_batch(0, {"a"});
+  const auto stored = s.send(batch);
+  const auto is_found_after = [&](void (*change)(record_view&)) {
+    auto record = check_record(batch.drafts.span()).record;
+    change(record);
+    byte_block::bytes drafts;
+    encode_copy(drafts, record, record.topic, record.properties);
+    auto other = batch;
+    other.drafts = byte_block{std::move(drafts)};
+    return s.store->find_earlier(other).has_value();
+  };
+  CHECK(is_found_after([](record_view&) {}));
+  CHECK_FALSE(is_found_after([](record_view& one) { one.body = "another body"; }));
+  CHECK_FALSE(is_found_after([](record_view& one) { ++one.born_timestamp; }));
+  CHECK_FALSE(is_found_after([](record_view& one) { ++one.flag; }));
+  auto later_delivery = batch;
+  later_delivery.not_before = stored.first_position + 1;
+  CHECK_FALSE(s.store->find_earlier(later_delivery));
+}
+
 } // namespace earlier_send_test

@@ -135,4 +135,18 @@ TEST_CASE("waiting_level: a log that has lost its end takes the progress back wi
   CHECK(level.is_empty());
 }
 
+TEST_CASE(
+  "waiting_level: after the clock was set back, messages wait together, and are looked for") {
+  waiting_level level{10min, {20}, start};
+  level_queue queue;
+  for (wall_time_ms hour = 1; hour <= 30; ++hour)
+    queue.add(start + hour * 3'600'000);
+  level.take(queue.pulled());
+  CHECK(level.wait(start) == 10min);
+  const auto batches = level.take_due(start + 600'000, 1'000'000, {});
+  REQUIRE(batches.size() == 30);
+  CHECK(std::ranges::all_of(batches, &due_batch::may_be_there));
+  CHECK(batches.back().not_before == log_position{2'900});
+}
+
 } // namespace waiting_level_test
