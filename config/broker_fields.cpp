@@ -109,6 +109,9 @@ void add_replication(field_builder<broker_config>& f) {
            0, 100,
            "slaveReadEnable: a consumer is far behind when more of the log lies between it and the "
            "newest message than this share of the RAM.");
+  f.number("minInSyncReplicas", &config::min_in_sync_replicas, "replicas", 1, 16,
+           "SYNC_MASTER: SEND_OK requires this many replicas, the master included. With fewer in "
+           "sync, sends are refused.");
   f.number("slaveTimeout", &config::slave_timeout, "ms", 1, day_ms,
            "SYNC_MASTER: a send whose copy takes longer is answered FLUSH_SLAVE_TIMEOUT.");
   f.number("haSlaveFallbehindMax", &config::ha_slave_fallbehind_max, "bytes", 1, tib,

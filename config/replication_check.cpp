@@ -83,6 +83,10 @@ void check_replication(const broker_config& broker, fault_list& faults) {
     check_id(broker, faults);
   else
     check_member(broker, faults);
+  if (broker.min_in_sync_replicas > 1 && broker.broker_role == broker_role_type::async_master)
+    faults.add(
+      "broker.minInSyncReplicas",
+      "is above 1, but an ASYNC_MASTER waits for no replica; set broker.brokerRole to SYNC_MASTER");
   faults.check_not_above("broker.haSendHeartbeatInterval",
                          broker.ha_send_heartbeat_interval.count(), "broker.haHousekeepingInterval",
                          broker.ha_housekeeping_interval.count());

@@ -67,6 +67,8 @@ CAFMQ_INSPECT(copy_appended, end)
 struct copies_advanced {
   log_position copied;     ///< everything before counts as copied, by the rule that is in force
   bool has_copies = false; ///< false: there is none to wait for
+  /// The master and the slaves that sends wait for. It stays in the process.
+  std::int32_t replicas = 1;
 };
 CAFMQ_INSPECT(copies_advanced, copied, has_copies)
 

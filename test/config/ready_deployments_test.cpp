@@ -105,6 +105,7 @@ TEST_CASE("ready deployments: each folder runs what its name says") {
                  {"broker-a-2", "member 2 of broker-a"},
                  {"broker-b-1", "member 1 of broker-b"},
                  {"broker-b-2", "member 2 of broker-b"}});
+  CHECK(roles_in("three-replicas").size() == 6);
 }
 
 TEST_CASE(

@@ -75,9 +75,13 @@ copies_advanced copy_table::progress(log_position log_end) const {
     copies_advanced best;
     for (const auto& [member, one] : copies_) {
       if (!one.has_begun) continue;
-      best.copied = std::max(best.copied, one.position);
-      best.has_copies |= !one.hangs && log_end - one.position < limits_.behind_bytes_max;
+      const auto as_far = std::ranges::count_if(copies_, [at = one.position](const auto& other) {
+        return other.second.has_begun && other.second.position >= at;
+      });
+      if (1 + as_far >= replicas_min_) best.copied = std::max(best.copied, one.position);
+      if (!one.hangs && log_end - one.position < limits_.behind_bytes_max) ++best.replicas;
     }
+    best.has_copies = best.replicas > 1;
     return best;
   }
   auto waited_for = required_;
@@ -90,6 +94,7 @@ copies_advanced copy_table::progress(log_position log_end) const {
     least.copied =
       std::min(least.copied, found == copies_.end() ? log_position{} : found->second.position);
     least.has_copies = true;
+    ++least.replicas;
   }
   return least;
 }

@@ -32,7 +32,8 @@ public:
   };
 
   copy_table() = default;
-  explicit copy_table(time_limits limits) : limits_(limits) {}
+  explicit copy_table(time_limits limits, std::int32_t replicas_min = 1)
+      : limits_(limits), replicas_min_(replicas_min) {}
 
   void require(copy_rule rule, const std::vector<std::int64_t>& members);
 
@@ -82,6 +83,7 @@ private:
   };
 
   time_limits limits_;
+  std::int32_t replicas_min_ = 1; ///< minInSyncReplicas
   copy_rule rule_ = copy_rule::none;
   std::set<std::int64_t> required_; ///< by the duty keeper
   std::map<std::int64_t, copy> copies_;

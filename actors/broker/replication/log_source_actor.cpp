@@ -378,7 +378,8 @@ source_inbox::behavior_type log_source_actor(source_pointer self, const broker_c
   state.parts = std::move(parts);
   state.addresses = state.parts.members;
   state.copies = copy_table{{config.ha_housekeeping_interval, config.ha_max_time_slave_not_catchup,
-                             config.ha_slave_fallbehind_max}};
+                             config.ha_slave_fallbehind_max},
+                            config.min_in_sync_replicas};
   state.log_end = state.parts.view->extent().end;
   self->set_down_handler([=](caf::down_msg& down) { bury_follower(self, down.source); });
   self->set_exit_handler([=](caf::exit_msg& message) {

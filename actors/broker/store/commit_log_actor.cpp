@@ -32,6 +32,8 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
     if (earlier && earlier->stored_bytes == batch.drafts.size())
       return confirm(earlier->receipt, batch, wants_sync);
   }
+  if (const auto why = replica_shortage(); why && !batch.was_accepted && !earlier)
+    return make_error(errc::service_not_available, "the broker is not accepting messages: " + *why);
   // What a crash has left of a batch is completed, so that nothing of it is stored twice.
   auto receipt =
     store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, parts.clock());
@@ -198,6 +200,7 @@ caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
 
 store_status commit_log_state::status() {
   auto reason = store().refusal();
+  if (!reason) reason = replica_shortage();
   return {!reason,
           reason.value_or(""),
           store().begin(),
@@ -249,7 +252,8 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
   state.parts = std::move(*parts);
   state.where = where;
   state.slow_sends = slow_requests{state.parts.slow_request};
-  state.copies = copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit};
+  state.copies =
+    copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit, state.parts.replicas_min};
   state.start_flusher();
   state.tell_recovery();
   state.report();

@@ -19,6 +19,13 @@ bool commit_log_state::may_store() const {
   return !is_copy && !(parts.lease && parts.lease->has_lapsed(now()));
 }
 
+std::optional<std::string> commit_log_state::replica_shortage() const {
+  if (is_copy || !copies.lacks_replicas()) return std::nullopt;
+  return "only " + std::to_string(copies.replicas()) + " of the "
+         + std::to_string(parts.replicas_min)
+         + " required replicas (minInSyncReplicas) in sync; start the missing replicas";
+}
+
 /// Answers a send that is stored, once it has the copies that it needs.
 void commit_log_state::acknowledge(waiting_send send) {
   const bool has_lease = !parts.lease || parts.lease->holds(now());
@@ -61,7 +68,7 @@ void commit_log_state::watch_copies() {
 }
 
 void commit_log_state::advance_copies(const copies_advanced& news) {
-  copies.advance(news.copied, news.has_copies);
+  copies.advance(news.copied, news.has_copies, news.replicas);
   tell_advanced(store().confirm(news.copied));
   settle_copies();
 }

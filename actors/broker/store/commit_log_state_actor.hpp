@@ -113,6 +113,8 @@ struct commit_log_state {
   // Copies on other members: commit_log_copies_actor.cpp.
   caf::error not_master() const;
   bool may_store() const;
+  /// Why new messages would have too few replicas; nullopt: they would not.
+  std::optional<std::string> replica_shortage() const;
   void acknowledge(waiting_send send);
   void answer(waiting_send& send, copy_verdict verdict);
   void settle_copies();

@@ -26,24 +26,31 @@ class copy_waiters {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  explicit copy_waiters(std::chrono::milliseconds limit = std::chrono::seconds{3})
-      : limit_(limit) {}
+  explicit copy_waiters(std::chrono::milliseconds limit = std::chrono::seconds{3},
+                        std::int32_t replicas_min = 1)
+      : limit_(limit), replicas_min_(replicas_min) {}
 
   copy_rule rule() const { return rule_; }
   void set_rule(copy_rule rule) {
     rule_ = rule;
     copied_ = {};
     has_copies_ = false;
+    replicas_ = 1;
   }
   /// Everything before `copied` has the copies that the rule asks for.
-  void advance(log_position copied, bool has_copies) {
+  void advance(log_position copied, bool has_copies, std::int32_t replicas = 1) {
+    replicas_ = replicas;
     copied_ = copied;
     has_copies_ = has_copies;
   }
   log_position copied() const { return copied_; }
+  std::int32_t replicas() const { return replicas_; }
+  /// D20: no message is acknowledged now.
+  bool lacks_replicas() const { return replicas_ < replicas_min_; }
 
   /// `has_lease`: nobody else can be the master now.
   copy_verdict judge(log_position end, std::chrono::nanoseconds waited, bool has_lease) const {
+    if (lacks_replicas()) return has_lease ? copy_verdict::no_copy : copy_verdict::unknown;
     const bool is_late = waited >= limit_;
     switch (rule_) {
       case copy_rule::none: break;
@@ -98,6 +105,8 @@ private:
   };
 
   std::chrono::milliseconds limit_;
+  std::int32_t replicas_min_;
+  std::int32_t replicas_ = 1;
   copy_rule rule_ = copy_rule::none;
   log_position copied_;
   bool has_copies_ = false;
