@@ -116,6 +116,8 @@ void send_batcher::refused(flight landed, const caf::error& why, time_point now)
   gathering staying, leaving;
   landed.content.take_all([&](outgoing send, std::span<const std::uint8_t> records) {
     ++send.refusals;
+    // D12: the remoting protocol also reports a failure after the append with this code.
+    if (code == errc::system_error) send.in_doubt = true;
     if (is_final(send))
       finish(send, why);
     else

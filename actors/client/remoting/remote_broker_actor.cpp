@@ -78,7 +78,19 @@ caf::result<pulled_messages> pull(remote_pointer self, const pull_messages& lett
       known != self->state.consumers.end())
     for (const auto& one : known->second.letter.subscriptions)
       if (one.topic == letter.topic) wanted = one;
-  return ask_for<pulled_messages>(self, call_of(letter, wanted), pulled_in);
+  const local_queue queue{letter.topic, letter.queue};
+  auto committed = no_offset;
+  if (const auto* member = sharing_consumer(self, letter.group);
+      member && member->committed.contains(queue))
+    committed = member->committed.at(queue);
+  return ask_for<pulled_messages>(self, call_of(letter, wanted, committed),
+                                  [=, group = letter.group](const command& answer) {
+                                    auto pulled = pulled_in(answer);
+                                    if (pulled && pulled->status == pull_status::offset_illegal)
+                                      if (auto* member = sharing_consumer(self, group))
+                                        member->committed.erase(queue);
+                                    return pulled;
+                                  });
 }
 
 caf::result<queue_bounds> find_bounds(remote_pointer self, const get_queue_bounds& letter) {
@@ -113,8 +125,11 @@ caf::result<committed_offsets> find_offsets(remote_pointer self, const fetch_off
 
 caf::result<offsets_committed> commit(remote_pointer self, const commit_offsets& letter) {
   std::vector<call> calls;
-  for (const auto& position : letter.positions)
+  auto* member = sharing_consumer(self, letter.group);
+  for (const auto& position : letter.positions) {
     calls.push_back(call_of(letter.group, position));
+    if (member) member->committed[position.queue] = position.offset;
+  }
   return ask_all<offsets_committed>(
     self, std::move(calls), {},
     [](std::size_t, const command& answer, offsets_committed&) { return error_in(answer); });
@@ -137,16 +152,6 @@ caf::result<found_offset> find_time(remote_pointer self, const search_offset& le
                                  if (!offset) return offset.error();
                                  return found_offset{*offset};
                                });
-}
-
-caf::result<locked_queues> lock(remote_pointer self, const lock_queues& letter) {
-  return ask_for<locked_queues>(self,
-                                call_for_locks(request_code::lock_queues, letter.group,
-                                               letter.client, letter.queues, self->state.broker),
-                                [](const command& answer) -> caf::expected<locked_queues> {
-                                  if (auto refused = error_in(answer)) return refused;
-                                  return locked_queues{locks_in(answer)};
-                                });
 }
 
 /// Brokers never answer these.
@@ -234,10 +239,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     [=](const commit_offsets& letter) { return commit(self, letter); },
     [=](const fetch_offsets& letter) { return find_offsets(self, letter); },
     [=](const lock_queues& letter) { return lock(self, letter); },
-    [=](const unlock_queues& letter) {
-      tell(self, call_for_locks(request_code::unlock_queues, letter.group,
-                                self->state.parts->client, letter.queues, self->state.broker));
-    },
+    [=](const unlock_queues& letter) { unlock(self, letter); },
     [=](const join_producer_group& letter) { return join(self, letter); },
     [=](const leave_producer_group& letter) { return leave(self, letter); },
     refuses<topic_changed, update_topic>("a change of topics"),
@@ -273,6 +275,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
       rebalance_all(self);
       self->delayed_send(self, between_looks, look);
     },
+    [=](const route_polled& polled) { update_route(self, polled.route); },
   };
 }
 

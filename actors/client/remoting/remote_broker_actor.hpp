@@ -10,14 +10,14 @@ namespace cafmq::remote {
 struct remote_broker_parts {
   client_id client;    ///< RocketMQ's brokers know all members in a process by this one name
   std::string address; ///< host:port, as the routes have it
-  name_server_handle name_server; ///< it knows the routes by which a group shares its queues
   line_maker line;
   credentials who;
 };
 
 /// Stands for a broker that speaks RocketMQ's protocol, Apache's or ours, and ends with its
 /// connection. It is the client's side of groups, too: RocketMQ's members share out the queues
-/// themselves, so it does that for consumers that are used to be given theirs.
+/// themselves, so it does that for consumers that are used to be given theirs. For that it needs
+/// each `route_polled`.
 broker_handle spawn_remote_broker(caf::actor_system& system, remote_broker_parts parts);
 
 } // namespace cafmq::remote

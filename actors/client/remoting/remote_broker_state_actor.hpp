@@ -25,7 +25,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::look_at_groups)
 
 namespace cafmq::remote {
 
-using broker_inbox = extended_handle<broker_handle, void(frames_received), void(look_at_groups)>;
+using broker_inbox =
+  extended_handle<broker_handle, void(frames_received), void(look_at_groups), void(route_polled)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.
@@ -36,13 +37,18 @@ struct remote_broker_state {
     join_consumer_group letter;
     group_member_handle handle;
     std::int64_t revision = 0;
-    std::vector<local_queue> queues; ///< that it was given
+    std::vector<local_queue> queues; ///< its share
+    bool is_assigned = false;        ///< it was told all of `queues`
+    std::set<local_queue> locked;
+    /// Pulls repeat these, because a broker does not report a commit that it ignores.
+    std::map<local_queue, queue_offset> committed;
   };
 
   std::optional<remote_broker_parts> parts;
   std::optional<remote_calls> calls;
   line_handle line;
   broker_name broker; ///< as the routes call it; empty: not known yet
+  std::map<topic_name, topic_route> routes;
   std::map<group_name, member> consumers;
   std::map<group_name, producer_member_handle> producers;
   /// Half messages by their offsets: where they lie in the log.
@@ -71,6 +77,11 @@ caf::result<group_joined> join(remote_pointer self, const join_producer_group& l
 caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& letter);
 caf::result<group_left> leave(remote_pointer self, const leave_producer_group& letter);
 void release(remote_pointer self, const release_queues& letter);
+caf::result<locked_queues> lock(remote_pointer self, const lock_queues& request);
+void unlock(remote_pointer self, const unlock_queues& request);
+void update_route(remote_pointer self, const topic_route& route);
+/// The consumer of `group`, if it shares queues with the others; else null.
+remote_broker_state::member* sharing_consumer(remote_pointer self, const group_name& group);
 /// Shares out the queues of a group anew.
 void rebalance(remote_pointer self, const group_name& group);
 void rebalance_all(remote_pointer self);

@@ -1,5 +1,7 @@
 #include <algorithm>
 #include <caf/actor_cast.hpp>
+#include <functional>
+#include <memory>
 
 #include "actors/client/remoting/remote_broker_state_actor.hpp"
 #include "actors/rules/queue_allocation.hpp"
@@ -51,6 +53,7 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
                         + " already, and RocketMQ's protocol knows one in each program");
   member.letter = letter;
   member.handle = sender;
+  member.is_assigned = false; // a consumer that returns to this link waits for an assignment
   return beat(self, letter.group);
 }
 
@@ -70,28 +73,20 @@ caf::result<group_left> leave(remote_pointer self, const leave_producer_group& l
   return say_goodbye(self, "producerGroup", letter.group);
 }
 
-void release(remote_pointer self, const release_queues& letter) {
-  std::vector<local_queue> queues;
-  for (const auto& position : letter.queues) {
-    queues.push_back(position.queue);
-    if (position.offset != no_offset) tell(self, call_of(letter.group, position));
-  }
-  const auto known = self->state.consumers.find(letter.group);
-  if (known != self->state.consumers.end() && known->second.letter.orderly)
-    tell(self, call_for_locks(request_code::unlock_queues, letter.group, self->state.parts->client,
-                              queues, self->state.broker));
+remote_broker_state::member* sharing_consumer(remote_pointer self, const group_name& group) {
+  const auto known = self->state.consumers.find(group);
+  if (known == self->state.consumers.end()) return nullptr;
+  const auto& joined = known->second.letter;
+  const bool shares = joined.model != message_model::broadcasting && takes_part(joined.sharing);
+  return shares ? &known->second : nullptr;
 }
 
 namespace {
 
-/// What a group has in the whole cluster, as far as it was asked for.
-struct open_sharing {
-  group_name group;
-  std::vector<client_id> members;
-  std::vector<topic_route> routes;
-  std::size_t open = 1;
-};
-using sharing_ptr = std::shared_ptr<open_sharing>;
+call lock_call(remote_pointer self, request_code code, const group_name& group,
+               const std::vector<local_queue>& queues) {
+  return call_for_locks(code, group, self->state.parts->client, queues, self->state.broker);
+}
 
 std::vector<message_queue> queues_in(const topic_route& route) {
   std::vector<message_queue> result;
@@ -103,81 +98,113 @@ std::vector<message_queue> queues_in(const topic_route& route) {
 }
 
 /// The queues here that this member gets, by the same rules as all the others.
-std::vector<local_queue> share_of(remote_pointer self, const open_sharing& found,
+std::vector<local_queue> share_of(const remote_broker_state& state,
+                                  const std::vector<client_id>& clients,
                                   const remote_broker_state::member& member) {
   std::vector<sharing_member> members;
-  for (const auto& client : found.members)
+  for (const auto& client : clients)
     members.push_back({client, member.letter.sharing});
   std::ranges::sort(members, {}, &sharing_member::client);
   std::vector<local_queue> result;
-  for (const auto& route : found.routes) {
-    const auto queues = queues_in(route);
+  for (const auto& wanted : member.letter.subscriptions) {
+    const auto route = state.routes.find(wanted.topic);
+    if (route == state.routes.end()) continue; // it may not exist yet
+    const auto queues = queues_in(route->second);
     const auto owners = allocate(queues, members);
     for (std::size_t i = 0; i < queues.size(); ++i)
-      if (owners[i] && members[*owners[i]].client == self->state.parts->client
-          && queues[i].broker == self->state.broker)
+      if (owners[i] && members[*owners[i]].client == state.parts->client
+          && queues[i].broker == state.broker)
         result.push_back({queues[i].topic, queues[i].id});
   }
   return result;
 }
 
-/// Tells the member its queues, each with the place where the group is.
-void assign(remote_pointer self, const group_name& group, std::vector<local_queue> queues) {
-  auto& member = self->state.consumers.at(group);
-  member.queues = std::move(queues);
-  const auto revision = ++member.revision;
-  const auto letter =
-    std::make_shared<queue_assignment>(queue_assignment{group, self->state.broker, revision, {}});
-  const auto open = std::make_shared<std::size_t>(member.queues.size() + 1);
+/// Tells the member its queues with their committed offsets, and then calls `done`. A queue whose
+/// offset is unavailable is left out until the next rebalance.
+void assign(
+  remote_pointer self, const group_name& group, const std::function<void()>& done = [] {}) {
+  const auto queues =
+    std::make_shared<std::vector<local_queue>>(self->state.consumers.at(group).queues);
+  const auto positions = std::make_shared<std::vector<assigned_queue>>();
+  const auto open = std::make_shared<std::size_t>(queues->size() + 1);
   const auto finish_one = [=] {
     if (--*open > 0) return;
-    const auto known = self->state.consumers.find(group);
-    if (known != self->state.consumers.end()) self->send(known->second.handle, *letter);
+    if (auto* member = sharing_consumer(self, group); member && member->queues == *queues) {
+      member->is_assigned = positions->size() == queues->size();
+      self->send(member->handle,
+                 queue_assignment{group, self->state.broker, ++member->revision, *positions});
+    }
+    done();
   };
-  for (const auto& queue : member.queues)
+  for (const auto& queue : *queues)
     ask(self, call_of(group, queue), [=](const command& answer) {
-      if (const auto offset = offset_in(answer)) letter->queues.push_back({queue, *offset});
+      if (const auto offset = offset_in(answer)) positions->push_back({queue, *offset});
       finish_one();
     });
   finish_one();
 }
 
-void finish_sharing(remote_pointer self, const sharing_ptr& found) {
-  if (--found->open > 0) return;
-  auto& state = self->state;
-  const auto known = state.consumers.find(found->group);
-  if (known == state.consumers.end()) return;
-  for (const auto& route : found->routes)
-    for (const auto& broker : route.brokers)
-      for (const auto& [id, address] : broker.addresses)
-        if (address == state.parts->address) state.broker = broker.broker;
-  auto queues = share_of(self, *found, known->second);
-  if (queues != known->second.queues || known->second.revision == 0)
-    assign(self, found->group, std::move(queues));
-}
-
 } // namespace
 
-void rebalance(remote_pointer self, const group_name& group) {
-  const auto& member = self->state.consumers.at(group);
-  if (member.letter.model == message_model::broadcasting || !takes_part(member.letter.sharing))
-    return;
-  const auto found = std::make_shared<open_sharing>();
-  found->group = group;
-  for (const auto& wanted : member.letter.subscriptions) {
-    ++found->open;
-    self->request(self->state.parts->name_server, caf::infinite, get_topic_route{wanted.topic})
-      .then(
-        [=](const topic_route& route) {
-          found->routes.push_back(route);
-          finish_sharing(self, found);
-        },
-        [=](const caf::error&) { finish_sharing(self, found); }); // it may not exist yet
+/// The previous owner of a queue commits just before it unlocks. So the offsets are read again
+/// before the consumer learns of a new lock.
+caf::result<locked_queues> lock(remote_pointer self, const lock_queues& request) {
+  auto promise = self->make_response_promise<locked_queues>();
+  const auto& group = request.group;
+  ask(self, lock_call(self, request_code::lock_queues, group, request.queues),
+      [=](const command& answer) mutable {
+        if (auto refused = error_in(answer)) return static_cast<void>(promise.deliver(refused));
+        const locked_queues granted{locks_in(answer)};
+        const std::set<local_queue> held{granted.queues.begin(), granted.queues.end()};
+        auto respond = [=]() mutable {
+          if (auto* owner = sharing_consumer(self, group)) owner->locked = held;
+          promise.deliver(granted);
+        };
+        const auto* member = sharing_consumer(self, group);
+        if (!member || std::ranges::includes(member->locked, held)) return respond();
+        assign(self, group, respond);
+      });
+  return promise;
+}
+
+void unlock(remote_pointer self, const unlock_queues& request) {
+  if (sharing_consumer(self, request.group)) return; // `release` follows, and commits first
+  tell(self, lock_call(self, request_code::unlock_queues, request.group, request.queues));
+}
+
+void release(remote_pointer self, const release_queues& letter) {
+  auto* member = sharing_consumer(self, letter.group);
+  std::vector<local_queue> queues;
+  for (const auto& position : letter.queues) {
+    queues.push_back(position.queue);
+    if (position.offset != no_offset) tell(self, call_of(letter.group, position));
+    if (!member) continue;
+    member->committed.erase(position.queue);
+    member->locked.erase(position.queue);
   }
+  if (member && member->letter.orderly)
+    tell(self, lock_call(self, request_code::unlock_queues, letter.group, queues));
+}
+
+void update_route(remote_pointer self, const topic_route& route) {
+  auto& state = self->state;
+  state.routes[route.topic] = route;
+  for (const auto& broker : route.brokers)
+    for (const auto& [id, address] : broker.addresses)
+      if (address == state.parts->address) state.broker = broker.broker;
+  rebalance_all(self);
+}
+
+void rebalance(remote_pointer self, const group_name& group) {
+  if (!sharing_consumer(self, group)) return;
   ask(self, {request_code::get_consumer_list, {{"consumerGroup", group.value}}},
       [=](const command& answer) {
-        found->members = members_in(answer);
-        finish_sharing(self, found);
+        auto* member = sharing_consumer(self, group);
+        if (!member || error_in(answer)) return; // without a member list it keeps its queues
+        auto queues = share_of(self->state, members_in(answer), *member);
+        if (queues == member->queues && member->is_assigned) return;
+        member->queues = std::move(queues);
+        assign(self, group);
       });
 }
 

@@ -26,6 +26,12 @@ using line_handle = typed_handle<void(frames_to_send)>;
 using line_end = typed_handle<void(frames_received)>;
 using line_maker = std::function<line_handle(const line_end&)>;
 
+/// A name server has returned this route.
+struct route_polled {
+  topic_route route;
+};
+using route_listener = typed_handle<void(route_polled)>;
+
 /// Who the client says it is; without a key it does not sign.
 struct credentials {
   std::string access_key;
@@ -34,5 +40,6 @@ struct credentials {
 
 } // namespace cafmq::remote
 
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::route_polled)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::frames_received)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::frames_to_send)

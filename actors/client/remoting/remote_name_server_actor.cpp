@@ -43,7 +43,7 @@ caf::result<Reply> ask_server(server_pointer self, call what, Read read) {
 }
 
 server_inbox::behavior_type remote_name_server(server_pointer self, const line_maker& line,
-                                               credentials who) {
+                                               credentials who, const route_listener& routes) {
   make_safe(self);
   self->state.calls.emplace(std::move(who));
   self->state.line = line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
@@ -59,7 +59,11 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
         self,
         {request_code::get_topic_route,
          {{"topic", query.topic.value}, {"acceptStandardJsonOnly", "true"}}},
-        [=](const command& answer) { return remoting::read_route(answer.body, query.topic); });
+        [=](const command& answer) {
+          auto route = remoting::read_route(answer.body, query.topic);
+          if (route) self->send(routes, route_polled{*route});
+          return route;
+        });
     },
     [](const subscribe_routes&) {},
     [=](const describe_topics& query) {
@@ -86,9 +90,9 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
 } // namespace
 
 name_server_handle spawn_remote_name_server(caf::actor_system& system, const line_maker& line,
-                                            credentials who) {
+                                            credentials who, const route_listener& routes) {
   return caf::actor_cast<name_server_handle>(
-    system.spawn(remote_name_server, line, std::move(who)));
+    system.spawn(remote_name_server, line, std::move(who), routes));
 }
 
 } // namespace cafmq::remote

@@ -7,8 +7,8 @@
 namespace cafmq::remote {
 
 /// Stands for a name server that speaks RocketMQ's protocol, and ends with its connection. It has
-/// no news of its own: clients ask it for routes now and then.
+/// no news of its own: clients ask it for routes now and then. `routes` gets each of them too.
 name_server_handle spawn_remote_name_server(caf::actor_system& system, const line_maker& line,
-                                            credentials who);
+                                            credentials who, const route_listener& routes);
 
 } // namespace cafmq::remote

@@ -1,8 +1,10 @@
 #include "actors/client/remoting/remote_requests.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "messages/codec/big_endian.hpp"
+#include "messages/codec/compression.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -36,6 +38,23 @@ void append_part(std::string& out, const record_view& message) {
   out += message.properties;
 }
 
+void append_uncompressed_part(std::string& out, record_view message) {
+  if ((message.sys_flag & sys_flag::compressed) == 0) return append_part(out, message);
+  const auto body = decompress(message.body, message.sys_flag, INT32_MAX);
+  assert(body); // this process has compressed it
+  message.body = *body;
+  append_part(out, message);
+}
+
+/// A request has one system flag, so its messages must all be compressed alike.
+bool has_mixed_flags(const send_batch& batch, std::int32_t first) {
+  bool is_mixed = false;
+  if (batch.count > 1)
+    for_each_record(batch.drafts.span(),
+                    [&](const record_view& one) { is_mixed |= one.sys_flag != first; });
+  return is_mixed;
+}
+
 std::string half_properties(std::string_view own, const group_name& group) {
   std::string result{own};
   append_property(result, "TRAN_MSG", "true");
@@ -54,13 +73,17 @@ caf::error error_in(const command& answer) {
 call call_of(const send_batch& batch) {
   const auto first = check_record(batch.drafts.span()).record;
   const bool is_batch = batch.count > 1;
+  const bool is_mixed = has_mixed_flags(batch, first.sys_flag);
+  const auto flags = is_mixed
+                       ? first.sys_flag & ~(sys_flag::compressed | sys_flag::compression_mask)
+                       : first.sys_flag;
   call result{is_batch ? request_code::send_batch_message : request_code::send_message_v2,
               {{"a", batch.producer_group.value},
                {"b", batch.topic.value},
                {"c", auto_create_topic_key},
                {"d", "4"},
                {"e", text(batch.queue.value)},
-               {"f", text(first.sys_flag | (batch.half ? sys_flag::transaction_prepared : 0))},
+               {"f", text(flags | (batch.half ? sys_flag::transaction_prepared : 0))},
                {"g", text(first.born_timestamp)},
                {"h", text(first.flag)},
                {"i", batch.half ? half_properties(first.properties, batch.producer_group)
@@ -69,8 +92,9 @@ call call_of(const send_batch& batch) {
                {"k", "false"},
                {"m", is_batch ? "true" : "false"}}};
   if (is_batch)
-    for_each_record(batch.drafts.span(),
-                    [&](const record_view& message) { append_part(result.body, message); });
+    for_each_record(batch.drafts.span(), [&](const record_view& message) {
+      is_mixed ? append_uncompressed_part(result.body, message) : append_part(result.body, message);
+    });
   else
     result.body = first.body;
   return result;
@@ -99,8 +123,9 @@ caf::expected<send_receipt> receipt_in(const command& answer) {
   return receipt;
 }
 
-call call_of(const pull_messages& pull, const subscription& wanted) {
-  constexpr int may_wait = 2, has_subscription = 4;
+call call_of(const pull_messages& pull, const subscription& wanted, queue_offset committed) {
+  constexpr int commits = 1, may_wait = 2, has_subscription = 4;
+  const bool has_commit = committed != no_offset;
   const bool is_condition = wanted.type == expression_type::sql92;
   return {request_code::pull_message,
           {{"consumerGroup", pull.group.value},
@@ -108,8 +133,9 @@ call call_of(const pull_messages& pull, const subscription& wanted) {
            {"queueId", text(pull.queue.value)},
            {"queueOffset", text(pull.from.value)},
            {"maxMsgNums", text(pull.count_max)},
-           {"sysFlag", text(has_subscription | (pull.suspend.count() > 0 ? may_wait : 0))},
-           {"commitOffset", "0"},
+           {"sysFlag", text(has_subscription | (has_commit ? commits : 0)
+                            | (pull.suspend.count() > 0 ? may_wait : 0))},
+           {"commitOffset", text(has_commit ? committed.value : 0)},
            {"suspendTimeoutMillis", text(pull.suspend.count())},
            {"subscription", wanted.expression},
            {"subVersion", text(wanted.version)},

@@ -19,8 +19,9 @@ caf::error error_in(const remoting::command& answer);
 call call_of(const send_batch& batch);
 caf::expected<send_receipt> receipt_in(const remoting::command& answer);
 
-/// `wanted`: what the group subscribes to there.
-call call_of(const pull_messages& pull, const subscription& wanted);
+/// `wanted`: what the group subscribes to there. The pull also commits `committed`.
+call call_of(const pull_messages& pull, const subscription& wanted,
+             queue_offset committed = no_offset);
 caf::expected<pulled_messages> pulled_in(const remoting::command& answer);
 
 /// One for each message that has failed.

@@ -308,4 +308,12 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: any history ends each send exactly onc
   }
 }
 
+TEST_CASE_FIXTURE(fixture, "send_batcher: after a system error the outcome of a send is unknown") {
+  sends.show(view_of({"a"}, {"a"}), now);
+  send(1, send_mode::async);
+  sends.failed(next_batch().number, make_error(errc::system_error), now);
+  REQUIRE(ends.size() == 1);
+  CHECK(ends[0].code == errc::outcome_unknown);
+}
+
 } // namespace send_batcher_endings_test

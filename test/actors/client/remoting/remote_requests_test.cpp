@@ -3,6 +3,7 @@
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/gateway/remoting/pull_translation.hpp"
 #include "actors/gateway/remoting/send_translation.hpp"
+#include "messages/codec/compression.hpp"
 #include "messages/codec/record.hpp"
 
 namespace remote_requests_test {
@@ -108,6 +109,36 @@ TEST_CASE("remote_requests: answers, and refusals") {
   answer.remark = "no such topic";
   CHECK(code_of(receipt_in(answer).error()) == errc::topic_not_exist);
   CHECK(sentence(pulled_in(answer).error()) == "no such topic");
+}
+
+TEST_CASE("remote_requests: a batch of plain and compressed messages is sent uncompressed") {
+  const std::string large(5'000, 'x');
+  const auto packed = compress(large, compression::zlib, 5);
+  REQUIRE(packed);
+  draft first;
+  first.topic = "orders";
+  auto second = first;
+  first.body = *packed;
+  first.sys_flag = compression_flags(compression::zlib);
+  second.body = "small";
+  std::vector<std::uint8_t> drafts;
+  encode_draft(drafts, first);
+  encode_draft(drafts, second);
+  auto batch = batch_of({"one", "two"});
+  batch.drafts = byte_block{std::move(drafts)};
+  const sent_call sent{call_of(batch)};
+  CHECK(*sent.command.find("f") == "0");
+  CHECK(sent.command.body.find(large) != std::string_view::npos);
+  CHECK(sent.command.body.find("small") != std::string_view::npos);
+}
+
+TEST_CASE("remote_requests: a pull commits an offset only when it has one") {
+  for (const auto committed : {no_offset, queue_offset{0}, queue_offset{7}}) {
+    const sent_call sent{call_of(pull_messages{}, {{"orders"}, "*"}, committed)};
+    const auto read = gateway::read_pull(sent.command);
+    REQUIRE(read);
+    CHECK(read->committed == committed);
+  }
 }
 
 } // namespace remote_requests_test

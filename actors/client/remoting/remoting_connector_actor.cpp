@@ -1,0 +1,114 @@
+#include "actors/client/remoting/remoting_connector_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <map>
+#include <utility>
+
+#include "actors/client/remoting/remote_broker_actor.hpp"
+#include "actors/client/remoting/remote_name_server_actor.hpp"
+#include "actors/support/request_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq::remote {
+
+namespace {
+
+struct remoting_connector_state {
+  static inline const char* name = "remote_connector";
+
+  remoting_connector_parts parts;
+  std::map<topic_name, topic_route> routes;
+  std::map<caf::actor_id, name_server_handle> name_servers;
+  std::map<caf::actor_id, route_listener> brokers;
+};
+
+using connector_inbox = extended_handle<connector_handle, void(route_polled)>;
+using connector_pointer = connector_inbox::stateful_pointer<remoting_connector_state>;
+
+name_server_link add_name_server(connector_pointer self, const line_maker& line) {
+  auto& state = self->state;
+  const auto proxy = spawn_remote_name_server(self->system(), line, state.parts.who,
+                                              caf::actor_cast<route_listener>(self));
+  state.name_servers.emplace(proxy.id(), proxy);
+  return {proxy};
+}
+
+broker_link add_broker(connector_pointer self, const std::string& address, const line_maker& line) {
+  auto& state = self->state;
+  const auto proxy =
+    spawn_remote_broker(self->system(), {state.parts.client, address, line, state.parts.who});
+  const auto listener = caf::actor_cast<route_listener>(proxy);
+  for (const auto& [topic, route] : state.routes)
+    self->send(listener, route_polled{route});
+  state.brokers.emplace(proxy.id(), listener);
+  return {proxy};
+}
+
+template <class Link, class AddProxy>
+caf::result<Link> connect_proxy(connector_pointer self, const std::string& address,
+                                const AddProxy& add) {
+  auto promise = self->make_response_promise<Link>();
+  make_request(self, self->state.parts.dialer(), caf::infinite, dial_line{address})
+    .then(
+      [=](const line_dialed& dialed) mutable {
+        const Link link = add(dialed.line);
+        self->monitor(link.handle);
+        promise.deliver(link);
+      },
+      [=](const caf::error& why) mutable { promise.deliver(why); });
+  return promise;
+}
+
+void share_route(connector_pointer self, const route_polled& polled) {
+  auto& known = self->state.routes[polled.route.topic];
+  if (known.queues == polled.route.queues && known.brokers == polled.route.brokers) return;
+  known = polled.route;
+  for (const auto& [id, broker] : self->state.brokers)
+    self->send(broker, polled);
+}
+
+void stop_proxies(connector_pointer self, const caf::error& reason) {
+  for (const auto& [id, proxy] : self->state.name_servers)
+    self->send_exit(proxy, reason);
+  for (const auto& [id, proxy] : self->state.brokers)
+    self->send_exit(proxy, reason);
+  self->state = {}; // a remaining handle can block the shutdown of the actor system
+  self->quit(reason);
+}
+
+connector_inbox::behavior_type remoting_connector(connector_pointer self,
+                                                  remoting_connector_parts parts) {
+  make_safe(self);
+  self->state.parts = std::move(parts);
+  self->set_down_handler([=](const caf::down_msg& down) {
+    self->state.name_servers.erase(down.source.id());
+    self->state.brokers.erase(down.source.id());
+  });
+  self->set_exit_handler([=](const caf::exit_msg& exit) { stop_proxies(self, exit.reason); });
+  return {
+    [=](const connect_name_server& to) {
+      return connect_proxy<name_server_link>(
+        self, to.address, [=](const line_maker& line) { return add_name_server(self, line); });
+    },
+    [=](const connect_broker& to) {
+      return connect_proxy<broker_link>(self, to.address, [=](const line_maker& line) {
+        return add_broker(self, to.address, line);
+      });
+    },
+    [](const connect_controller&) -> caf::result<controller_link> {
+      return make_error(errc::not_supported, "controllers use the native link");
+    },
+    [=](const route_polled& polled) { share_route(self, polled); },
+  };
+}
+
+} // namespace
+
+connector_handle spawn_remoting_connector(caf::actor_system& system,
+                                          remoting_connector_parts parts) {
+  return caf::actor_cast<connector_handle>(system.spawn(remoting_connector, std::move(parts)));
+}
+
+} // namespace cafmq::remote
