@@ -263,12 +263,24 @@ bool commit(pointer self, const group_member& who, const std::vector<queue_posit
   return has_room;
 }
 
+/// The allocation skips claimed queues, so it has to run again when a claim ends.
+void release_claims(pointer self, const group_member& who, std::vector<local_queue> queues) {
+  auto& owners = self->state.owners;
+  // O3: an orderly consumer that has stopped pulling may still be processing a message.
+  std::erase_if(queues, [&](const local_queue& queue) {
+    return owners.owner_of(queue) == who && owners.is_locked(queue);
+  });
+  tell(self, owners.release(who, queues));
+  schedule_rebalance(self);
+}
+
 void release(pointer self, const release_queues& notice) {
   const auto who = hear(self, notice.client);
   commit(self, who, notice.queues);
   std::vector<local_queue> queues;
   for (const auto& position : notice.queues)
     queues.push_back(position.queue);
+  if (is_choosing(self->state, who.client)) return release_claims(self, who, std::move(queues));
   tell(self, self->state.owners.release(who, queues));
 }
 
@@ -289,7 +301,9 @@ void take_from_slow_owners(pointer self) {
   auto& state = self->state;
   const auto now = self->clock().now();
   if (state.overdue_check && *state.overdue_check <= now) state.overdue_check.reset();
+  const auto claims = state.owners.claimed().size();
   tell(self, state.owners.expire(now));
+  if (state.owners.claimed().size() < claims) schedule_rebalance(self);
   watch_deadline(self);
 }
 
@@ -381,7 +395,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       for (const auto& queue : notice.queues)
         self->state.owners.unlock(who, queue);
       if (is_choosing(self->state, who.client)) // it leaves them to others
-        tell(self, self->state.owners.release(who, notice.queues));
+        release_claims(self, who, notice.queues);
       save_soon(self);
     },
     [=](const topic_queues_changed& news) {

@@ -123,7 +123,10 @@ ownership_table::claim_outcome ownership_table::claim(const group_member& who,
     ask_back(queue, what, now, told);
     give(queue, what, told);
   }
-  if (what.is == state::claimed && what.owner == who) what.time = now;
+  if (what.is == state::claimed && what.owner == who) {
+    what.time = now;
+    what.is_void = false;
+  }
   return {what.owner == who, tell(told)};
 }
 
@@ -215,7 +218,8 @@ ownership_table::news ownership_table::forget(const topic_name& topic, time_poin
   for (auto& [queue, what] : queues_) {
     if (queue.topic != topic) continue;
     what.wanted = what.claimant = {};
-    if (what.is == state::claimed) evict(queue, what);
+    // O3: the owner of a claim cannot be told, and relies on its lock until that expires.
+    if (what.is == state::claimed && !what.is_locked) evict(queue, what);
     if (what.is == state::free) continue;
     what.is_void = true;
     ask_back(queue, what, now, told);
