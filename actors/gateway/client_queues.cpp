@@ -35,6 +35,24 @@ client_queues::take_unused(const group_name& group, time_point now,
 
 void client_queues::forget(const group_name& group) {
   std::erase_if(used_, [&](const auto& one) { return one.first.first == group; });
+  std::erase_if(pulled_, [&](const auto& one) { return one.first.first == group; });
+}
+
+void client_queues::offset_fetched(const group_name& group, const queue_position& committed) {
+  if (const auto moved = moved_.find({group, committed.queue}); moved != moved_.end())
+    moved->second = committed.offset;
+}
+
+void client_queues::pulled(const group_name& group, const queue_position& next) {
+  pulled_[{group, next.queue}] = {next.offset, next.history};
+}
+
+queue_history client_queues::history_at(const group_name& group, const local_queue& queue,
+                                        queue_offset from) const {
+  if (from.value == 0) return {}; // valid in every generation
+  const auto last = pulled_.find({group, queue});
+  return last != pulled_.end() && last->second.first == from ? last->second.second
+                                                             : queue_history{};
 }
 
 std::optional<queue_offset> client_queues::redirect(const group_name& group,

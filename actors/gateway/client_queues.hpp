@@ -52,6 +52,16 @@ public:
   /// Whether the group is to hear of what came with a pull.
   bool may_commit_again(const group_name& group, const queue_position& position, time_point now);
 
+  /// The client was told the committed offset. That includes every earlier reset, and what other
+  /// consumers have committed since.
+  void offset_fetched(const group_name& group, const queue_position& committed);
+
+  /// C17: the protocol has no queue generations, so the session remembers where each pull ended.
+  void pulled(const group_name& group, const queue_position& next);
+  /// The generation that `from` belongs to; unknown unless the previous pull ended there.
+  queue_history history_at(const group_name& group, const local_queue& queue,
+                           queue_offset from) const;
+
 private:
   using group_queue = std::pair<group_name, local_queue>;
   struct use {
@@ -62,6 +72,7 @@ private:
 
   std::map<group_queue, use> used_;
   std::map<group_queue, queue_offset> moved_;
+  std::map<group_queue, std::pair<queue_offset, queue_history>> pulled_;
 };
 
 } // namespace cafmq::gateway

@@ -149,6 +149,7 @@ void find_committed(session_pointer self, const command& request, const request_
     if (offset.value < 0)
       return answer(self, to,
                     {response_code::query_not_found, "the group has committed nothing here"});
+    self->state.queues.offset_fetched(group, {queue, offset});
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   };
   if (fields.text_or("setZeroIfNotFound", "true") != "false")

@@ -40,7 +40,12 @@ void commit(session_pointer self, const request_context& to, const group_name& g
 }
 
 void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::part& part) {
-  if (self->state.pulls.erase(to.opaque) > 0) deliver(self, to, answer_of(part.from), part.records);
+  auto& session = self->state;
+  const auto held = session.pulls.extract(to.opaque);
+  if (held.empty()) return;
+  if (const auto& pull = held.mapped(); session.consumers.contains(pull.group))
+    session.queues.pulled(pull.group, {pull.queue, part.from.next, part.from.history});
+  deliver(self, to, answer_of(part.from), part.records);
 }
 
 void start_pull(session_pointer self, const pull_messages& letter, const request_context& to) {
@@ -102,6 +107,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
       pull->committed != no_offset
       && session.queues.may_commit_again(letter.group, position, self->clock().now()))
     commit(self, to, letter.group, position);
+  letter.history = session.queues.history_at(letter.group, queue, letter.from);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
   const auto group = session.groups.find(letter.group);
   if (member == session.consumers.end() || letter.broadcasting || group == session.groups.end())

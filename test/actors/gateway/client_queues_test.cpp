@@ -57,4 +57,25 @@ TEST_CASE("client_queues: where a group was moved, old commits do not count") {
   CHECK(queues.may_commit(billing, {first, {7}}));
 }
 
+TEST_CASE("client_queues: an old reset is not applied to a client that takes the queue later") {
+  client_queues queues;
+  queues.move(billing, {first, {2}});
+  queues.offset_fetched(billing, {first, {102}});
+  CHECK_FALSE(queues.may_commit(billing, {first, {7}}));
+  CHECK_FALSE(queues.redirect(billing, first, {102}));
+  queues.offset_fetched(billing, {second, {5}});
+  CHECK_FALSE(queues.redirect(billing, second, {9}));
+}
+
+TEST_CASE("client_queues: a pull continues in the generation of the previous one") {
+  client_queues queues;
+  const queue_history generation{1'000, 3};
+  queues.pulled(billing, {first, {10}, generation});
+  CHECK(queues.history_at(billing, first, {10}) == generation);
+  CHECK(queues.history_at(billing, first, {4}) == queue_history{});
+  CHECK(queues.history_at(shipping, first, {10}) == queue_history{});
+  queues.forget(billing);
+  CHECK(queues.history_at(billing, first, {10}) == queue_history{});
+}
+
 } // namespace client_queues_test

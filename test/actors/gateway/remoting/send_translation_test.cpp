@@ -91,6 +91,16 @@ TEST_CASE("send_translation: halves and messages for a retry topic take other wa
   CHECK(letter.retries_max == 16);
 }
 
+TEST_CASE("send_translation: a 4.x client at its retry limit has exhausted its retries") {
+  auto request = send("%RETRY%g", "");
+  request.fields.emplace_back("j", "2");
+  request.fields.emplace_back("l", "2");
+  request.version = 409;
+  CHECK(std::get<return_messages>(read(request)->letter).failures == 3);
+  request.version = 479;
+  CHECK(std::get<return_messages>(read(request)->letter).failures == 2);
+}
+
 TEST_CASE("send_translation: a batch is taken apart, and one that contradicts itself refused") {
   const auto items = packed("one", "") + packed("two", "TAGS\x01t\x02");
   auto request = send("T", "");
