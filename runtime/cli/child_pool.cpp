@@ -144,8 +144,9 @@ child_pool::outcome child_pool::finish(std::size_t index, bool is_late) {
   const int status = reap(done.process);
   ::close(done.output);
   const auto mark = done.said.find(result_mark);
-  if (is_late) return {done.ticket, {}, "did not end in time"};
-  if (mark == std::string::npos) return {done.ticket, {}, death_text(status, done.said)};
+  if (is_late) return {done.ticket, {}, "did not end in time", true};
+  if (mark == std::string::npos || status != 0)
+    return {done.ticket, {}, death_text(status, done.said.substr(0, mark))};
   return {done.ticket, done.said.substr(mark + 1), {}};
 }
 

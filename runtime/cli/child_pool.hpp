@@ -16,8 +16,9 @@ public:
   /// What a child did.
   struct outcome {
     std::int64_t ticket = 0;
-    std::string text;  ///< what the work returned
-    std::string death; ///< why it returned nothing: one line; empty: it did
+    std::string text;     ///< what the work returned
+    std::string death;    ///< why it returned nothing: one line; empty: it did
+    bool is_late = false; ///< it was killed at its time limit
   };
 
   explicit child_pool(int places) : places_(places) {}

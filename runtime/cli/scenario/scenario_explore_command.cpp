@@ -64,7 +64,7 @@ public:
     while (true) {
       while (!pool_.is_full() && begin_next()) {
       }
-      if (pool_.is_empty()) return;
+      if (pool_.is_empty()) return add_unreproduced_crashes();
       take(pool_.wait());
     }
   }
@@ -82,6 +82,22 @@ private:
     std::uint64_t first;
     std::uint64_t count;
   };
+  struct crash {
+    seed_run run;
+    std::string reason;
+  };
+
+  /// A crash is a failure even if each of its seeds passes alone.
+  void add_unreproduced_crashes() {
+    for (const auto& [run, reason] : crashes_) {
+      const auto failure = failed_trial("the worker for seeds " + std::to_string(run.first) + ".."
+                                        + std::to_string(run.first + run.count - 1)
+                                        + " crashed, and no single seed reproduced it: " + reason)
+                             .broken.front();
+      violations_.push_back({failure.promise, failure.detail, {run.first}, {}});
+      ++failing_seeds_;
+    }
+  }
 
   /// Tickets: those of seeds count up from 0; a violation's is -1 - its place in the list.
   bool begin_next() {
@@ -139,11 +155,17 @@ private:
     if (done.ticket < 0) return keep_story(static_cast<std::size_t>(-1 - done.ticket), done);
     const auto run = under_way_.extract(done.ticket).mapped();
     if (!done.death.empty() && run.count > 1) { // which of them was it?
+      if (!done.is_late) crashes_.push_back({run, done.death});
       for (auto seed = run.first; seed < run.first + run.count; ++seed)
         again_.push_back(seed);
       return;
     }
-    if (!done.death.empty()) return take(run.first, failed_trial(done.death));
+    if (!done.death.empty()) {
+      std::erase_if(crashes_, [&](const crash& one) {
+        return one.run.first <= run.first && run.first < one.run.first + one.run.count;
+      });
+      return take(run.first, failed_trial(done.death));
+    }
     auto rest = std::string_view{done.text};
     for (auto seed = run.first; seed < run.first + run.count; ++seed) {
       const auto end = rest.find(trial_end);
@@ -226,6 +248,7 @@ private:
   std::int64_t tickets_ = 0;
   std::map<std::int64_t, seed_run> under_way_; // by ticket
   std::vector<std::uint64_t> again_;           // seeds, each to be played alone
+  std::vector<crash> crashes_;                 // not reproduced by a single seed so far
   progress_line progress_;
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::int64_t played_ = 0;
