@@ -87,4 +87,16 @@ TEST_CASE("real_stage: what only virtual time can do is refused before anything 
   CHECK(std::filesystem::is_empty(folder.path()));
 }
 
+TEST_CASE("real_stage: orderly remoting consumers get their locks and survive a broker crash") {
+  const cafmq::test::temporary_directory folder;
+  auto what = shop_story();
+  for (auto& client : what.clients) {
+    client.settings = {"protocol=ROCKETMQ", "pollNameServerInterval=500",
+                       "persistConsumerOffsetInterval=200"};
+    if (auto* member = std::get_if<member_role>(&client.does)) member->in_order = true;
+  }
+  what.steps = {at(400ms, deed::kill, {"broker-a"}), at(700ms, deed::start, {"broker-a"})};
+  CHECK(count(play_real(what, folder.path()), happening::consumed) > 100);
+}
+
 } // namespace real_scenario_test

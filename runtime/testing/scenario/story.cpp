@@ -14,6 +14,10 @@ bool needs_process(deed what) {
 
 } // namespace
 
+bool uses_remoting(const client_role& client) {
+  return setting(client.settings, "protocol") == "ROCKETMQ";
+}
+
 bool is_there_at_first(const story& of, const std::string& process) {
   for (const auto& one : of.steps)
     if (std::ranges::find(one.who, process) != one.who.end()) {

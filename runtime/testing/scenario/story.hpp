@@ -187,6 +187,9 @@ struct story {
   bool operator==(const story&) const = default;
 };
 
+/// Whether the client speaks RocketMQ's remoting protocol: `protocol=ROCKETMQ`.
+bool uses_remoting(const client_role& client);
+
 /// Whether the process runs from the beginning.
 bool is_there_at_first(const story& of, const std::string& process);
 

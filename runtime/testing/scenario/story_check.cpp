@@ -223,6 +223,10 @@ private:
       fault("clients." + client.name,
             "has the name of a group, so an expectation could mean both; give it another name");
     }
+    const auto native_only = member ? member->pops : std::get<sender_role>(client.does).asks;
+    if (uses_remoting(client) && native_only.count() > 0)
+      fault(path + (member ? "pops" : "asks"),
+            "needs the native protocol; remove the setting protocol");
     check_settings(path + "settings", client.settings, {"client"});
   }
 

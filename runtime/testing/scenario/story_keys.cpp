@@ -32,8 +32,8 @@ bool is_setting(std::string_view key) {
   constexpr std::string_view chosen[] = {
     "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "bindAddress", "listenPort",
     "namesrvAddr", "controllerAddr", "storePathRootDir",
-    // Of RocketMQ's protocol, which nobody speaks there.
-    "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "protocol", "accessKey",
+    // Scenarios have no second port, authentication or TLS.
+    "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
     "secretKey", "useTLS", "tlsTrustCertPath", "usersFile"}; // of the console
   return std::find(std::begin(chosen), std::end(chosen), key) == std::end(chosen);
 }

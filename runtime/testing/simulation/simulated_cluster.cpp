@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <cassert>
+#include <utility>
 #include <variant>
 
 #include "actors/client/routing/client_actor.hpp"
 #include "actors/controller/controller_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "runtime/node/broker_assembly.hpp"
+#include "runtime/testing/simulation/remoting_transport_actor.hpp"
+#include "runtime/testing/simulation/simulated_sessions.hpp"
 
 namespace cafmq::simulation {
 
@@ -121,6 +124,38 @@ void simulated_cluster::configure_broker(const std::string& name, broker_config 
 
 void simulated_cluster::add_client(const std::string& name, const client_config& config) {
   add(name).role = client_machine{config};
+  if (config.protocol == client_protocol::native || std::exchange(has_remoting_clients_, true))
+    return;
+  for (const auto& [process, one] : machines_)
+    if (one->runs) listen_for_remoting(*one);
+}
+
+/// Only in a cluster with remoting clients: each additional actor changes the schedule of a seed.
+void simulated_cluster::listen_for_remoting(machine& one) {
+  gateway::session_maker sessions;
+  if (const auto* node = std::get_if<broker_machine>(&one.role))
+    sessions =
+      broker_sessions(system.system(), node->parts.broker(), node->config, clock(one.name));
+  else if (const auto* server = std::get_if<name_server_machine>(&one.role))
+    sessions = name_server_sessions(system.system(), server->handle);
+  else
+    return;
+  const auto listener =
+    inside(one.name, [&] { return spawn_remoting_listener(system.system(), sessions); });
+  network.publish(remoting_endpoint(one.address()), one.process, listener);
+}
+
+connector_handle simulated_cluster::spawn_client_connector(machine& one) {
+  auto native = network.spawn_connector(one.process);
+  if (std::get<client_machine>(one.role).config.protocol == client_protocol::native) return native;
+  const auto dialer = spawn_remoting_dialer(system.system(), native);
+  return remote::spawn_remoting_connector(system.system(),
+                                          {id_of(one.name), {}, [dialer] { return dialer; }});
+}
+
+client_id simulated_cluster::id_of(const std::string& name) const {
+  const auto& instance = std::get<client_machine>(at(name).role).config.instance_name;
+  return {instance == client_config{}.instance_name ? name : instance};
 }
 
 void simulated_cluster::wipe(const std::string& name) {
@@ -164,7 +199,7 @@ caf::error simulated_cluster::start(const std::string& name) {
     auto config = client->config;
     config.namesrv_addr = name_servers();
     client->handle = inside(name, [&] {
-      return spawn_client(system.system(), std::move(config), network.spawn_connector(one.process),
+      return spawn_client(system.system(), std::move(config), spawn_client_connector(one),
                           system.random(), tell);
     });
   } else if (std::holds_alternative<controller_machine>(one.role)) {
@@ -173,6 +208,7 @@ caf::error simulated_cluster::start(const std::string& name) {
     problem = start_broker(one);
   }
   if (problem) return problem;
+  if (has_remoting_clients_) listen_for_remoting(one);
   network.wake_process(one.process);
   one.runs = true;
   system.settle();

@@ -80,6 +80,8 @@ public:
   controller_handle controller(const std::string& name) const;
   name_server_handle name_server(const std::string& name) const;
   client_handle client(const std::string& name) const;
+  /// The id of a client: its instance name if it has one, else `name`.
+  client_id id_of(const std::string& name) const;
   std::string address(const std::string& name) const;
   process_number process(const std::string& name) const;
 
@@ -104,10 +106,13 @@ private:
   void ended(machine& one, simulated_network::farewell how);
   caf::error start_broker(machine& one);
   void start_controller(machine& one);
+  connector_handle spawn_client_connector(machine& one);
+  void listen_for_remoting(machine& one);
   static faulty_directory* disk_of(machine& one);
   std::vector<std::string> name_servers() const;
   std::vector<std::string> controllers() const;
 
+  bool has_remoting_clients_ = false;
   random_source random_ = system.random();
   std::map<std::string, std::shared_ptr<machine>> machines_;
 };

@@ -237,8 +237,29 @@ private:
   std::int64_t log_file_ = 0;
 };
 
+/// Switches all clients to the remoting protocol, or a random subset of at least one. Consumers
+/// that pop stay native.
+void use_remoting(story& of, dice random) {
+  std::vector<client_role*> candidates;
+  for (auto& client : of.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does);
+        !member || member->pops.count() == 0)
+      candidates.push_back(&client);
+  const auto percent = random.one_of({50, 100});
+  const auto* certain = random.one_of(candidates);
+  for (auto* client : candidates)
+    if (client == certain || random.chance(percent))
+      client->settings.emplace_back("protocol=ROCKETMQ");
+}
+
 } // namespace
 
-story invent(std::uint64_t seed) { return inventor{seed}.invent(); }
+story invent(std::uint64_t seed) {
+  auto result = inventor{seed}.invent();
+  // Two seeds of five. 5 is coprime to the periods of the other features, so all combinations
+  // occur.
+  if (seed % 5 == 0 || seed % 5 == 4) use_remoting(result, dice{seed * 31});
+  return result;
+}
 
 } // namespace cafmq::scenario

@@ -10,6 +10,7 @@
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/loss_rules.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -253,6 +254,9 @@ verdict all_that_is_stored_is_consumed(const evidence& seen) {
       // C3: a member that gets everything for itself gets nothing again that it could not do.
       const bool has_it = (one.member.empty() ? delivery.done_at : delivery.begun_at).count() >= 0;
       if (has_it || may_have_lost_retry(seen, message, delivery)) continue;
+      if (is_at_reused_offset(seen, one,
+                              static_cast<std::int32_t>(&message - seen.messages.data())))
+        continue;
       const auto who = one.member.empty() ? one.group : one.member;
       missed.add(message.sent_at, who, [&] {
         return std::string{who} + " never consumed message " + std::string{message.name}
@@ -317,7 +321,7 @@ verdict each_message_is_stored_once(const evidence& seen) {
                    || loss.what == deed::damage_disk);
       });
       if (was_torn && !sender.in_order) ++copies_max;
-      if (message.copies > copies_max)
+      if (message.copies > std::max(copies_max, 1 + remoting_resends(seen, message)))
         twice.add(message.sent_at, seen.processes[message.sender], [&] {
           return "message " + std::string{message.name} + ", sent at "
                  + moment_text(message.sent_at) + ", is stored " + std::to_string(message.copies)
@@ -332,7 +336,8 @@ verdict nothing_is_repeated_without_a_fault(const evidence& seen) {
   if (is_undisturbed(seen.of))
     for (const auto& one : seen.audiences)
       for (std::size_t i = 0; i < one.deliveries.size() && !one.may_repeat; ++i)
-        if (const auto& delivery = one.deliveries[i]; delivery.tries > 1)
+        if (const auto& delivery = one.deliveries[i];
+            delivery.tries > 1 && !rebalance_may_repeat(seen, one))
           repeated.add(delivery.begun_at, one.group, [&] {
             return "message " + std::string{seen.messages[i].name} + " came to "
                    + std::string{one.group} + " " + std::to_string(delivery.tries) + " times";

@@ -4,6 +4,7 @@
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 
 namespace cafmq::scenario {
@@ -120,7 +121,9 @@ private:
       const auto message = queue.at(offset);
       if (message >= 0 && seen_.message(message).sent_at < event.at) {
         const auto done_at = group.deliveries[static_cast<std::size_t>(message)].done_at;
-        if (done_at.count() < 0 || done_at > event.at) return offset;
+        if ((done_at.count() < 0 || done_at > event.at)
+            && !is_at_reused_offset(seen_, group, message))
+          return offset;
       }
       if (offset - queue.begin >= std::ssize(queue.held)) break;
     }

@@ -49,8 +49,9 @@ caf::error virtual_performance::start_client(const std::string& name, running_cl
   auto values = configured(std::move(defaults), name, client.role.settings);
   if (!values) return values.error();
   ++client.lives;
-  const auto& instance = values->client.instance_name;
-  client.id = instance == client_config{}.instance_name ? name : instance;
+  client.id = cluster_.id_of(name).value;
+  // Native clients are told the interval by their brokers.
+  if (uses_remoting(client.role)) client.heartbeat = values->client.heartbeat_broker_interval;
   if (const auto* member = std::get_if<member_role>(&client.role.does)) {
     auto config = client.own ? client.own->settings : std::move(values->consumer);
     config.consumer_group = member->group;
@@ -77,6 +78,7 @@ producer_handle virtual_performance::make_producer(const std::string& name,
                                    client.lives, 0}},
      .clock = cluster_.clock(name),
      .random = cluster_.system.random(),
+     .heartbeat_interval = client.heartbeat,
      .outbox = client.own ? client.own->outbox : outbox_port{}});
 }
 
@@ -148,7 +150,8 @@ caf::error virtual_performance::start_member(const std::string& name, running_cl
                            .listener_threads = 20,
                            .local_offsets = spawn_offset_keeper(system, client.kept_offsets),
                            .tell = tell_queues,
-                           .clock = cluster_.clock(name)});
+                           .clock = cluster_.clock(name),
+                           .heartbeat_interval = client.heartbeat});
   });
   if (!made) return made.error();
   client.consumer = *made;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/client/consumer/consumer_actor.hpp"
+#include "actors/client/remoting/remote_requests.hpp"
 #include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "config/config_reader.hpp"
@@ -28,6 +29,22 @@ void assign_member(const story& of, const broker_role& broker, broker_config& co
     ++config.broker_id;
   else if (!broker.slave_of.empty())
     config.broker_role = broker_role_type::slave;
+}
+
+/// The acknowledgements in a network message of either protocol.
+std::vector<send_receipt> receipts_in(const caf::message& what) {
+  if (what.match_elements<send_receipt>()) return {what.get_as<send_receipt>(0)};
+  if (!what.match_elements<remote::frames_received>()) return {};
+  std::vector<send_receipt> receipts;
+  remoting::command_reader reader;
+  for (std::span<const char> rest{what.get_as<remote::frames_received>(0).frames}; !rest.empty();) {
+    const auto frame = reader.read(rest);
+    if (!frame) break;
+    if (frame->is_answer() && frame->find("msgId") != nullptr)
+      if (const auto receipt = remote::receipt_in(*frame)) receipts.push_back(*receipt);
+    rest = rest.subspan(frame->frame_bytes);
+  }
+  return receipts;
 }
 
 } // namespace
@@ -55,9 +72,10 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       duties_.told(cluster_.system.scheduler().name_of(to), what.get_as<member_told>(0).reign);
     else if (what.match_elements<reign_changed>())
       duties_.told(cluster_.system.scheduler().name_of(to), what.get_as<reign_changed>(0).reign);
-    if (!what.match_elements<send_receipt>()) return;
-    tell_if_new(duties_.acknowledged(who, what.get_as<send_receipt>(0)));
-    if (!points_.empty()) reached(log_moment::after_answer, who);
+    for (const auto& receipt : receipts_in(what)) {
+      tell_if_new(duties_.acknowledged(who, receipt));
+      if (!points_.empty()) reached(log_moment::after_answer, who);
+    }
   };
 }
 

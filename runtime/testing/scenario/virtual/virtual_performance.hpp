@@ -84,6 +84,7 @@ private:
     producer_handle producer{};
     consumer_handle consumer{};
     caf::actor popping{}; ///< the program that uses `consumer`, where it pops
+    std::chrono::milliseconds heartbeat = client_config{}.heartbeat_broker_interval;
     std::uint32_t lives = 0;
     std::string id{}; ///< its instance name if it has one, else its name in the story
   };

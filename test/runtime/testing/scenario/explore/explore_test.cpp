@@ -76,4 +76,21 @@ TEST_CASE("an invented story: makes sense, and is the same when it is read from 
   }
 }
 
+TEST_CASE("generated scenarios: at least a third have remoting clients, many beside native ones") {
+  constexpr int seeds = 300;
+  for (const std::uint64_t first : {1ULL, 1'798'000'000'000ULL}) {
+    int with_remoting = 0;
+    int mixed = 0;
+    for (auto seed = first; seed < first + seeds; ++seed) {
+      const auto clients = invent(seed).clients;
+      if (std::ranges::none_of(clients, uses_remoting)) continue;
+      ++with_remoting;
+      if (!std::ranges::all_of(clients, uses_remoting)) ++mixed;
+    }
+    CHECK(3 * with_remoting >= seeds);
+    CHECK(3 * mixed >= with_remoting);
+    CHECK(mixed < with_remoting);
+  }
+}
+
 } // namespace explore_test

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+
+#include "runtime/testing/scenario/judge/evidence.hpp"
+
+namespace cafmq::scenario {
+
+// What the remoting protocol cannot guarantee. These are the only exceptions that the checkers make
+// for it, and none applies to native clients alone. docs/scenarios.md lists them for users.
+
+/// How many additional copies of a message are acceptable. A resend looks like a first send, so
+/// each broker exit or failover while the send was in flight can leave one.
+int remoting_resends(const evidence& seen, const message_fate& message);
+
+/// Whether a rebalance may redeliver messages. A concurrent consumer starts on a queue without
+/// waiting for the last commit of the previous owner.
+bool rebalance_may_repeat(const evidence& seen, const audience& group);
+
+/// Whether `message` is stored at an offset where the group has received a different message,
+/// before a log truncation or a topic deletion. Offsets carry no epoch, so the group may be past
+/// it.
+bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <caf/actor_system.hpp>
+#include <string>
+
+#include "actors/client/remoting/remoting_connector_actor.hpp"
+#include "actors/gateway/remoting/client_link.hpp"
+
+namespace cafmq::simulation {
+
+// Replaces the TCP sockets of the remoting protocol. Frames cross the simulated network as bytes:
+//
+//   client process               server process
+//   proxy <-> line  -- frames -> listener -> connection <-> session
+//              ^------ frames ------------------'
+
+/// The name under which the node at `address` publishes its remoting listener.
+std::string remoting_endpoint(const std::string& address);
+
+/// Accepts connections, and creates a session for each. Spawn it inside the server's process.
+caf::actor spawn_remoting_listener(caf::actor_system& system, gateway::session_maker sessions);
+
+/// Dials listeners through `network`, the simulated connector of the client's process.
+remote::dialer_handle spawn_remoting_dialer(caf::actor_system& system,
+                                            const connector_handle& network);
+
+} // namespace cafmq::simulation

@@ -1,0 +1,39 @@
+#include "runtime/testing/simulation/simulated_sessions.hpp"
+
+#include <cstdint>
+#include <memory>
+
+#include "actors/gateway/remoting/name_server_session_actor.hpp"
+
+namespace cafmq::simulation {
+
+gateway::session_maker broker_sessions(caf::actor_system& system, const broker_handle& broker,
+                                       const broker_config& config, const wall_clock& clock) {
+  gateway::session_facts facts;
+  facts.cluster = config.broker_cluster_name;
+  facts.broker = config.broker_name;
+  facts.broker_address = 0x7F000001;
+  facts.broker_port = config.listen_port;
+  const auto clients = std::make_shared<gateway::client_registry>();
+  return [=, &system, count = std::uint32_t{0}](const gateway::client_connection& client,
+                                                const gateway::client_place& peer) mutable {
+    facts.client_address = peer.address;
+    facts.client_port = peer.port;
+    return gateway::spawn_broker_session(system, {.client = client,
+                                                  .broker = broker,
+                                                  .facts = facts,
+                                                  .clock = clock,
+                                                  .keys = {facts.broker_address, 0, ++count, 0},
+                                                  .clients = clients});
+  };
+}
+
+gateway::session_maker name_server_sessions(caf::actor_system& system,
+                                            const name_server_handle& name_server) {
+  return [=, &system](const gateway::client_connection& client, const gateway::client_place&) {
+    return gateway::spawn_name_server_session(system,
+                                              {.client = client, .name_server = name_server});
+  };
+}
+
+} // namespace cafmq::simulation

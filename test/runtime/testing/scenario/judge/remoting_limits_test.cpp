@@ -1,0 +1,59 @@
+#include <doctest/doctest.h>
+
+#include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/told_run.hpp"
+
+namespace cafmq::scenario::remoting_limits_test {
+
+TEST_CASE("remoting limits: a broker crash excuses one copy of a send that was in flight") {
+  told_run told;
+  const auto passes = [&] { return each_message_is_stored_once({told.of, told.run}).is_kept; };
+  told.add(1'000, happening::sent, "shop", told_run::shop(0));
+  told.befalls(1'001, deed::kill, happening::killed, "broker-a");
+  told.add(2'000, happening::acknowledged, "shop", told_run::shop(0), told_run::place(1));
+  told.stored(0, 0);
+  told.stored(0, 1);
+  CHECK_FALSE(passes());
+  told.of.clients[0].settings = {"protocol=ROCKETMQ"};
+  CHECK(passes());
+  SUBCASE("but not two") { told.stored(0, 2); }
+  SUBCASE("but not of a later send") {
+    told.goes_well(3'000, 2);
+    told.stored(2, 3);
+  }
+  CHECK_FALSE(passes());
+}
+
+TEST_CASE("remoting limits: only concurrent consumers that rebalance may get a message twice") {
+  told_run told;
+  const auto passes = [&] {
+    return nothing_is_repeated_without_a_fault({told.of, told.run}).is_kept;
+  };
+  told.of.clients.push_back({"billing-2", {}, member_role{"billing", "orders"}});
+  told.goes_well(1'000, 0);
+  told.consumed(2'000, 0, 0);
+  CHECK_FALSE(passes());
+  told.of.clients[1].settings = {"protocol=ROCKETMQ"};
+  CHECK(passes());
+  SUBCASE("not a single consumer") { told.of.clients.pop_back(); }
+  SUBCASE("not an orderly group") { told.member().in_order = true; }
+  CHECK_FALSE(passes());
+}
+
+TEST_CASE("remoting limits: a group may miss only messages at offsets that it has consumed") {
+  told_run told;
+  const auto passes = [&] { return all_that_is_stored_is_consumed({told.of, told.run}).is_kept; };
+  told.acknowledged(1'000, 0, 0);
+  told.consumed(1'000, 0, 0);
+  told.befalls(1'001, deed::power_cut, happening::lost_power, "broker-a");
+  told.acknowledged(2'000, 1, 0);
+  told.stored(1, 0);
+  CHECK_FALSE(passes());
+  told.of.clients[1].settings = {"protocol=ROCKETMQ"};
+  CHECK(passes());
+  told.acknowledged(3'000, 2, 1);
+  told.stored(2, 1);
+  CHECK_FALSE(passes());
+}
+
+} // namespace cafmq::scenario::remoting_limits_test
