@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(port_stage, "broker_port: no request code serves a user withou
   std::map<std::int32_t, std::set<std::int32_t>> by_response;
   for (const std::int32_t first : {0, 3'000, 200'000})
     for (auto code = first; code < first + 500; ++code)
-      by_response[call("nobody", code, complete(), body).code].insert(code);
+      by_response[call("nobody", code, complete({{"queueId", "-1"}}), body).code].insert(code);
   CHECK(by_response[denied].size() >= 69);
   by_response.erase(denied);
   by_response.erase(unsupported);
@@ -129,7 +129,9 @@ TEST_CASE_FIXTURE(port_stage, "broker_port: no request code serves a user withou
 
 TEST_CASE_FIXTURE(port_stage,
                   "broker_port: a transaction is shown to and decided by producers of its topic") {
-  const auto half = complete({{"i", "UNIQ_KEY\x01k\x02TRAN_MSG\x01true\x02"}, {"msgId", "k"}});
+  const auto half = complete({{"i", "UNIQ_KEY\x01k\x02TRAN_MSG\x01true\x02"},
+                              {"msgId", "k"},
+                              {"g", std::to_string(system.wall_now())}});
   REQUIRE(call("admin", 310, half, "undecided").code == 0);
   for (const auto* user : {"shop", "admin"}) {
     const bool is_permitted = std::string_view{user} == "admin";

@@ -22,6 +22,7 @@ void waiting_level::take(const pulled_messages& found) {
   next_ = found.next;
   end_ = std::max(found.max, found.next);
   seen_end_ = std::min(seen_end_, end_);
+  first_end_ = std::min(first_end_, end_);
   block_ = found.records;
   rest_ = block_.span();
   if (rest_.empty()) taken_ = std::max(taken_, next_); // these were damaged, or are gone
@@ -69,7 +70,7 @@ std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t byt
     auto message = bring_back(record);
     if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
     const bool may_be_there =
-      due <= began_ + looked_back_for || record.offset < std::max(known_, seen_end_);
+      due <= began_ + looked_back_for || record.offset < std::min(seen_end_, first_end_);
     batches.add(std::move(*message), may_be_there, record.position);
   }
   taken_ = std::max(taken_, next_);

@@ -47,6 +47,7 @@ private:
   byte_block block_;
   std::span<const std::uint8_t> rest_; ///< of `block_`
   queue_offset end_;                   ///< of the queue, at the last pull
+  queue_offset first_end_{INT64_MAX};  ///< and at the first: no former master knew later messages
   /// Messages before `seen_end_` existed at `seen_at_`, whatever their store times say.
   queue_offset seen_end_;
   wall_time_ms seen_at_ = 0;
