@@ -237,6 +237,27 @@ private:
   std::int64_t log_file_ = 0;
 };
 
+/// Adds a consumer that crashes while it holds failed messages, because full disks made the brokers
+/// refuse them. Independent random faults almost never produce this sequence.
+void add_refused_retries(story& to, dice random) {
+  const std::string name = "refunds-1";
+  to.clients.push_back({name,
+                        {"persistConsumerOffsetInterval=50", "heartbeatBrokerInterval=3000"},
+                        member_role{.group = "refunds",
+                                    .topic = to.topics.front().name,
+                                    .takes = milliseconds{100},
+                                    .fails_every = 3}});
+  const milliseconds start{random.between(to.lasts.count() / 4, to.lasts.count() / 2)};
+  const auto crash = start + milliseconds{random.between(200, 900)};
+  to.steps.push_back({.at = start, .what = deed::start, .who = {name}});
+  to.steps.push_back(
+    {.at = start + milliseconds{50}, .what = deed::fill_disk, .who = broker_names(to)});
+  to.steps.push_back({.at = crash, .what = deed::kill, .who = {name}});
+  to.steps.push_back({.at = crash, .what = deed::free_disk, .who = broker_names(to)});
+  std::ranges::stable_sort(to.steps, {}, &step::at);
+  to = without_senseless_steps(std::move(to));
+}
+
 /// Switches all clients to the remoting protocol, or a random subset of at least one. Consumers
 /// that pop stay native.
 void use_remoting(story& of, dice random) {
@@ -256,6 +277,7 @@ void use_remoting(story& of, dice random) {
 
 story invent(std::uint64_t seed) {
   auto result = inventor{seed}.invent();
+  if (seed % 48 == 1) add_refused_retries(result, dice{seed * 37});
   // Two seeds of five. 5 is coprime to the periods of the other features, so all combinations
   // occur.
   if (seed % 5 == 0 || seed % 5 == 4) use_remoting(result, dice{seed * 31});

@@ -137,6 +137,9 @@ std::string unfinished_group(deterministic_system& system, const broker_handle& 
                + std::to_string(id.value) + " of topic " + topic + " on " + name;
     }
   }
+  // A consumer may have sent a message back while its group was queried.
+  if (const auto after = status_of(system, broker); !after || after->delayed > 0)
+    return "retries are pending on " + name;
   return {};
 }
 
