@@ -15,7 +15,7 @@ TEST_CASE("message_carrier: it has the bytes and the text of CAF's own carrier")
   config.set("scheduler.policy", caf::atom("testing"));
   register_messages(config);
   caf::actor_system system{config};
-  const auto serialized = [&](caf::message content) {
+  const auto serialized = [&](const caf::message& content) {
     std::vector<char> bytes;
     REQUIRE_FALSE(caf::binary_serializer{system, bytes}(content));
     return bytes;

@@ -179,7 +179,7 @@ void read_again(pointer self, const local_queue& queue, popped_state::one_queue&
   read(self, queue, question(self, queue, *wanted, reader_of_returned),
        [=](popped_state::one_queue& mine, const pulled_messages* found) {
          mine.is_reading_again = false;
-         if (found != nullptr) mine.content.take_again(*wanted, *found);
+         if (found != nullptr) mine.content.take_again(*wanted, *found, self->clock().now());
        });
 }
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t unused_max = 4'096; ///< also of those that wait for others of their group
 constexpr std::int32_t read_at_once = 1'024;
+constexpr std::chrono::milliseconds between_reads{100}; ///< of messages that are not readable yet
 
 /// FNV-1a. Two groups with one number only wait for each other.
 std::uint32_t order_of(std::span<const std::uint8_t> bytes) {
@@ -51,13 +52,10 @@ std::optional<popped_queue::wish> popped_queue::next_new() const {
 
 void popped_queue::begin_at(const pulled_messages& found) {
   // The queue begins later now, ends earlier, or belongs to another topic.
-  const auto is_gone = [&](queue_offset offset) {
-    return offset < found.min || offset >= found.max;
-  };
-  const auto begins_anew = found.status == pull_status::history_changed;
+  // What lies from `found.next` on is read again as new.
   std::vector<queue_offset> gone;
   for (const auto& [offset, one] : open_)
-    if (is_gone(offset) || (begins_anew && offset >= found.next)) gone.push_back(offset);
+    if (offset < found.min || offset >= found.next) gone.push_back(offset);
   for (const auto offset : gone)
     finish(offset);
   unused_.clear();
@@ -92,7 +90,18 @@ std::optional<popped_queue::wish> popped_queue::next_again() const {
   return wish{first, static_cast<std::int32_t>(*std::prev(behind) - first) + 1};
 }
 
-void popped_queue::take_again(const wish& asked, const pulled_messages& found) {
+void popped_queue::take_again(const wish& asked, const pulled_messages& found, time_point now) {
+  // A new master hides its newest messages until its slaves have confirmed them.
+  if (found.status == pull_status::no_new_message) {
+    for (auto i = unread_.lower_bound(asked.from); i != unread_.end(); i = unread_.erase(i)) {
+      auto& one = open_.at(*i);
+      kept_.erase({one.visible_at, *i});
+      one.visible_at = now + between_reads;
+      one.attempt = 0;
+      held_.emplace(one.visible_at, *i);
+    }
+    return;
+  }
   const auto bytes = found.records.span();
   for (std::size_t at = 0; at < bytes.size();) {
     const auto checked = check_record(bytes.subspan(at));

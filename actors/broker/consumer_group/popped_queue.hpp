@@ -37,7 +37,7 @@ public:
   void take_new(const wish& asked, const pulled_messages& found);
   /// Messages that are given out again are read once more, and not kept meanwhile.
   std::optional<wish> next_again() const;
-  void take_again(const wish& asked, const pulled_messages& found);
+  void take_again(const wish& asked, const pulled_messages& found, time_point now);
   /// Whether all that is there was read, or more than is wanted. What lies behind a run has to wait
   /// until that is done, so the run should be whole. `is_at_end`: nothing new is behind.
   bool has_run(std::int32_t count_max, bool is_at_end) const;

@@ -45,7 +45,7 @@ struct queue_stage {
     return found;
   }
   void refill() {
-    if (const auto again = queue.next_again()) queue.take_again(*again, read(*again));
+    if (const auto again = queue.next_again()) queue.take_again(*again, read(*again), start);
     if (const auto more = queue.next_new()) queue.take_new(*more, read(*more));
   }
   std::vector<std::int64_t> pop(pop_order order = pop_order::none, std::int32_t count = 100,
@@ -203,7 +203,7 @@ TEST_CASE("popped_queue: a damaged message that comes again is given up") {
   REQUIRE(again);
   auto found = s.read({{0}, 2}); // 2 and 3 are damaged
   found.next = {4};
-  s.queue.take_again(*again, found);
+  s.queue.take_again(*again, found, start);
   CHECK(s.pop(pop_order::none, 100, start + 61s) == offsets{0, 1});
   CHECK(s.done(0, 2));
   CHECK(s.done(1, 2));
@@ -218,6 +218,18 @@ TEST_CASE("popped_queue: so many are open that no more are given out") {
   CHECK(given == popped_queue::open_max);
   CHECK(s.done(7'000));
   CHECK(s.pop().size() == 1);
+}
+
+TEST_CASE("popped_queue: an open message that is not readable yet is not finished") {
+  queue_stage former{{"", "", ""}};
+  REQUIRE(former.pop() == offsets{0, 1, 2});
+  former.queue.expire(start + 61s);
+  queue_stage s{former.groups, former.queue.progress({}, start + 61s, wall)};
+  s.queue.take_again(*s.queue.next_again(), pulled_messages{}, start);
+  CHECK(s.queue.committed() == queue_offset{0});
+  CHECK_FALSE(s.queue.next_again()); // no busy loop
+  s.queue.expire(start + 1s);
+  CHECK(s.pop() == offsets{0, 1, 2});
 }
 
 } // namespace popped_queue_test
