@@ -16,7 +16,7 @@ enum class bug : std::uint8_t {
   publish_before_append,   ///< readers see messages that the disk does not have yet
   keep_diverged_end,       ///< a slave keeps messages that its new master does not have
   acknowledge_before_copy, ///< SYNC_MASTER answers like ASYNC_MASTER
-  skip_reign_check,        ///< slaves of a later reign go on acknowledging to the former master
+  skip_reign_check,        ///< a master acknowledges after its lease has ended
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

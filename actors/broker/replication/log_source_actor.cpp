@@ -13,7 +13,6 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "config/planted_bug.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -185,7 +184,7 @@ caf::error check_follower(const log_source_state& state, std::int64_t reign) {
   const auto& name = state.config.broker_name;
   if (!state.order.may_serve)
     return make_error(errc::is_slave, "this member of " + name + " is not its master");
-  if (reign > state.order.reign && !planted(bug::skip_reign_check))
+  if (reign > state.order.reign)
     return make_error(errc::is_slave, "another member of " + name + " has become its master");
   return {};
 }

@@ -69,8 +69,8 @@ std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t byt
     if (was_delivered(record, due)) continue;
     auto message = bring_back(record);
     if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
-    const bool may_be_there =
-      due <= began_ + looked_back_for || record.offset < std::min(seen_end_, first_end_);
+    const bool may_be_there = record.store_timestamp + delay_.count() <= began_ + looked_back_for
+                              || record.offset < std::min(seen_end_, first_end_);
     batches.add(std::move(*message), may_be_there, record.position);
   }
   taken_ = std::max(taken_, next_);
