@@ -48,14 +48,15 @@ std::size_t metadata_tables::settle(const log_past& past) {
   std::size_t changed = 0;
   const auto then = std::exchange(log_epoch_, past.epoch());
   const auto created = std::exchange(offsets_created_, {});
+  // An old table, such as topics.json.bak, says nothing of a topic that was created after it.
+  for (const auto& [topic, time] : created)
+    if (topics_.version.timestamp > 0 && time > topics_.version.timestamp)
+      unlisted_.emplace(topic, time);
   // Without any topic, not even the broker's own, topics.json was lost, and says nothing.
   const auto knows_topics = !topics_.topics.empty();
   auto has_gone = [&](const auto& entry) {
     auto then_created = created.find(entry.first);
-    // An old table, such as topics.json.bak, says nothing of a topic that was created after it.
-    if (then_created != created.end() && topics_.version.timestamp > 0
-        && then_created->second > topics_.version.timestamp)
-      return false;
+    if (unlisted_.contains(entry.first)) return false;
     return !topics_.topics.contains(entry.first)
            || (then_created != created.end()
                && is_other_topic(then_created->second, created_at(entry.first)));
@@ -96,6 +97,7 @@ bool metadata_tables::set_topics(const save_topics& all) {
 
 bool metadata_tables::take_topics(topics_document topics) {
   const auto before = std::exchange(topics_, std::move(topics)).topics;
+  std::erase_if(unlisted_, [&](const auto& one) { return topics_.topics.contains(one.first); });
   auto has_gone = [&](const auto& entry) {
     auto known = before.find(entry.first);
     return known != before.end()
@@ -276,7 +278,7 @@ std::string metadata_tables::delays_text() const {
 std::string metadata_tables::offsets_text(wall_time_ms now) {
   ++offsets_version_.counter;
   offsets_version_.timestamp = now;
-  offsets_document document{offsets_version_, {}, offsets_others_, log_epoch_, {}, popped_};
+  offsets_document document{offsets_version_, {}, offsets_others_, log_epoch_, unlisted_, popped_};
   for (const auto& [group, topics] : offsets_)
     for (const auto& [topic, queues] : topics) {
       document.offsets.emplace(group_topic{topic, group}, queues);

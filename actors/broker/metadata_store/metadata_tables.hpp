@@ -104,6 +104,8 @@ private:
   std::int64_t log_epoch_ = 0;
   std::map<group_name, std::vector<pop_progress>> popped_; ///< no list is empty
   std::map<topic_name, wall_time_ms> offsets_created_;     ///< until `settle`: as the file says
+  /// Topics with offsets that are newer than the table, until the broker has found them in the log.
+  std::map<topic_name, wall_time_ms> unlisted_;
 };
 
 } // namespace cafmq

@@ -232,6 +232,7 @@ TEST_CASE("metadata_tables: a topic table that is older than a topic does not dr
   for (const wall_time_ms written : {100, 300}) {
     auto again = read_again(tables, {{1, written}, {made("bills", 100)}});
     again.settle({});
+    again.settle({}); // once more when the broker becomes the master
     CHECK(again.offsets_of({"g"}).size() == (written < 200 ? 1 : 0));
   }
 }
