@@ -32,8 +32,8 @@ if(standalone)
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
   find_program(CCACHE ccache)
   if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    # These settings let ccache work with a precompiled header, and spare it a run of the preprocessor.
-    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+    # Without this setting ccache stores nothing that uses a precompiled header.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
   endif()
   find_program(MOLD mold)
   if(MOLD)
