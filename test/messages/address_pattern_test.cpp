@@ -38,4 +38,22 @@ TEST_CASE("address_pattern: what is none names nobody") {
   }
 }
 
+TEST_CASE("address_pattern: IPv6 in RocketMQ's forms, and blanks around parts") {
+  const auto one = *ip_address::parse("fd00::5:1f");
+  CHECK(one.text() == "fd00::5:1f");
+  for (const auto* list :
+       {"FD00:0:0:0:0:0:0005:001F", "fd00::5:*", "fd00::1-a:*", "fd00::5:{1, 1f}", "fd00::/8",
+        "fd00::5:10/124", "*.*.*.*", "10.0.0.1 , fd00::5:1f "})
+    CHECK_MESSAGE(names_address(list, one), list);
+  for (const auto* list : {"fd00::5:20", "fd00::6:*", "fd00::5:0/124", "0.0.0.0/0", "0.5.0.31"}) {
+    CHECK_MESSAGE(is_address_list(list), list);
+    CHECK_MESSAGE(!names_address(list, one), list);
+  }
+  for (const auto* list : {"fd00:::1", "fd00::5::*", "fd00:*", "fd00::/129", "fd00::g"})
+    CHECK_MESSAGE(!is_address_list(list), list);
+  CHECK(names_address("10.0.0.0/8", *ip_address::parse("::ffff:10.1.2.3")));
+  CHECK(names_address("::ffff:10.1.2.3", address("10.1.2.3")));
+  CHECK_FALSE(names_address("::/0", address("10.1.2.3")));
+}
+
 } // namespace address_pattern_test
