@@ -95,6 +95,14 @@ struct broker_config {
   store_config store;
   /// SYNC_MASTER: sends are refused with fewer replicas in sync, the master included.
   std::int32_t min_in_sync_replicas = 1;
+  /// RocketMQ 5's two switches; `acl_enable` stands for both. Read them with the functions below.
+  bool authentication_enabled = false;
+  bool authorization_enabled = false;
+
+  /// Clients need a user. Policies would be worthless for a name that nobody has verified.
+  bool authenticates() const { return authentication_enabled || authorizes(); }
+  /// The policies of that user apply.
+  bool authorizes() const { return acl_enable || authorization_enabled; }
 };
 
 } // namespace cafmq

@@ -69,13 +69,18 @@ void add_broker_behavior(field_builder<broker_config>& f) {
 void add_access(field_builder<broker_config>& f) {
   using config = broker_config;
   f.flag("aclEnable", &config::acl_enable,
-         "Clients of RocketMQ need a user, and may do what that may. Others than they can connect "
-         "from this machine only, or from node.trustedAddresses.");
+         "Turns on both authenticationEnabled and authorizationEnabled, whatever they say.");
+  f.flag("authenticationEnabled", &config::authentication_enabled,
+         "Remoting clients must sign their requests as a user. Without authorizationEnabled, each "
+         "user may do everything except manage super users.");
+  f.flag("authorizationEnabled", &config::authorization_enabled,
+         "Users may do only what their policies allow. It turns on authentication, too.");
   f.text("plainAclFile", &config::plain_acl_file,
-         "aclEnable: RocketMQ's file of users. It is read again when it changes. Empty: "
-         "config/plain_acl.yml in the store's directory.");
+         "With authentication: RocketMQ 4's file of users, which must exist. It is read again when "
+         "it changes. Empty: config/plain_acl.yml in the store's directory, if there is one.");
   f.text("initAuthenticationUser", &config::init_authentication_user,
-         "aclEnable: name:password of a user who may do everything, until tools have made others.");
+         "With authentication: name:password of the first super user. It has no effect once the "
+         "cluster has stored users.");
 }
 
 void add_transactions(field_builder<broker_config>& f) {

@@ -34,12 +34,24 @@ std::string roles_text(const settings& values) {
   return text;
 }
 
+bool is_secret_key(std::string_view key) {
+  return key == "initAuthenticationUser" || key == "secretKey" || key.ends_with("Password");
+}
+
+settings without_secrets(settings values) {
+  for (const auto& field : field_table())
+    if (is_secret_key(field.key) && !to_text(field.get(values)).empty())
+      field.set(values, std::string{"(hidden)"});
+  return values;
+}
+
 std::vector<shown_field> shown_fields(const settings& values) {
   const settings defaults;
+  const auto shown = without_secrets(values);
   std::vector<shown_field> result;
   for (const auto& field : field_table()) {
     if (!is_shown(values, field.section)) continue;
-    const auto value = field.get(values);
+    const auto value = field.get(shown);
     result.push_back({field.section, field.key, to_text(value), field.unit,
                       value == field.get(defaults), field.sentence});
   }

@@ -18,11 +18,17 @@ struct shown_field {
   std::string_view sentence;
 };
 
+/// Whether the value of this key is a password, which nothing may print.
+bool is_secret_key(std::string_view key);
+
+/// `values` with a placeholder for each secret that is set. A node refuses it as its first user.
+settings without_secrets(settings values);
+
 /// Every key of the sections that are present (node, store and client always go with their roles),
-/// with its value in force.
+/// with its value in force. Secrets are hidden.
 std::vector<shown_field> shown_fields(const settings& values);
 
-/// The same as a JSON configuration that reads back to `values`.
+/// The same as a JSON configuration that reads back to `values`, secrets included.
 std::string to_json(const settings& values);
 
 /// What a node with these sections does, for people: `name server, controller 1, slave 1 of

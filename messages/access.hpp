@@ -49,6 +49,7 @@ struct access_user {
 struct access_list {
   std::string trusted_sources; ///< likewise, for everybody
   std::map<std::string, access_user, std::less<>> users;
+  bool applies_policies = true; ///< false: authentication without authorization
 
   bool operator==(const access_list&) const = default;
 };

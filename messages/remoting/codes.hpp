@@ -89,6 +89,7 @@ enum class request_code : std::int32_t {
   delete_acl = 3'008,
   get_acl = 3'009,
   list_acls = 3'010,
+  native_request = 30'001, ///< CafMQ only: see native_request.hpp
   pop_message = 200'050,
   ack_message = 200'051,
   change_invisible_time = 200'053,

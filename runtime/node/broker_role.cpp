@@ -163,7 +163,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
     std::make_shared<log_host>(system, config.store.flush_disk == flush_disk_type::async_flush);
   keep_until_end(system, inside.log);
   const auto metadata = root.empty() ? files_in_memory() : files_in_directory(root + "/config");
-  if (config.acl_enable) {
+  if (config.authenticates()) {
     auto keeper = gateway::spawn_access_keeper(system, access_files_of(config, metadata),
                                                config.init_authentication_user);
     if (!keeper) return keeper.error();

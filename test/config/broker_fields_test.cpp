@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "config/config_show.hpp"
 #include "config/field_table.hpp"
 
 using namespace cafmq;
@@ -29,4 +30,30 @@ TEST_CASE("broker_fields: defaults of replication are RocketMQ's, where it has t
     REQUIRE_MESSAGE(field, key);
     CHECK_MESSAGE(to_text(field->get(settings{})) == value, key);
   }
+}
+
+TEST_CASE("broker_fields: no switch of access control turns another one off") {
+  const auto with = [](std::initializer_list<std::pair<const char*, bool>> switches) {
+    settings values;
+    for (const auto& one : switches)
+      find_field("broker", one.first)->set(values, one.second);
+    return std::pair{values.broker.authenticates(), values.broker.authorizes()};
+  };
+  CHECK(with({}) == std::pair{false, false});
+  CHECK(with({{"authenticationEnabled", true}, {"authorizationEnabled", false}})
+        == std::pair{true, false});
+  CHECK(with({{"authorizationEnabled", true}, {"authenticationEnabled", false}})
+        == std::pair{true, true});
+  CHECK(with({{"aclEnable", true}, {"authorizationEnabled", false}}) == std::pair{true, true});
+}
+
+TEST_CASE("config_show: secrets are hidden") {
+  settings values;
+  values.sections = {"broker", "client"};
+  values.broker.init_authentication_user = "admin:private";
+  values.client.secret_key = "private";
+  for (const auto& field : shown_fields(values))
+    CHECK_MESSAGE(field.value.find("private") == std::string::npos, field.key);
+  CHECK(to_json(without_secrets(values)).find("private") == std::string::npos);
+  CHECK(without_secrets({}).client.secret_key.empty());
 }

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "messages/handles.hpp"
@@ -36,6 +37,9 @@ using client_session = typed_handle<void(client_input)>;
 struct client_place {
   std::uint32_t address = 0; ///< IPv4, host order
   std::int32_t port = 0;
+  /// The peer may use the native protocol, too: by its certificate, or by its address.
+  bool is_trusted = true;
+  std::string host{}; ///< the address as text, also IPv6; empty: `address`
 };
 
 /// Makes the session of a new connection.

@@ -10,6 +10,7 @@ struct name_server_session_parts {
   client_connection client;
   name_server_handle name_server;
   caf::execution_unit* home = nullptr;
+  client_place place{};
 };
 
 /// Serves one RocketMQ client at a name server. It ends with `client`.
