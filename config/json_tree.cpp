@@ -56,7 +56,9 @@ std::string plain_sentence(const json::exception& problem) {
     text += "; is there a comma too many before it?";
   if (text.find("UTF-8") != std::string::npos) return "is not UTF-8 text here";
   const bool is_plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
-  if (text.size() > readable_length || !is_plain)
+  // An excerpt with a string in it may hold a password.
+  const bool has_string = text.find('"', text.find("; last read")) != std::string::npos;
+  if (text.size() > readable_length || !is_plain || has_string)
     text = text.substr(0, std::min(text.find("; last read"), readable_length));
   return "is not JSON here: " + text;
 }

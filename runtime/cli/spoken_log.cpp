@@ -4,6 +4,8 @@
 #include <mutex>
 #include <unistd.h>
 
+#include "runtime/format/printable.hpp"
+
 namespace cafmq::program {
 
 void say(const std::string& sentence) {
@@ -13,7 +15,8 @@ void say(const std::string& sentence) {
   std::lock_guard lock{mutex};
   if (sentence == last) return;
   last = sentence;
-  std::fprintf(stderr, "%scafmq: %s\n", is_terminal ? "\r\033[K" : "", sentence.c_str());
+  std::fprintf(stderr, "%scafmq: %s\n", is_terminal ? "\r\033[K" : "",
+               printable_line(sentence).c_str());
 }
 
 client_callbacks spoken_log() {

@@ -4,6 +4,7 @@
 
 #include "messages/codec/base64.hpp"
 #include "messages/received_message.hpp"
+#include "runtime/format/printable.hpp"
 
 namespace cafmq {
 
@@ -43,29 +44,6 @@ void append_text(std::string& out, std::string_view text) {
     else
       replaced.append("\xEF\xBF\xBD");
   append_escaped(out, replaced);
-}
-
-/// Bytes of the character that begins at `text[at]`; 0 when it is malformed.
-std::size_t character_length(std::string_view text, std::size_t at) {
-  const auto byte = [&](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u;
-  };
-  const auto follows = [&](std::size_t i) { return (byte(i) & 0xC0) == 0x80; };
-  const unsigned first = byte(at);
-  const unsigned second = byte(at + 1);
-  if (first < 0x80) return 1;
-  if (first >= 0xC2 && first <= 0xDF) return follows(at + 1) ? 2 : 0;
-  if (first >= 0xE0 && first <= 0xEF) {
-    if (first == 0xE0 && second < 0xA0) return 0; // overlong
-    if (first == 0xED && second > 0x9F) return 0; // surrogate
-    return follows(at + 1) && follows(at + 2) ? 3 : 0;
-  }
-  if (first >= 0xF0 && first <= 0xF4) {
-    if (first == 0xF0 && second < 0x90) return 0; // overlong
-    if (first == 0xF4 && second > 0x8F) return 0; // beyond U+10FFFF
-    return follows(at + 1) && follows(at + 2) && follows(at + 3) ? 4 : 0;
-  }
-  return 0;
 }
 
 } // namespace

@@ -1,16 +1,22 @@
 #include "runtime/format/message_text.hpp"
 
+#include <algorithm>
+
 #include "messages/codec/base64.hpp"
 #include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 
 namespace cafmq {
 
 std::string message_text(const received_message& message) {
   std::string text;
-  const auto line = [&](const char* title, std::string_view value) {
-    text += std::string{title} + std::string(16 - std::string_view{title}.size(), ' ')
-            + std::string{value} + "\n";
+  const auto line = [&](std::string_view title, std::string_view value) {
+    constexpr std::size_t title_columns = 16;
+    const auto shown = printable_line(title);
+    text += shown
+            + std::string(title_columns - std::min(display_width(shown), title_columns - 1), ' ')
+            + printable_line(value) + "\n";
   };
   line("topic", message.topic());
   line("broker, queue", message.broker() + "/" + std::to_string(message.queue_id()));
@@ -23,13 +29,13 @@ std::string message_text(const received_message& message) {
   for (const auto& [name, value] : message.properties())
     line(name == property::keys   ? "keys"
          : name == property::tags ? "tags"
-                                  : ("  " + name).substr(0, 15).c_str(),
+                                  : ("  " + name).substr(0, 15),
          value);
   if (!message.body_problem().empty())
     line("body", message.body_problem());
   else if (is_utf8(message.body()))
     text += "body, " + readable_bytes(static_cast<std::int64_t>(message.body().size())) + "\n"
-            + std::string{message.body()} + "\n";
+            + printable_lines(message.body()) + "\n";
   else
     text += "body, base64 of " + readable_bytes(static_cast<std::int64_t>(message.body().size()))
             + "\n" + base64(message.body()) + "\n";

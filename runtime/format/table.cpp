@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "runtime/format/printable.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -30,6 +32,8 @@ text_table::text_table(std::vector<std::string> titles) : titles_(std::move(titl
 
 void text_table::add(std::vector<std::string> row) {
   row.resize(titles_.size());
+  for (auto& cell : row)
+    cell = printable_line(cell);
   rows_.push_back(std::move(row));
 }
 
@@ -119,10 +123,11 @@ std::string shortened(std::string_view text, std::size_t width) {
       }
       return line + "...";
     }
+    const auto character = text.substr(i, next - i);
     if (is_control(text[i]))
       line += ' ';
     else
-      line += text.substr(i, next - i);
+      line += printable_line(character) == character ? character : "\uFFFD";
     ++columns;
     i = next;
   }

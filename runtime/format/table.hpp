@@ -12,6 +12,7 @@ class text_table {
 public:
   explicit text_table(std::vector<std::string> titles);
 
+  /// Control characters in cells are escaped.
   void add(std::vector<std::string> row);
   bool empty() const { return rows_.empty(); }
 

@@ -5,10 +5,7 @@
 
 namespace cafmq {
 
-namespace {
-
-/// False: nobody reads standard output any more.
-bool write_all(std::string_view text) {
+bool write_verbatim(std::string_view text) {
   while (!text.empty()) {
     const auto written = ::write(STDOUT_FILENO, text.data(), text.size());
     if (written < 0 && errno == EINTR) continue;
@@ -17,8 +14,6 @@ bool write_all(std::string_view text) {
   }
   return true;
 }
-
-} // namespace
 
 line_printer::line_printer() : writer_([this] { run(); }) {}
 
@@ -56,7 +51,7 @@ void line_printer::run() {
     writing.clear();
     writing.swap(waiting_);
     lock.unlock();
-    const bool open = write_all(writing);
+    const bool open = write_verbatim(writing);
     lock.lock();
     if (!open) {
       closed_ = true;

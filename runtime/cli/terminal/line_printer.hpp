@@ -8,6 +8,10 @@
 
 namespace cafmq {
 
+/// Writes bytes to standard output as they are, for message bodies that a program reads. False:
+/// nobody reads standard output any more.
+bool write_verbatim(std::string_view text);
+
 /// Writes lines to standard output from a thread of its own, in as few writes as they come in, so
 /// that client threads never wait for a slow reader of our output until it is far behind.
 class line_printer {

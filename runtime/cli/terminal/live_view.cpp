@@ -4,6 +4,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "runtime/format/printable.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -39,11 +41,11 @@ live_view::~live_view() {
 }
 
 bool live_view::show(const std::string& text) {
-  last_ = text;
-  if (!is_terminal_) return write(text + "\n");
+  last_ = printable_lines(text);
+  if (!is_terminal_) return write(last_ + "\n");
   std::string screen = go_home;
   int room = screen_lines() - 1; // the last line's end would scroll
-  for (const char c : text) {
+  for (const char c : last_) {
     if (c != '\n') {
       screen += c;
       continue;
