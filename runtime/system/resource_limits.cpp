@@ -1,0 +1,86 @@
+#include "runtime/system/resource_limits.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include <sched.h>
+#include <thread>
+#include <unistd.h>
+
+namespace cafmq {
+
+namespace {
+
+/// "max" and -1 mean that there is no limit, and so does a missing file.
+std::optional<std::int64_t> next_limit(std::istream& file) {
+  std::int64_t value = 0;
+  return file >> value && value > 0 ? std::optional{value} : std::nullopt;
+}
+
+std::optional<std::int64_t> limit_in(const std::string& path) {
+  std::ifstream file{path};
+  return next_limit(file);
+}
+
+void lower_to(std::optional<std::int64_t>& limit, std::optional<std::int64_t> other) {
+  if (other) limit = std::min(limit.value_or(*other), *other);
+}
+
+std::optional<std::int64_t> quota_cores(std::optional<std::int64_t> quota,
+                                        std::optional<std::int64_t> period) {
+  if (!quota || !period) return std::nullopt;
+  return (*quota - 1) / *period + 1;
+}
+
+/// Each folder has the files of one version only.
+void add_limits_of(const std::string& folder, cgroup_limits& to) {
+  for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"})
+    lower_to(to.memory_bytes, limit_in(folder + name));
+  std::ifstream quota_and_period{folder + "/cpu.max"};
+  const auto quota = next_limit(quota_and_period);
+  lower_to(to.cores, quota_cores(quota, next_limit(quota_and_period)));
+  lower_to(to.cores, quota_cores(limit_in(folder + "/cpu.cfs_quota_us"),
+                                 limit_in(folder + "/cpu.cfs_period_us")));
+}
+
+const cgroup_limits& own_cgroup_limits() {
+  static const auto limits = read_cgroup_limits();
+  return limits;
+}
+
+} // namespace
+
+cgroup_limits read_cgroup_limits(const std::string& root) {
+  cgroup_limits result;
+  std::ifstream groups{root + "/proc/self/cgroup"};
+  // A line is number:controllers:path, with no controllers in v2.
+  for (std::string number, controllers, path; std::getline(groups, number, ':')
+                                              && std::getline(groups, controllers, ':')
+                                              && std::getline(groups, path);) {
+    const bool has_limits = controllers.empty() || controllers.find("cpu") != std::string::npos
+                            || controllers.find("memory") != std::string::npos;
+    if (!has_limits || !path.starts_with('/')) continue;
+    auto mount = root;
+    mount.append("/sys/fs/cgroup/").append(controllers);
+    // In a container the mount is often the group itself, and the path does not exist below it.
+    for (; path.size() > 1; path.resize(path.rfind('/')))
+      add_limits_of(mount + path, result);
+    add_limits_of(mount, result);
+  }
+  return result;
+}
+
+std::int64_t usable_memory_bytes() {
+  const auto physical = std::int64_t{::sysconf(_SC_PHYS_PAGES)} * ::sysconf(_SC_PAGESIZE);
+  return std::min(physical, own_cgroup_limits().memory_bytes.value_or(physical));
+}
+
+unsigned usable_cores() {
+  cpu_set_t allowed;
+  const std::int64_t cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
+                               ? CPU_COUNT(&allowed)
+                               : std::int64_t{std::thread::hardware_concurrency()};
+  return static_cast<unsigned>(
+    std::max<std::int64_t>(1, std::min(cores, own_cgroup_limits().cores.value_or(cores))));
+}
+
+} // namespace cafmq

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace cafmq {
+
+/// The limits of a process's control group and of the groups above it.
+struct cgroup_limits {
+  std::optional<std::int64_t> memory_bytes;
+  std::optional<std::int64_t> cores; ///< the CPU quota, rounded up
+};
+
+/// Reads cgroup v2 or v1. `root` stands before /proc and /sys.
+cgroup_limits read_cgroup_limits(const std::string& root = "");
+
+/// The memory of the machine, or the limit of the cgroup if that is lower.
+std::int64_t usable_memory_bytes();
+
+/// The cores that this process may run on, or its CPU quota if that is lower. At least 1.
+unsigned usable_cores();
+
+} // namespace cafmq
