@@ -116,8 +116,9 @@ TEST_CASE(
     const auto nodes = read_deployment(entry.path().filename());
     const meeting_points meet{nodes};
     std::set<std::string> taken;
-    for (const auto& [name, values] : nodes) {
-      CAPTURE(name);
+    for (const auto& node : nodes) {
+      CAPTURE(node.first);
+      const auto& values = node.second;
       const auto& controller = values.controller;
       const auto& broker = values.broker;
       if (values.has("namesrv"))

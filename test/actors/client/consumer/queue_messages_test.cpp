@@ -88,7 +88,8 @@ TEST_CASE("C8 queue_consumer: a failed message goes back to its broker, and hold
 }
 
 TEST_CASE("queue_consumer: failed messages wait for others, unless the queue gets too far ahead") {
-  for (const auto& [span, letters] : {std::pair{1'000, 1}, {8, 2}}) {
+  for (const auto& one : {std::pair{1'000, 1}, {8, 2}}) {
+    const auto span = one.first, letters = one.second;
     CAPTURE(span);
     queue_stage s{{.consume_concurrently_max_span = span}};
     s.takes_failed = true;
@@ -314,7 +315,7 @@ TEST_CASE("queue_consumer: what listeners tell in parts is committed when it has
   std::vector<batch_part> parts;
   for (auto at = batch.begin; at < batch.end; at = parts.back().end)
     parts.push_back(front_of(batch.records, {at, batch.end, 0}, 1));
-  s.tell({batch.delivery, {parts[1], parts[3]}, {{3}}, no_offset, {}});
+  s.tell({batch.delivery, {parts[1], parts[3]}, {{{3}}}, no_offset, {}});
   CHECK(s.consumer->committable() == queue_offset{0});
   s.tell({batch.delivery, {parts[0]}, {}, no_offset, {}});
   CHECK(s.consumer->committable() == queue_offset{2});

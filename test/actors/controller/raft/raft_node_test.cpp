@@ -135,7 +135,9 @@ TEST_CASE("raft_node: whatever fails, no agreement is lost, and after it they go
     CHECK(done.back() == "last");
     CHECK(done == stage.done_by(2));
     CHECK(done == stage.done_by(3));
-    for (const auto& [command, how] : stage.outcomes) {
+    for (const auto& outcome : stage.outcomes) {
+      const auto& command = outcome.first;
+      const auto how = outcome.second;
       CAPTURE(command);
       const auto count = std::ranges::count(done, command);
       CHECK((how == agreement::unknown || count == (how == agreement::reached ? 1 : 0)));
