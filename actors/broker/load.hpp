@@ -47,6 +47,8 @@ struct broker_counters {
   traffic_table topics;
   duration_meter sends; ///< from taking a batch until it was acknowledged
   report_board log;
+  /// With controllers: their last response named this replica as in sync, so it can be elected.
+  std::atomic<bool> is_in_sync{false};
 
   broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }
 

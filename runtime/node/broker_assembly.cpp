@@ -232,7 +232,8 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
                                                       ports.address,
                                                       loaded->identity,
                                                       lease,
-                                                      ports.home});
+                                                      ports.home,
+                                                      counters});
   parts.identity = loaded->identity;
   parts.topics_version = loaded->tables.topics_version();
   parts.topics = loaded->tables.topics();

@@ -138,6 +138,16 @@ caf::expected<void> make_folder(const fs::path& folder, naming name = naming::no
   return name == naming::now ? sync_folder(parent) : caf::expected<void>{caf::unit};
 }
 
+int used_percent_at(const std::string& path) {
+  struct statvfs status {};
+  if (::statvfs(path.c_str(), &status) != 0) return 0;
+  auto used = static_cast<double>(status.f_blocks - status.f_bfree);
+  auto available = static_cast<double>(status.f_bavail);
+  if (used + available <= 0) return 0;
+  auto percent = used * 100.0 / (used + available);
+  return static_cast<int>(percent) + (percent > static_cast<int>(percent) ? 1 : 0);
+}
+
 /// Messages may not use the reserve: it is for what makes room for them.
 bool may_use_reserve(const std::string& path) { return !path.starts_with("commitlog/"); }
 
@@ -298,13 +308,8 @@ caf::expected<void> file_directory::lock() {
 }
 
 int file_directory::used_percent() const {
-  struct statvfs status {};
-  if (::statvfs(root_.c_str(), &status) != 0) return 0;
-  auto used = static_cast<double>(status.f_blocks - status.f_bfree);
-  auto available = static_cast<double>(status.f_bavail);
-  if (used + available <= 0) return 0;
-  auto percent = used * 100.0 / (used + available);
-  return static_cast<int>(percent) + (percent > static_cast<int>(percent) ? 1 : 0);
+  // The commit log may be a link to another disk.
+  return std::max(used_percent_at(root_), used_percent_at(full("commitlog")));
 }
 
 std::unique_ptr<store_directory> make_directory(const std::string& path) {

@@ -35,6 +35,9 @@ void take_answer(pointer self, std::size_t from, const member_told& told,
   if (told.lease.count() > 0) state.lease = told.lease;
   take_reign(self, told.reign);
   miss_members(self, told.reign, told.gone);
+  if (state.parts.counters && told.reign.epoch == state.now.epoch)
+    state.parts.counters->is_in_sync =
+      std::ranges::count(told.reign.in_sync, state.config.broker_id) > 0;
   // The lease counts from the question: the controllers have waited for at least as long when they
   // name another master.
   const bool is_granted = told.reign.epoch == state.now.epoch && told.lease.count() > 0;

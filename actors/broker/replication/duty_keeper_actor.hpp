@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "actors/broker/load.hpp"
 #include "actors/broker/write_lease.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
@@ -29,6 +30,7 @@ struct duty_keeper_parts {
   store_identity identity;
   std::shared_ptr<write_lease> lease;
   caf::execution_unit* home = nullptr; ///< of the log follower; null: on the scheduler's workers
+  std::shared_ptr<broker_counters> counters{};
 };
 
 /// Starts the keeper of a broker without controllers: the id 0 is the master, the others are
