@@ -14,6 +14,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/names.hpp"
 #include "runtime/client/outbox.hpp"
+#include "runtime/system/host_address.hpp"
 
 namespace cafmq::administration {
 
@@ -82,9 +83,11 @@ std::optional<received_message> at_offset_id(const cluster_questions& cluster,
                                              const std::string& id) {
   const auto location = parse_offset_message_id(id);
   if (!location) return std::nullopt;
-  const auto address = location->host + ":" + std::to_string(location->port);
+  const auto port = ":" + std::to_string(location->port);
   for (const auto& broker : cluster.brokers()) {
-    if (broker.address != address) continue;
+    if (!broker.address.ends_with(port)) continue;
+    const auto host = broker.address.substr(0, broker.address.size() - port.size());
+    if (host != location->host && ipv4_of_host(host) != location->host) continue;
     const auto answer =
       cluster.try_broker<found_messages>(broker, cafmq::view_message{location->position});
     if (!answer && code_of(answer.error()) == errc::message_not_found) return std::nullopt;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "runtime/storage/path_listing.hpp"
+#include "runtime/system/resource_limits.hpp"
 
 namespace cafmq {
 
@@ -20,9 +21,7 @@ caf::error missing(const std::string& path) {
 
 } // namespace
 
-std::int64_t machine_memory() {
-  return static_cast<std::int64_t>(::sysconf(_SC_PHYS_PAGES)) * ::sysconf(_SC_PAGESIZE);
-}
+std::int64_t machine_memory() { return usable_memory_bytes(); }
 
 /// Anonymous pages: zeros that cost nothing until they are written.
 class memory_directory::memory_file : public store_file {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/duration_text.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 
 namespace cafmq {
@@ -50,7 +51,7 @@ std::string state_text(const group_summary& group, wall_time_ms now) {
 std::string heading(const consumer_group& group, wall_time_ms now) {
   const auto& summary = group.summary;
   std::string text = "group " + summary.group.value + ", " + kind_of(summary);
-  const auto subscriptions = subscriptions_text(summary);
+  const auto subscriptions = printable_line(subscriptions_text(summary));
   if (!subscriptions.empty()) text += ", subscribed to " + subscriptions;
   if (has_lag(summary))
     text += ", lag " + grouped(summary.lag);

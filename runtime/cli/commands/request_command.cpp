@@ -3,9 +3,11 @@
 #include <iostream>
 #include <memory>
 #include <string>
+#include <unistd.h>
 
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/spoken_log.hpp"
+#include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/cli/trace_environment.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/format/json_line.hpp"
@@ -28,7 +30,10 @@ void ask(producer& asker, const request_options& options, const std::string& bod
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
     std::chrono::duration<double>{options.timeout_seconds});
   const auto answer = value_or_fail(asker.request(question, timeout));
-  print((options.json ? message_line(answer) : std::string{answer.body()}) + "\n");
+  const auto line = (options.json ? message_line(answer) : std::string{answer.body()}) + "\n";
+  if (::isatty(STDOUT_FILENO) == 1) return print(line);
+  if (!write_verbatim(line))
+    throw command_failed(exit_code::failed, "standard output cannot be written");
 }
 
 exit_code request(const request_options& options) {
