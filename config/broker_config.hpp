@@ -95,6 +95,8 @@ struct broker_config {
   store_config store;
   /// SYNC_MASTER: sends are refused with fewer replicas in sync, the master included.
   std::int32_t min_in_sync_replicas = 1;
+  /// What clients are told instead of `broker_ip1`: a host name, or an IPv6 address in brackets.
+  std::string advertised_host{};
   /// RocketMQ 5's two switches; `acl_enable` stands for both. Read them with the functions below.
   bool authentication_enabled = false;
   bool authorization_enabled = false;

@@ -16,6 +16,9 @@ void add_broker_names(field_builder<broker_config>& f) {
     "has its own number from 1 on, whoever is the master.");
   f.text("brokerIP1", &config::broker_ip1,
          "The IPv4 address that clients connect to. It is also part of message ids.");
+  f.text("advertisedHost", &config::advertised_host,
+         "What clients connect to instead of brokerIP1: a host name, or an IPv6 address in "
+         "brackets. Message ids still hold brokerIP1.");
   f.number("listenPort", &config::listen_port, "", 0, 65'535, "Its port; 0 takes a free one.");
   f.text("bindAddress", &config::bind_address,
          "The address it listens on; one that other machines can reach needs node.trustedNetwork.");

@@ -156,7 +156,8 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   auto role = std::unique_ptr<broker_role>{new broker_role{std::make_unique<parts>(system)}};
   auto& inside = *role->parts_;
   inside.port = reserved->port();
-  inside.address = config.broker_ip1 + ":" + std::to_string(inside.port);
+  const auto& host = config.advertised_host.empty() ? config.broker_ip1 : config.advertised_host;
+  inside.address = host + ":" + std::to_string(inside.port);
   const auto& root = config.store.store_path_root_dir;
   inside.directory = make_directory(root);
   inside.log =
