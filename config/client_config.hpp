@@ -9,8 +9,12 @@
 
 namespace cafmq {
 
+/// The names that mark the certificates of nodes and of operators, unless others are configured.
+inline constexpr const char* default_node_name = "cafmq-node";
+inline constexpr const char* default_operator_name = "cafmq-operator";
+
 enum class client_protocol : std::uint8_t {
-  native,   ///< the link of CafMQ's own nodes, which obeys whoever reaches it
+  native,   ///< between nodes and for operators: it has no users, and gives full control
   rocketmq, ///< to Apache's brokers, and to ours across networks that are not trusted
 };
 
@@ -27,16 +31,26 @@ struct client_config {
   std::chrono::milliseconds poll_name_server_interval{30'000};
   std::chrono::milliseconds heartbeat_broker_interval{30'000};
   std::chrono::milliseconds connect_timeout{3'000};
+  /// The native protocol has no users, and its TLS needs a certificate. So `rocketmq` is also used
+  /// with `access_key`, and with `use_tls` when there is no `tls_cert_path`.
   client_protocol protocol = client_protocol::native;
-  // Of the other protocol:
   std::string access_key{}; ///< empty: requests are not signed
   std::string secret_key{};
   bool use_tls = false;
-  std::string tls_trust_cert_path{}; ///< PEM; empty: every certificate is taken
+  std::string tls_trust_cert_path{}; ///< PEM; empty: the server is not verified
   /// How long an administrative or offset request may take.
   std::chrono::milliseconds mq_client_api_timeout{3'000};
   /// Producers and push consumers write down what becomes of each message, for `message trace`.
   bool enable_trace = false;
+  /// The client's own certificate and key, PEM. Renewed files apply to the next connection.
+  std::string tls_cert_path{};
+  std::string tls_key_path{};
+  /// The name that a server's certificate must have; empty: the host that was dialed.
+  std::string tls_server_name{};
+  /// Native protocol: a server's certificate also needs one of these names, joined by ';'.
+  std::string tls_node_names = default_node_name;
+  /// Native protocol, instead of `use_tls`: clear text with nodes that have no TLS yet.
+  bool tls_if_offered = false;
 };
 
 /// How a producer sends. JSON section `client`, too.

@@ -5,6 +5,25 @@ namespace cafmq::detail {
 
 namespace {
 
+void add_client_tls(field_builder<client_config>& f) {
+  using config = client_config;
+  f.flag("useTLS", &config::use_tls, "All connections use TLS; there is no fallback.");
+  f.text("tlsTrustCertPath", &config::tls_trust_cert_path,
+         "The authorities that sign servers' certificates, a PEM file. The host name is verified, "
+         "too. Empty: servers are not verified.");
+  f.text("tlsCertPath", &config::tls_cert_path,
+         "The client's certificate, a PEM file. With CAFMQ it must be that of an operator or "
+         "node.");
+  f.text("tlsKeyPath", &config::tls_key_path, "Its private key, a PEM file.");
+  f.text("tlsServerName", &config::tls_server_name,
+         "The name that servers' certificates must have; empty: the host that is dialed.");
+  f.text("tlsNodeNames", &config::tls_node_names,
+         "CAFMQ: the names that mark a node's certificate, as in node.clusterTlsNodeNames.");
+  f.flag("tlsIfOffered", &config::tls_if_offered,
+         "CAFMQ, instead of useTLS while a cluster is being secured: TLS with nodes that have it, "
+         "clear text with the others.");
+}
+
 void add_shared(field_builder<client_config>& f) {
   using config = client_config;
   f.addresses("namesrvAddr", &config::namesrv_addr,
@@ -21,14 +40,12 @@ void add_shared(field_builder<client_config>& f) {
   f.number("connectTimeout", &config::connect_timeout, "ms", 1, day_ms,
            "How long it may take to connect.");
   f.choice("protocol", &config::protocol, {"CAFMQ", "ROCKETMQ"},
-           "ROCKETMQ also reaches Apache's brokers, and brokers that ask for a user or encrypt. It "
-           "sends and consumes, and does not manage anything.");
-  f.text("accessKey", &config::access_key, "ROCKETMQ: the user; empty: none is needed.");
-  f.text("secretKey", &config::secret_key, "ROCKETMQ: the user's password.");
-  f.flag("useTLS", &config::use_tls, "ROCKETMQ: connections are encrypted.");
-  f.text("tlsTrustCertPath", &config::tls_trust_cert_path,
-         "useTLS: servers need a certificate that is signed by one of this PEM file; empty: any "
-         "will do.");
+           "CAFMQ is for nodes and operators. ROCKETMQ is for applications with a user, and also "
+           "reaches Apache's brokers. accessKey implies it, and so does useTLS without "
+           "tlsCertPath.");
+  f.text("accessKey", &config::access_key, "The user; empty: none is needed.");
+  f.text("secretKey", &config::secret_key, "The user's password.");
+  add_client_tls(f);
   f.number("mqClientApiTimeout", &config::mq_client_api_timeout, "ms", 1, day_ms,
            "How long a request about topics, groups or offsets may take.");
   f.flag("enableTrace", &config::enable_trace,

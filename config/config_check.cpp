@@ -9,6 +9,7 @@
 #include "config/fault_list.hpp"
 #include "config/field_table.hpp"
 #include "config/replication_check.hpp"
+#include "config/tls_settings.hpp"
 #include "messages/address_pattern.hpp"
 
 namespace cafmq {
@@ -54,7 +55,7 @@ public:
       check_store();
     }
     if (values_.has("controller")) {
-      check_bind("controller.bindAddress", values_.controller.bind_address);
+      check_bind("controller.bindAddress", values_.controller.bind_address, requires_tls());
       check_controller(values_.controller, faults_);
     }
     if (values_.has("console")) check_console();
@@ -93,10 +94,13 @@ private:
     }
   }
 
-  void check_bind(const std::string& path, const std::string& address, bool knows_users = false) {
+  bool requires_tls() const { return values_.node.cluster_tls.mode == cluster_tls_mode::required; }
+
+  /// `is_guarded`: strangers who reach the port can change nothing.
+  void check_bind(const std::string& path, const std::string& address, bool is_guarded) {
     if (address.empty())
       faults_.add(path, "is empty; write 127.0.0.1 to serve this machine only");
-    else if (!is_loopback(address) && !values_.node.trusted_network && !knows_users)
+    else if (!is_loopback(address) && !values_.node.trusted_network && !is_guarded)
       faults_.add(path, "is " + address
                           + ", so other machines can connect, and anyone who can reach this port "
                             "controls the broker. If a firewall keeps strangers out, set "
@@ -125,9 +129,7 @@ private:
       faults_.add("node.trustedAddresses",
                   "is \"" + node.trusted_addresses
                     + "\"; write addresses or networks, such as 10.0.0.0/24;10.1.0.7");
-    if (node.tls_server_cert_path.empty() != node.tls_server_key_path.empty())
-      faults_.add("node.tlsServerCertPath",
-                  "and node.tlsServerKeyPath belong together: set both or none");
+    check_tls(node, faults_);
     const auto timeout = values_.node.connection_timeout.count();
     if (timeout > 0 && timeout < 300)
       faults_.add("node.connectionTimeout", "is " + std::to_string(timeout)
@@ -145,7 +147,7 @@ private:
 
   void check_name_server() {
     const auto& c = values_.name_server;
-    check_bind("namesrv.bindAddress", c.bind_address);
+    check_bind("namesrv.bindAddress", c.bind_address, requires_tls());
     faults_.check_not_above("namesrv.scanNotActiveBrokerInterval",
                             c.scan_not_active_broker_interval.count(),
                             "namesrv.brokerNotActiveTimeout", c.broker_not_active_timeout.count());
@@ -166,10 +168,11 @@ private:
 
   void check_broker() {
     const auto& c = values_.broker;
-    check_bind("broker.bindAddress", c.bind_address, c.acl_enable);
     const auto& node = values_.node;
-    if (c.acl_enable && node.trusted_network && node.trusted_addresses.empty()
-        && !is_loopback(c.bind_address))
+    const bool needs_certificates = requires_tls() && !node.tls_server_trust_cert_path.empty();
+    check_bind("broker.bindAddress", c.bind_address, c.authenticates() || needs_certificates);
+    if (c.authenticates() && node.trusted_network && node.trusted_addresses.empty()
+        && !requires_tls() && !is_loopback(c.bind_address))
       faults_.add("broker.aclEnable",
                   "protects nothing while node.trustedNetwork lets every machine use CafMQ's own "
                   "link, which knows no users; name those that may in node.trustedAddresses");
@@ -228,6 +231,7 @@ private:
     if (!values_.client.client_ip.empty() && !is_ipv4(values_.client.client_ip))
       faults_.add("client.clientIP",
                   "is \"" + values_.client.client_ip + "\", but must be IPv4 or empty");
+    check_tls(values_.client, faults_);
     faults_.check_not_above("client.pullSuspend", c.pull_suspend.count(), "client.pullTimeout",
                             c.pull_timeout.count());
     faults_.check_not_above("client.lockInterval", c.lock_interval.count(), "client.lockExpiry",

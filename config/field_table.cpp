@@ -13,11 +13,11 @@ void add_node_fields(std::vector<config_field>& table) {
   f.number("schedulerThreads", &node_config::scheduler_threads, "", 0, 1'024,
            "Threads that run actors; 0 is one a core.");
   f.flag("trustedNetwork", &node_config::trusted_network,
-         "Allows other machines to connect. Anyone who can reach the port controls the broker, so "
-         "use it only behind a firewall or in a tunnel.");
+         "Allows other machines to connect without a certificate. Anyone who can reach the port "
+         "controls the broker, so use it only behind a firewall, or set clusterTlsMode=REQUIRED.");
   f.text("trustedAddresses", &node_config::trusted_addresses,
-         "trustedNetwork: the machines that may control the broker, such as 10.0.0.0/24;10.1.0.7. "
-         "Empty: all. Clients of RocketMQ may come from elsewhere, too.");
+         "The other machines that may control the node, such as 10.0.0.0/24;10.1.0.7; it also "
+         "limits peers with a certificate. Empty: all. Applications may come from elsewhere.");
   f.choice("tlsServerMode", &node_config::tls_server_mode, {"DISABLED", "PERMISSIVE", "ENFORCING"},
            "Whether clients of RocketMQ encrypt: PERMISSIVE serves those that do and those that do "
            "not.");
@@ -26,7 +26,7 @@ void add_node_fields(std::vector<config_field>& table) {
          "encrypts and proves nothing.");
   f.text("tlsServerKeyPath", &node_config::tls_server_key_path, "Its private key, a PEM file.");
   f.text("tlsServerTrustCertPath", &node_config::tls_server_trust_cert_path,
-         "Clients need a certificate that is signed by one of this PEM file. Empty: they need "
+         "Clients need TLS and a certificate from an authority of this PEM file. Empty: they need "
          "none.");
   f.number("connectionTimeout", &node_config::connection_timeout, "ms", 0, day_ms,
            "A connection that is silent for this time is closed. Heartbeats are sent three times "
@@ -38,12 +38,35 @@ void add_node_fields(std::vector<config_field>& table) {
            "TEXT is for people. JSON writes one object per line, for programs that gather logs.");
 }
 
+void add_cluster_tls_fields(std::vector<config_field>& table) {
+  using config = cluster_tls_config;
+  field_builder<config> f{table, "node", [](settings& s) -> config& { return s.node.cluster_tls; }};
+  f.choice("clusterTlsMode", &config::mode, {"OFF", "BOTH", "REQUIRED"},
+           "Mutual TLS between nodes and with operators. BOTH also allows clear text, while a "
+           "running cluster is being secured. REQUIRED trusts no address, not even loopback.");
+  f.text("clusterTlsCertPath", &config::cert_path,
+         "This node's certificate, a PEM file, valid for servers and clients. All TLS files are "
+         "read again when they change.");
+  f.text("clusterTlsKeyPath", &config::key_path, "Its private key, a PEM file.");
+  f.text("clusterTlsTrustCertPath", &config::trust_cert_path,
+         "The authorities that sign the certificates of nodes and operators, a PEM file.");
+  f.text("clusterTlsNodeNames", &config::node_names,
+         "A node's certificate has one of these as its common name, DNS name or URI. Names are "
+         "joined by ';', and *.mq.example.com matches one label.");
+  f.text("clusterTlsOperatorNames", &config::operator_names,
+         "The same for operators. Certificates with neither kind of name are refused.");
+  f.text("clusterTlsServerName", &config::server_name,
+         "The name that the certificates of dialed nodes must have, where addresses change; empty: "
+         "the host that is dialed.");
+}
+
 void add_name_server_fields(std::vector<config_field>& table) {
   using config = name_server_config;
   field_builder<config> f{table, "namesrv", [](settings& s) -> config& { return s.name_server; }};
   f.number("listenPort", &config::listen_port, "", 0, 65'535, "Its port; 0 takes a free one.");
   f.text("bindAddress", &config::bind_address,
-         "The address it listens on; one that other machines can reach needs node.trustedNetwork.");
+         "The address it listens on; one that other machines can reach needs "
+         "node.clusterTlsMode=REQUIRED or node.trustedNetwork.");
   f.number("scanNotActiveBrokerInterval", &config::scan_not_active_broker_interval, "ms", 1, day_ms,
            "How often the name server looks for silent brokers.");
   f.number("brokerNotActiveTimeout", &config::broker_not_active_timeout, "ms", 1, day_ms,
@@ -67,7 +90,8 @@ void add_controller_fields(std::vector<config_field>& table) {
   field_builder<config> f{table, "controller", [](settings& s) -> config& { return s.controller; }};
   f.number("listenPort", &config::listen_port, "", 0, 65'535, "Its port; 0 takes a free one.");
   f.text("bindAddress", &config::bind_address,
-         "The address it listens on; one that other machines can reach needs node.trustedNetwork.");
+         "The address it listens on; one that other machines can reach needs "
+         "node.clusterTlsMode=REQUIRED or node.trustedNetwork.");
   f.addresses(
     "controllerPeers", &config::controller_peers,
     "All controllers, this one included: the same list, in the same order, in the file of "
@@ -111,6 +135,7 @@ void add_console_fields(std::vector<config_field>& table) {
 std::vector<config_field> build_table() {
   std::vector<config_field> table;
   add_node_fields(table);
+  add_cluster_tls_fields(table);
   add_name_server_fields(table);
   add_controller_fields(table);
   add_broker_fields(table);

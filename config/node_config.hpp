@@ -18,6 +18,27 @@ enum class tls_mode : std::uint8_t {
   enforcing,
 };
 
+/// Whether the native protocol uses mutual TLS. A running cluster goes from `off` to `required`
+/// through `both`, node by node.
+enum class cluster_tls_mode : std::uint8_t {
+  off,
+  both,     ///< TLS with each peer that has it; clear text with the others, as in `off`
+  required, ///< no address is trusted, not even loopback
+};
+
+/// Mutual TLS between nodes, and with operators. JSON keys `node.clusterTls...`.
+struct cluster_tls_config {
+  cluster_tls_mode mode = cluster_tls_mode::off;
+  std::string cert_path{}; ///< PEM, with intermediate authorities after the node's certificate
+  std::string key_path{};
+  std::string trust_cert_path{};
+  /// An authority may also sign for applications, so a certificate needs one of these names.
+  std::string node_names = default_node_name;
+  std::string operator_names = default_operator_name;
+  /// The name that a dialed node's certificate must have; empty: the host that was dialed.
+  std::string server_name{};
+};
+
 /// How log lines look.
 enum class log_format_type : std::uint8_t {
   text, ///< for people
@@ -46,6 +67,7 @@ struct node_config {
   std::optional<name_server_config> name_server;
   std::optional<broker_config> broker;
   std::optional<controller_config> controller;
+  cluster_tls_config cluster_tls{};
 };
 
 } // namespace cafmq
