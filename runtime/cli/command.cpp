@@ -15,6 +15,7 @@
 
 #include "config/config_check.hpp"
 #include "config/config_reader.hpp"
+#include "config/tls_settings.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -61,7 +62,9 @@ void add_client_options(CLI::App& command, client_options& options) {
                 "Name servers; else the variable NAMESRV_ADDR, else 127.0.0.1:9876")
     ->type_name("HOST:PORT[;HOST:PORT]");
   command.add_flag("--json", options.json, "JSON for scripts: one object per line");
-  command.add_option("--config", options.config_file, "Take the section client of this file")
+  command
+    .add_option("--config", options.config_file,
+                "Take the section client of this file; else the variable CAFMQ_CONFIG")
     ->type_name("FILE");
   command
     .add_option("--set", options.overrides,
@@ -78,13 +81,16 @@ settings usable(read_settings_result read) {
 
 settings client_settings(const client_options& options) {
   read_settings_result read;
-  if (!options.config_file.empty())
-    read = read_settings(read_file(options.config_file), options.config_file, {});
+  auto file = options.config_file;
+  if (const char* named = std::getenv("CAFMQ_CONFIG"); file.empty() && named != nullptr)
+    file = named;
+  if (!file.empty()) read = read_settings(read_file(file), file, {});
   if (read.faults.empty()) {
     read.values.sections = {"client"}; // whatever else the file holds
     read = override_settings(std::move(read.values), options.overrides);
   }
   auto values = usable(std::move(read));
+  values.client = client_of_node(values);
   const char* variable = std::getenv("NAMESRV_ADDR");
   if (!options.name_servers.empty())
     use_name_servers(values, options.name_servers, "-n");

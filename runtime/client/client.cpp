@@ -13,7 +13,9 @@
 #include <unistd.h>
 
 #include "actors/client/routing/client_actor.hpp"
+#include "actors/support/log_redirection.hpp"
 #include "config/config_check.hpp"
+#include "config/tls_settings.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/remote_connector_actor.hpp"
@@ -61,6 +63,7 @@ client_config completed(client_config config) {
     if (const auto wrong = wrong_setting(config))
       throw std::invalid_argument("the environment variable NAMESRV_ADDR: " + *wrong);
   }
+  config.protocol = protocol_of(config);
   if (config.instance_name == "DEFAULT")
     config.instance_name =
       std::to_string(::getpid()) + "#"
@@ -89,12 +92,15 @@ client_core::client_core(client_config config, client_callbacks callbacks)
   visit here;
   if (!parse_ipv4(config_.client_ip, address_)) address_ = find_address();
   id_ = text_of(address_) + "@" + config_.instance_name;
-  if (config_.protocol == client_protocol::native) {
-    connector_ = spawn_connector(system(), config_.connect_timeout);
-  } else {
-    auto made = spawn_remote_connector(system(), config_, {id_});
-    if (!made) throw std::invalid_argument(sentence(made.error()));
-    connector_ = std::move(*made);
+  auto made = config_.protocol == client_protocol::native
+                ? spawn_native_connector(system(), config_)
+                : spawn_remote_connector(system(), config_, {id_});
+  if (!made) throw std::invalid_argument(sentence(made.error()));
+  connector_ = std::move(*made);
+  if (config_.use_tls && config_.tls_trust_cert_path.empty()) {
+    const log::redirection to_client{news_.log()};
+    log::warn("server-not-verified", "TLS encrypts, but servers are not verified: set "
+                                     "tlsTrustCertPath to the authority of their certificates");
   }
   routes_ = spawn_client(system(), config_, connector_, system_random(), news_.events());
 }

@@ -1,5 +1,6 @@
 #include <caf/actor_addr.hpp>
 #include <caf/actor_cast.hpp>
+#include <caf/detail/socket_guard.hpp>
 #include <caf/io/broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/io/network/multiplexer.hpp>
@@ -8,18 +9,19 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <sys/socket.h>
-#include <unistd.h>
 #include <utility>
 
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/codec/message_id.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/link_doorman.hpp"
 #include "runtime/net/link_scribe.hpp"
+#include "runtime/net/refusal_log.hpp"
 #include "runtime/net/tls_session.hpp"
 #include "runtime/system/socket_host.hpp"
 
@@ -36,7 +38,7 @@ struct look_at_client {};
 
 /// A client that has just come; its socket is closed if nobody takes it.
 struct new_client {
-  std::shared_ptr<const int> socket;
+  std::shared_ptr<caf::detail::socket_guard> socket;
 };
 
 /// A port that is listened to already.
@@ -67,14 +69,23 @@ constexpr std::size_t unread_bytes_max = 64 * 1024 * 1024;
 /// RocketMQ's clients send heartbeats every 30 s, and give a silent server up after 120 s.
 constexpr std::chrono::seconds silence_max{120};
 
+/// What the connections of a port share.
+struct client_terms {
+  std::shared_ptr<tls_terms> tls;
+  gateway::session_maker make;
+  refusal_log refusals;
+};
+using client_terms_ptr = std::shared_ptr<client_terms>;
+
 /// One connection of a client.
 struct client_connection_state {
   static inline const char* name = "client_connection";
 
   io::connection_handle socket;
-  gateway::client_session session;
+  peer_address peer;
+  gateway::client_session session; ///< null until the first request
   remoting::frame_cutter cutter;
-  std::shared_ptr<tls_terms> terms;
+  client_terms_ptr terms;
   std::optional<tls_session> tls; ///< the client wants encryption
   bool has_spoken = false;
   std::size_t read_bytes = read_bytes_min;
@@ -120,21 +131,82 @@ void adjust_reading(connection_pointer self) {
     self->trigger(state.socket);
 }
 
+void begin_tls(client_connection_state& state) {
+  auto& terms = *state.terms->tls;
+  const auto identity = terms.may_encrypt() ? terms.identity() : nullptr;
+  if (!identity) return;
+  state.tls.emplace(identity);
+  // An operator's tools prove themselves with it.
+  if (terms.cluster() && !terms.verifies_clients()) state.tls->invite_certificate();
+}
+
 /// What the client says, which may be encrypted. False: nobody can understand it.
 bool understand(connection_pointer self, const std::vector<char>& received,
                 std::vector<char>& said) {
   auto& state = self->state;
-  if (!std::exchange(state.has_spoken, true) && received.front() == tls_session::first_byte
-      && state.terms->may_encrypt())
-    if (const auto identity = state.terms->identity()) state.tls.emplace(identity);
+  if (!std::exchange(state.has_spoken, true) && received.front() == tls_session::first_byte) {
+    begin_tls(state);
+    if (!state.tls) {
+      state.terms->refusals.client_refused(state.peer, "it uses TLS, which is disabled here");
+      return false;
+    }
+  }
   if (!state.tls) {
     said = received;
-    return !state.terms->must_encrypt();
+    return true;
   }
+  said.reserve(received.size());
   const bool is_well =
     state.tls->receive({received.data(), received.size()}, said, self->wr_buf(state.socket));
-  self->flush(state.socket);
+  if (!is_well && !state.tls->problem().empty())
+    state.terms->refusals.client_refused(state.peer, state.tls->problem());
+  if (!self->wr_buf(state.socket).empty()) self->flush(state.socket);
   return is_well;
+}
+
+/// Whether the client could use the native protocol, too.
+bool is_trusted(const client_connection_state& state) {
+  const auto& terms = *state.terms->tls;
+  if (terms.policy().refusal_without_certificate(state.peer).empty()) return true;
+  const auto certificate = state.tls ? state.tls->peer_certificate() : nullptr;
+  return certificate && terms.cluster()
+         && state.tls->is_client_trusted_by(*terms.cluster()->current())
+         && terms.policy().refusal_with_certificate(state.peer, names_of(*certificate)).empty();
+}
+
+void open_session(connection_pointer self) {
+  auto& state = self->state;
+  gateway::client_place place;
+  place.address = state.peer.ipv4;
+  place.port = state.peer.port;
+  place.is_trusted = is_trusted(state);
+  place.host = state.peer.host;
+  state.session =
+    state.terms->make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
+  self->monitor(state.session);
+}
+
+void take_output(connection_pointer self, client_output& output);
+
+/// Answers each request of a client that should have used TLS, so that it can say why it fails.
+void refuse_clear_text(connection_pointer self, std::span<const char> frames) {
+  auto& state = self->state;
+  const std::string reason =
+    state.terms->tls->verifies_clients()
+      ? "this server requires TLS and a client certificate (node.tlsServerTrustCertPath)"
+      : "this server requires TLS: set useTLS=true, or -Dtls.enable=true in Java";
+  state.terms->refusals.client_refused(state.peer, reason);
+  remoting::command_reader reader;
+  client_output output;
+  while (!frames.empty()) {
+    const auto request = reader.read(frames);
+    if (!request) return hang_up(self);
+    if (!request->is_oneway() && !request->is_answer())
+      remoting::append_answer(output.frames, {request->format, request->opaque},
+                              {remoting::response_code::no_permission, reason});
+    frames = frames.subspan(request->frame_bytes);
+  }
+  take_output(self, output);
 }
 
 void take_bytes(connection_pointer self, const std::vector<char>& received) {
@@ -144,8 +216,8 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   if (!understand(self, received, said)) return hang_up(self);
   auto frames = state.cutter.take(said);
   if (!frames) {
-    log::warn("client-not-understood", "the client at ", self->remote_addr(state.socket), ":",
-              self->remote_port(state.socket), " is disconnected: ", sentence(frames.error()));
+    log::warn("client-not-understood", "the client at ", state.peer.host, ":", state.peer.port,
+              " is disconnected: ", sentence(frames.error()));
     return hang_up(self);
   }
   const bool is_large = state.cutter.missing() > read_bytes_max;
@@ -154,6 +226,8 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   self->configure_read(state.socket,
                        io::receive_policy::at_most(is_large ? large_read_bytes : state.read_bytes));
   if (frames->empty()) return;
+  if (!state.tls && state.terms->tls->must_encrypt()) return refuse_clear_text(self, *frames);
+  if (!state.session) open_session(self);
   state.open_bytes += frames->size() + state.cutter.count() * gateway::request_overhead;
   self->send(state.session, client_input{std::move(*frames)});
   adjust_reading(self);
@@ -165,8 +239,7 @@ void take_output(connection_pointer self, client_output& output) {
   if (!output.frames.empty()) {
     const auto unread = state.unread_bytes += output.frames.size();
     if (state.unread_bytes > unread_bytes_max) {
-      log::warn("client-disconnected", "the client at ", self->remote_addr(state.socket), ":",
-                self->remote_port(state.socket),
+      log::warn("client-disconnected", "the client at ", state.peer.host, ":", state.peer.port,
                 " is disconnected, because it does not read: ", state.unread_bytes,
                 " bytes wait for it");
       return hang_up(self);
@@ -188,17 +261,12 @@ void take_output(connection_pointer self, client_output& output) {
 }
 
 caf::behavior client_connection(connection_pointer self, io::connection_handle socket,
-                                std::shared_ptr<tls_terms> terms,
-                                const gateway::session_maker& make) {
+                                client_terms_ptr terms) {
   make_safe(self);
   auto& state = self->state;
   state.terms = std::move(terms);
   state.socket = socket;
-  gateway::client_place place;
-  parse_ipv4(self->remote_addr(socket), place.address);
-  place.port = self->remote_port(socket);
-  state.session = make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
-  self->monitor(state.session);
+  state.peer = peer_of(static_cast<int>(socket.id()));
   self->set_down_handler([=](const caf::down_msg&) { hang_up(self); });
   self->ack_writes(socket, true);
   self->configure_read(socket, io::receive_policy::at_most(state.read_bytes));
@@ -220,22 +288,16 @@ caf::behavior client_connection(connection_pointer self, io::connection_handle s
 /// Gives sockets to the acceptor.
 socket_taker taker_for(const caf::actor& to) {
   return [to = caf::actor_cast<caf::actor_addr>(to)](int socket) {
-    const auto close = [](const int* owned) {
-      ::close(*owned);
-      delete owned;
-    };
-    const new_client news{std::shared_ptr<const int>{new int{socket}, close}};
+    const new_client news{std::make_shared<caf::detail::socket_guard>(socket)};
     if (const auto acceptor = caf::actor_cast<caf::actor>(to)) caf::anon_send(acceptor, news);
   };
 }
 
-caf::actor spawn_connection(caf::actor_system& system, int socket,
-                            const std::shared_ptr<tls_terms>& terms,
-                            const gateway::session_maker& make) {
+caf::actor spawn_connection(caf::actor_system& system, int socket, const client_terms_ptr& terms) {
   auto scribe = make_link_scribe(system.middleman().backend(), socket, writing::at_once);
   caf::actor_config config{home_at_sockets(system)};
   caf::detail::init_fun_factory<connection_actor, decltype(&client_connection)> factory;
-  config.init_fun = factory(&client_connection, scribe->hdl(), terms, make);
+  config.init_fun = factory(&client_connection, scribe->hdl(), terms);
   auto line = system.spawn_impl<hosted_connection, caf::no_spawn_options>(config);
   static_cast<hosted_connection*>(caf::actor_cast<caf::abstract_actor*>(line))
     ->add_scribe(std::move(scribe));
@@ -243,8 +305,7 @@ caf::actor spawn_connection(caf::actor_system& system, int socket,
 }
 
 /// Knows all connections: it looks after the silent ones, and ends them with itself.
-caf::behavior client_acceptor(io::broker* self, const std::shared_ptr<tls_terms>& terms,
-                              const gateway::session_maker& make) {
+caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
   make_safe(self);
   const auto lines = std::make_shared<std::map<caf::actor_addr, caf::actor>>();
   self->set_down_handler([=](const caf::down_msg& down) { lines->erase(down.source); });
@@ -256,7 +317,7 @@ caf::behavior client_acceptor(io::broker* self, const std::shared_ptr<tls_terms>
   self->delayed_send(self, silence_max, look_at_client{});
   return {
     [=](const new_client& news) {
-      const auto line = spawn_connection(self->system(), ::dup(*news.socket), terms, make);
+      const auto line = spawn_connection(self->system(), news.socket->release(), terms);
       self->monitor(line);
       lines->emplace(line.address(), line);
     },
@@ -280,8 +341,10 @@ caf::behavior client_acceptor(io::broker* self, const std::shared_ptr<tls_terms>
 client_port make_client_port(caf::actor_system& system, std::shared_ptr<tls_terms> tls,
                              gateway::session_maker make) {
   client_port result;
-  result.acceptor =
-    system.middleman().spawn_broker(client_acceptor, std::move(tls), std::move(make));
+  auto terms = std::make_shared<client_terms>();
+  terms->tls = std::move(tls);
+  terms->make = std::move(make);
+  result.acceptor = system.middleman().spawn_broker(client_acceptor, std::move(terms));
   result.take = taker_for(result.acceptor);
   return result;
 }

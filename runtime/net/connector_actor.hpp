@@ -1,8 +1,11 @@
 #pragma once
 
+#include <caf/expected.hpp>
 #include <caf/fwd.hpp>
 #include <chrono>
+#include <memory>
 
+#include "config/client_config.hpp"
 #include "messages/client.hpp"
 
 namespace cafmq {
@@ -11,5 +14,16 @@ namespace cafmq {
 /// that swallows packets holds up nothing else; `limit` bounds the TCP connect, and the handshake
 /// again.
 connector_handle spawn_connector(caf::actor_system& system, std::chrono::milliseconds limit);
+
+/// The same with the `connect_timeout` and the TLS settings of `config`: an operator's certificate
+/// reaches a cluster that requires TLS. Error: io_error, when a TLS file cannot be used.
+caf::expected<connector_handle> spawn_native_connector(caf::actor_system& system,
+                                                       const client_config& config);
+
+struct tls_dialing;
+
+/// For nodes. A null `tls` means clear text.
+connector_handle spawn_node_connector(caf::actor_system& system, std::chrono::milliseconds limit,
+                                      std::shared_ptr<const tls_dialing> tls);
 
 } // namespace cafmq

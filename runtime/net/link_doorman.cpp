@@ -1,7 +1,5 @@
 #include "runtime/net/link_doorman.hpp"
 
-#include <arpa/inet.h>
-#include <array>
 #include <caf/exit_reason.hpp>
 #include <caf/intrusive_ptr.hpp>
 #include <caf/io/basp_broker.hpp>
@@ -17,26 +15,15 @@
 #include <utility>
 
 #include "actors/support/log.hpp"
-#include "messages/codec/big_endian.hpp"
-#include "messages/codec/message_id.hpp"
 #include "runtime/net/file_limit.hpp"
 #include "runtime/net/link_scribe.hpp"
+#include "runtime/net/link_verifier.hpp"
 
 namespace cafmq {
 
 namespace {
 
 int open_reserve() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
-
-/// IPv4, host order; 0: something else.
-std::uint32_t peer_address(int socket) {
-  sockaddr_in peer{};
-  socklen_t size = sizeof peer;
-  if (::getpeername(socket, reinterpret_cast<sockaddr*>(&peer), &size) != 0
-      || peer.sin_family != AF_INET)
-    return 0;
-  return ntohl(peer.sin_addr.s_addr);
-}
 
 int accept_one(int listener) { return ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC); }
 
@@ -94,24 +81,19 @@ namespace {
 /// silent for so long.
 constexpr int silent_seconds = 3;
 
-/// Whether the connection begins with the mark of the native link, which is taken off then.
-bool is_native(int socket) {
+/// The mark of the native link with which the connection begins, taken off; 0: there is none.
+char take_mark(int socket) {
   char first = 0;
-  if (::recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 || first != native_link_mark)
-    return false;
-  return ::recv(socket, &first, 1, MSG_DONTWAIT) == 1;
+  if (::recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1
+      || (first != native_link_mark && first != secure_link_mark))
+    return 0;
+  return ::recv(socket, &first, 1, MSG_DONTWAIT) == 1 ? first : '\0';
 }
 
-/// Says so in the log when the one at the other end may not.
-bool may_link(int socket, const link_rule& rule) {
-  const auto address = peer_address(socket);
-  if (rule.admits(address)) return true;
-  std::array<std::uint8_t, 4> bytes;
-  store_big_endian(bytes.data(), address);
-  log::warn("native-link-refused", address_text(bytes),
-            " may not use the native link, over which one controls the broker; if it should, add "
-            "it to node.trustedAddresses, and set node.trustedNetwork");
-  return false;
+void refuse_link(int socket, const std::string& reason) {
+  const auto text = link_refusal(reason);
+  static_cast<void>(::send(socket, text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+  close_gently(socket);
 }
 
 } // namespace
@@ -126,20 +108,46 @@ link_doorman::link_doorman(caf::io::network::default_multiplexer& backend, int l
 bool link_doorman::new_connection() {
   if (detached()) return false; // the port was closed while this event was on its way
   const auto socket = acceptor_.accepted_socket();
-  if (!guests_.has_link || !is_native(socket)) {
-    guests_.others ? guests_.others(socket) : static_cast<void>(::close(socket));
-    return true;
-  }
-  if (!may_link(socket, guests_.link)) {
+  const char mark = guests_.has_link ? take_mark(socket) : '\0';
+  if (mark == native_link_mark) return admit_clear_text(socket);
+  if (mark == secure_link_mark)
+    verify(socket);
+  else if (guests_.others)
+    guests_.others(socket);
+  else
     ::close(socket);
-    return true;
-  }
-  forget_departed_nodes();
+  return true;
+}
+
+bool link_doorman::admit_clear_text(int socket) {
+  const auto peer = peer_of(socket);
+  const auto refusal = guests_.link.policy.refusal_without_certificate(peer);
+  if (refusal.empty()) return join(make_link_scribe(acceptor_.backend(), socket));
+  refusals_.native_refused(peer, refusal);
+  refuse_link(socket, refusal);
+  return true;
+}
+
+void link_doorman::verify(int socket) {
+  // Not logged: a peer in the mode BOTH tries TLS first.
+  if (!guests_.link.verifier) return refuse_link(socket, "node.clusterTlsMode is OFF");
   auto& backend = acceptor_.backend();
-  auto connection = make_link_scribe(backend, socket);
+  guests_.link.verifier->verify(
+    socket, [&backend, port = std::weak_ptr{self_}](std::shared_ptr<tls_socket> verified) {
+      backend.post([&backend, port, connection = std::move(verified)] {
+        if (const auto self = port.lock(); self && !(*self)->detached())
+          (*self)->join(make_tls_scribe(backend, *connection));
+      });
+    });
+}
+
+/// Hands a connection to CAF's node protocol.
+bool link_doorman::join(caf::io::scribe_ptr connection) {
+  const caf::intrusive_ptr<link_doorman> guard{this};
+  forget_departed_nodes();
   const auto handle = connection->hdl();
   parent()->add_scribe(std::move(connection));
-  return doorman::new_connection(&backend, handle);
+  return doorman::new_connection(&acceptor_.backend(), handle);
 }
 
 /// Runs in the thread of the sockets, as all that CAF does with these tables.

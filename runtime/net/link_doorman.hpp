@@ -6,8 +6,10 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 
+#include "runtime/net/refusal_log.hpp"
 #include "runtime/net/shared_port.hpp"
 
 namespace cafmq {
@@ -33,9 +35,10 @@ private:
   std::chrono::steady_clock::time_point last_line_;
 };
 
-/// Opens a port of the native link, as CAF's own doorman does, with three differences: it refuses
-/// connections in time, it forgets nodes that have left (CAF 0.17 keeps 1.3 KB of each for ever),
-/// and it gives clients that speak something else to those who serve them.
+/// Opens a port of the native link, as CAF's own doorman does, with four differences: it admits
+/// only trusted peers, it refuses connections in time, it forgets nodes that have left (CAF 0.17
+/// keeps 1.3 KB of each for ever), and it gives clients that speak something else to those who
+/// serve them.
 class link_doorman : public caf::io::doorman {
 public:
   link_doorman(caf::io::network::default_multiplexer& backend, int listener, port_guests guests);
@@ -49,10 +52,16 @@ public:
   void remove_from_loop() override;
 
 private:
+  bool admit_clear_text(int socket);
+  void verify(int socket);
+  bool join(caf::io::scribe_ptr connection);
   void forget_departed_nodes();
 
   caf::io::network::acceptor_impl<bounded_accept> acceptor_;
   port_guests guests_;
+  refusal_log refusals_;
+  /// For handshakes that may outlast the port. Locked only in the I/O thread.
+  std::shared_ptr<link_doorman*> self_ = std::make_shared<link_doorman*>(this);
   std::size_t nodes_kept_ = 0; // by the last look
 };
 

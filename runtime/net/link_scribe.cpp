@@ -14,6 +14,10 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/net/shared_port.hpp"
+#include "runtime/net/tls_socket.hpp"
+#include "runtime/net/tls_transport.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -27,6 +31,7 @@ class read_ahead : public caf::policy::tcp {
 public:
   rw_state read_some(std::size_t& result, network::native_socket socket, void* to,
                      std::size_t size) {
+    if (tls) return tls->read_some(result, socket, to, size);
     result = 0;
     if (begin_ == end_) {
       if (std::exchange(is_drained_, false)) return rw_state::success;
@@ -40,6 +45,7 @@ public:
       if (const auto state = tcp::read_some(read, socket, bytes_.get(), ahead_bytes);
           state != rw_state::success || read == 0)
         return state;
+      if (refusal && is_refusal({bytes_.get(), read})) return rw_state::failure;
       begin_ = 0;
       end_ = read;
       is_drained_ = read < ahead_bytes;
@@ -51,20 +57,31 @@ public:
   }
 
   /// What was read ahead must be consumed before the loop waits for the socket again.
-  bool must_read_more(network::native_socket, std::size_t) const { return begin_ != end_; }
+  bool must_read_more(network::native_socket, std::size_t) const {
+    return tls ? tls->has_unread() : begin_ != end_;
+  }
 
-  bool is_direct = false; ///< whoever reads takes all that there is
-  bool is_early = false;  ///< a failure now is told by the next regular write
+  bool is_direct = false;               ///< whoever reads takes all that there is
+  bool is_early = false;                ///< a failure now is told by the next regular write
+  std::unique_ptr<tls_transport> tls;   ///< null: clear text
+  std::shared_ptr<std::string> refusal; ///< null after the first read
 
   rw_state write_some(std::size_t& result, network::native_socket socket, const void* from,
                       std::size_t size) {
-    const auto state = tcp::write_some(result, socket, from, size);
+    const auto state = tls ? tls->write_some(result, socket, from, size)
+                           : tcp::write_some(result, socket, from, size);
     if (state != rw_state::failure || !is_early) return state;
     result = 0;
     return rw_state::success;
   }
 
 private:
+  bool is_refusal(std::string_view first) {
+    const auto to = std::exchange(refusal, nullptr);
+    if (first.starts_with(link_refusal_prefix)) *to = first;
+    return !to->empty();
+  }
+
   static constexpr std::size_t ahead_bytes = 4'096;
 
   std::unique_ptr<char[]> bytes_;
@@ -87,6 +104,8 @@ public:
     }
     handle_event_impl(what, policy_);
   }
+
+  read_ahead& policy() { return policy_; }
 
   /// Within a `flush` that writes at once.
   bool is_early() const { return policy_.is_early; }
@@ -127,6 +146,8 @@ public:
   link_scribe(network::default_multiplexer& backend, network::native_socket socket, writing when)
       : scribe(network::conn_hdl_from_socket(socket)), stream_(backend, socket, when) {}
 
+  read_ahead& policy() { return stream_.policy(); }
+
   void configure_read(caf::io::receive_policy::config config) override {
     stream_.configure_read(config);
     if (!std::exchange(is_launched_, true)) stream_.start(this);
@@ -160,14 +181,32 @@ private:
   link_stream stream_;
 };
 
-} // namespace
-
-caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::native_socket socket,
-                                     writing when) {
+caf::intrusive_ptr<link_scribe> new_link_scribe(network::multiplexer& backend,
+                                                network::native_socket socket, writing when) {
   network::keepalive(socket, true);
   network::tcp_nodelay(socket, true);
   return caf::make_counted<link_scribe>(dynamic_cast<network::default_multiplexer&>(backend),
                                         socket, when);
+}
+
+} // namespace
+
+caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::native_socket socket,
+                                     writing when) {
+  return new_link_scribe(backend, socket, when);
+}
+
+caf::io::scribe_ptr make_dialed_scribe(network::multiplexer& backend, network::native_socket socket,
+                                       std::shared_ptr<std::string> refusal) {
+  auto scribe = new_link_scribe(backend, socket, writing::in_pauses);
+  scribe->policy().refusal = std::move(refusal);
+  return scribe;
+}
+
+caf::io::scribe_ptr make_tls_scribe(network::multiplexer& backend, tls_socket& verified) {
+  auto scribe = new_link_scribe(backend, verified.release_socket(), writing::in_pauses);
+  scribe->policy().tls = std::make_unique<tls_transport>(verified.release_session());
+  return scribe;
 }
 
 } // namespace cafmq

@@ -4,8 +4,12 @@
 #include <caf/io/network/native_socket.hpp>
 #include <caf/io/scribe.hpp>
 #include <cstdint>
+#include <memory>
+#include <string>
 
 namespace cafmq {
+
+class tls_socket;
 
 enum class writing : std::uint8_t {
   in_pauses, ///< where much is written, it gathers
@@ -18,5 +22,14 @@ enum class writing : std::uint8_t {
 caf::io::scribe_ptr make_link_scribe(caf::io::network::multiplexer& backend,
                                      caf::io::network::native_socket socket,
                                      writing when = writing::in_pauses);
+
+/// The same for a connection that this process has dialed in clear text. If the node answers with a
+/// refusal, the I/O thread stores it in `refusal` before the connection fails.
+caf::io::scribe_ptr make_dialed_scribe(caf::io::network::multiplexer& backend,
+                                       caf::io::network::native_socket socket,
+                                       std::shared_ptr<std::string> refusal);
+
+/// The same for a verified connection, whose socket and session it takes.
+caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_socket& verified);
 
 } // namespace cafmq

@@ -9,17 +9,20 @@
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "actors/client/remoting/remoting_connector_actor.hpp"
+#include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/frame.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
-#include "runtime/net/tls_session.hpp"
+#include "runtime/net/refusal_log.hpp"
+#include "runtime/net/tls_dial.hpp"
 
 namespace cafmq {
 
@@ -37,7 +40,8 @@ namespace {
 namespace io = caf::io;
 using remote::frames_received;
 using remote::frames_to_send;
-using tls_context = std::shared_ptr<ssl_ctx_st>;
+/// Makes the scribe of a dialed connection, and closes its socket if it is never called.
+using scribe_maker = std::function<io::scribe_ptr(io::network::multiplexer&)>;
 
 constexpr std::size_t line_read_bytes = 256 * 1024;
 
@@ -48,64 +52,47 @@ struct line_state {
   std::optional<io::connection_handle> socket;
   remote::line_end owner;
   remoting::frame_cutter cutter;
-  std::optional<tls_session> tls;
-  std::vector<char> waiting; ///< until both sides have shaken hands
+  std::vector<char> waiting; ///< until the line is open
 };
 
 using line_pointer = caf::stateful_actor<line_state, io::broker>*;
 
 void write(line_pointer self, const std::vector<char>& frames) {
   auto& state = self->state;
-  if (!state.socket || (state.tls && !state.tls->is_ready())) {
+  if (!state.socket) {
     state.waiting.insert(state.waiting.end(), frames.begin(), frames.end());
     return;
   }
   auto& buffer = self->wr_buf(*state.socket);
-  if (!state.tls)
-    buffer.insert(buffer.end(), frames.begin(), frames.end());
-  else if (!state.tls->send({frames.data(), frames.size()}, buffer))
-    return self->quit();
+  buffer.insert(buffer.end(), frames.begin(), frames.end());
   self->flush(*state.socket);
 }
 
 void read(line_pointer self, const std::vector<char>& received) {
   auto& state = self->state;
-  std::vector<char> plain;
-  if (state.tls) {
-    const bool is_well =
-      state.tls->receive({received.data(), received.size()}, plain, self->wr_buf(*state.socket));
-    self->flush(*state.socket);
-    if (!is_well) return self->quit();
-    if (state.tls->is_ready() && !state.waiting.empty())
-      write(self, std::exchange(state.waiting, {}));
-  }
-  auto frames = state.cutter.take(state.tls ? plain : received);
+  auto frames = state.cutter.take(received);
   if (!frames) return self->quit();
   if (!frames->empty()) self->send(state.owner, frames_received{std::move(*frames)});
 }
 
-void open(line_pointer self, int fd) {
+void open(line_pointer self, const scribe_maker& make) {
   auto& state = self->state;
-  auto scribe = make_link_scribe(self->system().middleman().backend(), fd);
+  auto scribe = make(self->system().middleman().backend());
   state.socket = scribe->hdl();
   self->add_scribe(std::move(scribe));
   self->configure_read(*state.socket, io::receive_policy::at_most(line_read_bytes));
-  if (state.tls)
-    read(self, {}); // a client speaks first
-  else
-    write(self, std::exchange(state.waiting, {}));
+  write(self, std::exchange(state.waiting, {}));
 }
 
-caf::behavior remote_line(line_pointer self, int fd, const remote::line_end& owner,
-                          const tls_context& tls) {
+caf::behavior remote_line(line_pointer self, const scribe_maker& make,
+                          const remote::line_end& owner) {
   make_safe(self);
   self->state.owner = owner;
-  if (tls) self->state.tls.emplace(tls, tls_session::side::client);
   self->monitor(owner);
   self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
   self->send(self, open_line{});
   return {
-    [=](open_line) { open(self, fd); },
+    [=](open_line) { open(self, make); },
     [=](const frames_to_send& news) { write(self, news.frames); },
     [=](const io::new_data_msg& news) { read(self, news.buf); },
     [=](const io::connection_closed_msg&) {
@@ -119,22 +106,46 @@ struct remote_dialer_state {
 };
 using remote_dialer_pointer = remote::dialer_handle::stateful_pointer<remote_dialer_state>;
 
+/// What all dialers of a connector share.
+struct line_terms {
+  std::chrono::milliseconds limit{};
+  std::shared_ptr<const tls_dialing> tls; ///< null: clear text
+  refusal_log refusals;
+};
+
+caf::expected<scribe_maker> dial_line(const host_port& target, line_terms& terms) {
+  if (!terms.tls) {
+    const auto socket = dial(target, terms.limit);
+    if (!socket) return socket.error();
+    const auto guard = std::make_shared<caf::detail::socket_guard>(*socket);
+    return scribe_maker{[guard](io::network::multiplexer& backend) {
+      return make_link_scribe(backend, guard->release());
+    }};
+  }
+  const auto verified = dial_server(target, terms.limit, *terms.tls);
+  if (verified)
+    return scribe_maker{[connection = *verified](io::network::multiplexer& backend) {
+      return make_tls_scribe(backend, *connection);
+    }};
+  if (code_of(verified.error()) == errc::broker_not_exist) return verified.error();
+  terms.refusals.dial_denied(sentence(verified.error()));
+  return make_error(errc::no_permission, sentence(verified.error()));
+}
+
 /// Dials, answers, and ends. The owner of the line must exist first, so the line is made later.
-remote::dialer_handle::behavior_type
-remote_dialer(remote_dialer_pointer self, std::chrono::milliseconds limit, const tls_context& tls) {
+remote::dialer_handle::behavior_type remote_dialer(remote_dialer_pointer self,
+                                                   const std::shared_ptr<line_terms>& terms) {
   make_safe(self);
   return {[=](const remote::dial_line& to) -> caf::result<remote::line_dialed> {
     self->quit();
     const auto target = parse_address(to.address);
     if (!target) return target.error();
-    const auto socket = dial(*target, limit);
-    if (!socket) return socket.error();
-    // Closes the socket if the client stops before it makes the line.
-    const auto guard = std::make_shared<caf::detail::socket_guard>(*socket);
+    const auto dialed = dial_line(*target, *terms);
+    if (!dialed) return dialed.error();
     return remote::line_dialed{
-      [&system = self->system(), guard, tls](const remote::line_end& owner) {
+      [&system = self->system(), make = *dialed](const remote::line_end& owner) {
         return caf::actor_cast<remote::line_handle>(
-          system.middleman().spawn_broker(remote_line, guard->release(), owner, tls));
+          system.middleman().spawn_broker(remote_line, make, owner));
       }};
   }};
 }
@@ -144,14 +155,13 @@ remote_dialer(remote_dialer_pointer self, std::chrono::milliseconds limit, const
 caf::expected<connector_handle> spawn_remote_connector(caf::actor_system& system,
                                                        const client_config& config,
                                                        const client_id& client) {
-  tls_context tls;
-  if (config.use_tls) {
-    auto context = tls_client_context(config.tls_trust_cert_path);
-    if (!context) return context.error();
-    tls = std::move(*context);
-  }
-  const auto dialer = [&system, limit = config.connect_timeout, tls] {
-    return system.spawn<caf::detached>(remote_dialer, limit, tls);
+  auto tls = tls_dialing_of(config);
+  if (!tls) return tls.error();
+  const auto terms = std::make_shared<line_terms>();
+  terms->limit = config.connect_timeout;
+  terms->tls = std::move(*tls);
+  const auto dialer = [&system, terms] {
+    return system.spawn<caf::detached>(remote_dialer, terms);
   };
   return remote::spawn_remoting_connector(system,
                                           {client, {config.access_key, config.secret_key}, dialer});

@@ -2,32 +2,41 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
+#include <string_view>
 
-#include "messages/address_pattern.hpp"
+#include "runtime/net/peer_policy.hpp"
 
 namespace cafmq {
 
-// One port serves native clients and other nodes, and RocketMQ's own clients.
+// One port serves native clients and other nodes, and RocketMQ's own clients. The first byte tells
+// them apart: frames of RocketMQ begin with 0 or 1, and TLS with 0x16.
+//
+//   dialer  'C', CAF's protocol        node  CAF's protocol, or a refusal
+//   dialer  'S', a TLS handshake       node  within TLS: `link_accepted` and CAF's protocol, or a
+//                                            refusal. Without TLS it refuses in clear text.
+//
+// A refusal is `link_refusal_prefix`, a reason and '\n'. CAF's protocol begins with 0.
 
-/// The first byte of each connection of the native link. No other client of a node begins like
-/// that: frames of RocketMQ begin with 0 or 1, and TLS with 0x16.
 inline constexpr char native_link_mark = 'C';
+inline constexpr char secure_link_mark = 'S';
+inline constexpr std::string_view link_accepted = "accepted\n";
+inline constexpr std::string_view link_refusal_prefix = "refused: ";
+
+inline std::string link_refusal(const std::string& reason) {
+  return std::string{link_refusal_prefix} + reason + '\n';
+}
 
 /// Gets a connected socket, and owns it from then on.
 using socket_taker = std::function<void(int)>;
 
-/// Who may use the native link, which obeys whoever reaches it. This machine always may.
-struct link_rule {
-  bool is_open = true;     ///< to other machines
-  std::string addresses{}; ///< then: those, as in `names_address`; empty: all
+class link_verifier;
 
-  bool admits(std::uint32_t address) const {
-    constexpr std::uint32_t loopback = 127;
-    constexpr int to_first_byte = 24;
-    return address >> to_first_byte == loopback
-           || (is_open && (addresses.empty() || names_address(addresses, address)));
-  }
+/// Who may use the native link, which gives full control of the node.
+struct link_rule {
+  peer_policy policy{};
+  std::shared_ptr<link_verifier> verifier{}; ///< null: the node has no TLS for it
 };
 
 /// Who else shares a port.

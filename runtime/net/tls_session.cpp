@@ -3,64 +3,67 @@
 #include <algorithm>
 #include <array>
 #include <openssl/err.h>
-#include <openssl/evp.h>
 #include <openssl/ssl.h>
-#include <openssl/x509.h>
+#include <utility>
 
 namespace cafmq {
 
 namespace {
 
-using key_ptr = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>;
-using certificate_ptr = std::unique_ptr<X509, decltype(&X509_free)>;
+tls_session::wire& wire_of(BIO* bio) { return *static_cast<tls_session::wire*>(BIO_get_data(bio)); }
 
-certificate_ptr sign_itself(EVP_PKEY* key) {
-  constexpr long ten_years = 10L * 365 * 24 * 3'600;
-  certificate_ptr made{X509_new(), X509_free};
-  if (!made) return made;
-  X509_set_version(made.get(), 2);
-  ASN1_INTEGER_set(X509_get_serialNumber(made.get()), 1);
-  X509_gmtime_adj(X509_getm_notBefore(made.get()), -3'600); // clocks differ
-  X509_gmtime_adj(X509_getm_notAfter(made.get()), ten_years);
-  X509_set_pubkey(made.get(), key);
-  auto* name = X509_get_subject_name(made.get());
-  X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC,
-                             reinterpret_cast<const unsigned char*>("cafmq"), -1, -1, 0);
-  X509_set_issuer_name(made.get(), name);
-  if (X509_sign(made.get(), key, EVP_sha256()) == 0) made.reset();
-  return made;
+int read_wire(BIO* bio, char* to, std::size_t size, std::size_t* read) {
+  auto& wire = wire_of(bio);
+  BIO_clear_retry_flags(bio);
+  *read = wire.in.empty() ? 0 : wire.in.copy(to, size);
+  wire.in.remove_prefix(*read);
+  if (*read > 0) return 1;
+  wire.wanted = size;
+  BIO_set_retry_read(bio);
+  return 0;
 }
 
-std::shared_ptr<SSL_CTX> make_context() {
-  std::shared_ptr<SSL_CTX> context{SSL_CTX_new(TLS_server_method()), SSL_CTX_free};
-  if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1) return nullptr;
-  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);
-  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
-  return context;
+int write_wire(BIO* bio, const char* from, std::size_t size, std::size_t* written) {
+  auto& out = *wire_of(bio).out;
+  out.insert(out.end(), from, from + size);
+  *written = size;
+  return 1;
 }
 
-std::shared_ptr<SSL_CTX> make_own_identity() {
-  auto context = make_context();
-  const key_ptr key{EVP_EC_gen("P-256"), EVP_PKEY_free};
-  if (!context || !key) return nullptr;
-  const auto certificate = sign_itself(key.get());
-  if (!certificate || SSL_CTX_use_certificate(context.get(), certificate.get()) != 1
-      || SSL_CTX_use_PrivateKey(context.get(), key.get()) != 1)
-    return nullptr;
-  return context;
+/// OpenSSL's memory BIOs would copy each byte once more, and keep their largest size for ever.
+const BIO_METHOD* wire_method() {
+  static const BIO_METHOD* const method = [] {
+    auto* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "cafmq wire");
+    BIO_meth_set_read_ex(made, read_wire);
+    BIO_meth_set_write_ex(made, write_wire);
+    BIO_meth_set_ctrl(
+      made, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+    return made;
+  }();
+  return method;
 }
 
-std::int64_t end_of(const X509& certificate) {
-  constexpr std::int64_t ms_in_second = 1'000;
-  std::tm end{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &end) != 1) return 0;
-  return std::int64_t{::timegm(&end)} * ms_in_second;
+/// SSL_get_error needs an empty queue. Looking is much cheaper than clearing.
+void forget_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
 }
 
-caf::error unusable(const char* key, const std::string& file) {
-  const auto* reason = ERR_reason_error_string(ERR_peek_last_error());
-  return make_error(errc::io_error, std::string{"node."} + key + ": " + file + " cannot be used"
-                                      + (reason == nullptr ? "" : std::string{": "} + reason));
+std::string failure_of_session(const SSL* session) {
+  const auto error = ERR_peek_last_error();
+  if (ERR_GET_REASON(error) == SSL_R_CERTIFICATE_VERIFY_FAILED)
+    return std::string{"its certificate cannot be verified: "}
+           + X509_verify_cert_error_string(SSL_get_verify_result(session));
+  const auto* reason = ERR_reason_error_string(error);
+  const bool is_alert =
+    ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) >= SSL_AD_REASON_OFFSET;
+  return std::string{is_alert ? "it refused the TLS handshake or our certificate: "
+                              : "TLS failed: "}
+         + (reason == nullptr ? "unknown reason" : reason);
+}
+
+certificate_ptr shared_certificate(X509* certificate) {
+  if (certificate == nullptr || X509_up_ref(certificate) != 1) return nullptr;
+  return {certificate, X509_free};
 }
 
 } // namespace
@@ -68,89 +71,119 @@ caf::error unusable(const char* key, const std::string& file) {
 caf::expected<std::shared_ptr<tls_terms>> tls_terms::make(const node_config& config) {
   auto terms = std::make_shared<tls_terms>();
   terms->mode_ = config.tls_server_mode;
-  const auto& certificate = config.tls_server_cert_path;
-  const auto& key = config.tls_server_key_path;
-  const auto& trusted = config.tls_server_trust_cert_path;
-  if (!terms->may_encrypt() || (certificate.empty() && trusted.empty())) return terms;
-  ERR_clear_error();
-  auto context = certificate.empty() ? make_own_identity() : make_context();
-  if (!context) return make_error(errc::io_error, "OpenSSL cannot be used for TLS");
-  if (!certificate.empty()) {
-    if (SSL_CTX_use_certificate_chain_file(context.get(), certificate.c_str()) != 1)
-      return unusable("tlsServerCertPath", certificate);
-    if (SSL_CTX_use_PrivateKey_file(context.get(), key.c_str(), SSL_FILETYPE_PEM) != 1)
-      return unusable("tlsServerKeyPath", key);
-    terms->certificate_ends_ = end_of(*SSL_CTX_get0_certificate(context.get()));
+  terms->verifies_clients_ = !config.tls_server_trust_cert_path.empty();
+  terms->policy_ = peer_policy{config};
+  if (terms->may_encrypt() && (!config.tls_server_cert_path.empty() || terms->verifies_clients_)) {
+    auto made =
+      tls_context::make({tls_use::server,
+                         {"node.tlsServerCertPath", config.tls_server_cert_path},
+                         {"node.tlsServerKeyPath", config.tls_server_key_path},
+                         {"node.tlsServerTrustCertPath", config.tls_server_trust_cert_path}});
+    if (!made) return made.error();
+    terms->configured_ = std::move(*made);
   }
-  if (!trusted.empty()) {
-    if (SSL_CTX_load_verify_locations(context.get(), trusted.c_str(), nullptr) != 1)
-      return unusable("tlsServerTrustCertPath", trusted);
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  if (const auto& cluster = config.cluster_tls; cluster.mode != cluster_tls_mode::off) {
+    auto made = tls_context::make({tls_use::node,
+                                   {"node.clusterTlsCertPath", cluster.cert_path},
+                                   {"node.clusterTlsKeyPath", cluster.key_path},
+                                   {"node.clusterTlsTrustCertPath", cluster.trust_cert_path},
+                                   cluster.node_names});
+    if (!made) return made.error();
+    terms->cluster_ = std::move(*made);
   }
-  terms->identity_ = std::move(context);
   return terms;
 }
 
 std::shared_ptr<ssl_ctx_st> tls_terms::identity() {
-  if (!identity_) identity_ = make_own_identity();
-  return identity_;
+  if (configured_) return configured_->current();
+  std::call_once(generation_, [this] {
+    if (const auto made = tls_context::make({})) generated_ = (*made)->current();
+  });
+  return generated_;
 }
 
-caf::expected<std::shared_ptr<ssl_ctx_st>> tls_client_context(const std::string& trust_file) {
-  std::shared_ptr<SSL_CTX> context{SSL_CTX_new(TLS_client_method()), SSL_CTX_free};
-  if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1)
-    return make_error(errc::io_error, "OpenSSL cannot be used for TLS");
-  if (trust_file.empty()) return context;
-  if (SSL_CTX_load_verify_locations(context.get(), trust_file.c_str(), nullptr) != 1)
-    return make_error(errc::io_error, "client.tlsTrustCertPath: " + trust_file + " cannot be used");
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  return context;
+std::int64_t tls_terms::certificate_ends() const {
+  const auto one = configured_ ? configured_->certificate_ends() : 0;
+  const auto other = cluster_ ? cluster_->certificate_ends() : 0;
+  return one == 0 || other == 0 ? one + other : std::min(one, other);
 }
 
-bool tls_session::is_ready() const { return SSL_is_init_finished(session_) == 1; }
+bool tls_terms::reload() {
+  const bool is_well = !configured_ || configured_->reload();
+  return (!cluster_ || cluster_->reload()) && is_well;
+}
 
 tls_session::tls_session(const std::shared_ptr<ssl_ctx_st>& identity, side which)
-    : session_(SSL_new(identity.get())), incoming_(BIO_new(BIO_s_mem())),
-      outgoing_(BIO_new(BIO_s_mem())) {
-  SSL_set_bio(session_, incoming_, outgoing_);
+    : session_(SSL_new(identity.get())) {
+  auto* bio = BIO_new(wire_method());
+  if (session_ == nullptr || bio == nullptr) throw std::bad_alloc{};
+  BIO_set_data(bio, &wire_);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(session_, bio, bio);
   which == side::server ? SSL_set_accept_state(session_) : SSL_set_connect_state(session_);
 }
 
 tls_session::~tls_session() { SSL_free(session_); }
 
+void tls_session::announce_host(const std::string& host) {
+  if (!is_ip_address(host)) SSL_set_tlsext_host_name(session_, host.c_str());
+}
+
+void tls_session::invite_certificate() {
+  SSL_set_verify(session_, SSL_VERIFY_PEER, [](int, X509_STORE_CTX*) { return 1; });
+}
+
+bool tls_session::is_ready() const { return SSL_is_init_finished(session_) == 1; }
+
 bool tls_session::receive(std::string_view bytes, std::vector<char>& plain,
                           std::vector<char>& out) {
-  const auto size = static_cast<int>(bytes.size());
-  if (BIO_write(incoming_, bytes.data(), size) != size) return false;
-  std::array<char, 16 * 1024> part;
+  wire_ = {bytes, &out};
+  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> part;
   int read = 0;
-  ERR_clear_error();
-  while ((read = SSL_read(session_, part.data(), part.size())) > 0) // also shakes hands
-    plain.insert(plain.end(), part.begin(), part.begin() + read);
-  const auto problem = SSL_get_error(session_, read);
-  drain(out); // what went wrong is told, too
-  return problem == SSL_ERROR_WANT_READ || problem == SSL_ERROR_WANT_WRITE;
+  int status = SSL_ERROR_WANT_READ;
+  forget_errors();
+  do {
+    while ((read = SSL_read(session_, part.data(), part.size())) > 0) // also shakes hands
+      plain.insert(plain.end(), part.begin(), part.begin() + read);
+    status = SSL_get_error(session_, read);
+  } while (status == SSL_ERROR_WANT_READ && !wire_.in.empty());
+  if (status == SSL_ERROR_WANT_READ) return true;
+  if (status != SSL_ERROR_ZERO_RETURN) problem_ = failure_of_session(session_);
+  return false;
 }
 
 bool tls_session::send(std::string_view plain, std::vector<char>& out) {
-  constexpr std::size_t part_max = std::size_t{1} << 30;
-  ERR_clear_error();
-  while (!plain.empty()) {
-    const auto part = static_cast<int>(std::min(plain.size(), part_max));
-    const auto written = SSL_write(session_, plain.data(), part);
-    if (written <= 0) return false; // memory has always room
-    plain.remove_prefix(static_cast<std::size_t>(written));
-  }
-  drain(out);
-  return true;
+  wire_.in = {};
+  wire_.out = &out;
+  forget_errors();
+  std::size_t written = 0;
+  return plain.empty() || SSL_write_ex(session_, plain.data(), plain.size(), &written) == 1;
 }
 
-void tls_session::drain(std::vector<char>& out) {
-  const auto waiting = BIO_ctrl_pending(outgoing_);
-  if (waiting == 0) return;
-  const auto before = out.size();
-  out.resize(before + waiting);
-  BIO_read(outgoing_, out.data() + before, static_cast<int>(waiting));
+bool tls_session::awaits_verdict() const {
+  // A client knows signature algorithms of the server only from its request for a certificate.
+  return SSL_version(session_) >= TLS1_3_VERSION
+         && SSL_get_sigalgs(session_, -1, nullptr, nullptr, nullptr, nullptr, nullptr) > 0;
+}
+
+certificate_ptr tls_session::peer_certificate() const {
+  return shared_certificate(SSL_get0_peer_certificate(session_));
+}
+
+certificate_ptr tls_session::own_certificate() const {
+  return shared_certificate(SSL_get_certificate(session_));
+}
+
+bool tls_session::is_client_trusted_by(const ssl_ctx_st& other) const {
+  auto* certificate = SSL_get0_peer_certificate(session_);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check{X509_STORE_CTX_new(),
+                                                                              X509_STORE_CTX_free};
+  return certificate != nullptr && check
+         && X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&other), certificate,
+                                SSL_get_peer_cert_chain(session_))
+              == 1
+         && X509_STORE_CTX_set_default(check.get(), "ssl_client") == 1
+         && X509_verify_cert(check.get()) == 1;
 }
 
 } // namespace cafmq

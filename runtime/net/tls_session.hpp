@@ -3,43 +3,54 @@
 #include <caf/expected.hpp>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/node_config.hpp"
 #include "messages/errors.hpp"
+#include "runtime/net/certificate.hpp"
+#include "runtime/net/peer_policy.hpp"
+#include "runtime/net/tls_context.hpp"
 
-struct ssl_ctx_st;
 struct ssl_st;
-struct bio_st;
 
 namespace cafmq {
 
-/// How clients of RocketMQ encrypt at the ports of a node, and what its connections have in common.
-/// For one thread.
+/// The certificates of a node, and what it demands of its peers. Thread-safe.
 class tls_terms {
 public:
   /// Reads the files that the configuration names. Error: io_error.
   static caf::expected<std::shared_ptr<tls_terms>> make(const node_config& config);
 
   bool may_encrypt() const { return mode_ != tls_mode::disabled; }
-  bool must_encrypt() const { return mode_ == tls_mode::enforcing; }
-  /// Without a certificate of the operator one is made when the first client needs it, as Apache's
-  /// brokers do: it encrypts, and proves nothing. Null when OpenSSL cannot make one.
+  /// Clear text would also bypass a demand for client certificates.
+  bool must_encrypt() const { return mode_ == tls_mode::enforcing || verifies_clients_; }
+  bool verifies_clients() const { return verifies_clients_; }
+  const peer_policy& policy() const { return policy_; }
+
+  /// For a new connection of an application. Without a configured certificate one is made when the
+  /// first client needs it, as Apache's brokers do: it encrypts, and proves nothing. Null when
+  /// OpenSSL cannot make one.
   std::shared_ptr<ssl_ctx_st> identity();
-  /// When the operator's certificate is no longer valid, in ms since 1970; 0: there is none.
-  std::int64_t certificate_ends() const { return certificate_ends_; }
+  /// For the native protocol; null when `clusterTlsMode` is off.
+  const std::shared_ptr<tls_context>& cluster() const { return cluster_; }
+
+  /// When the first configured certificate expires, in ms since 1970; 0: there is none.
+  std::int64_t certificate_ends() const;
+  /// As `tls_context::reload`, for all files.
+  bool reload();
 
 private:
   tls_mode mode_ = tls_mode::permissive;
-  std::shared_ptr<ssl_ctx_st> identity_;
-  std::int64_t certificate_ends_ = 0;
+  bool verifies_clients_ = false;
+  peer_policy policy_;
+  std::shared_ptr<tls_context> configured_;
+  std::shared_ptr<tls_context> cluster_;
+  std::once_flag generation_;
+  std::shared_ptr<ssl_ctx_st> generated_;
 };
-
-/// What a client needs. `trust_file` (PEM) has those who sign servers' certificates; empty: any
-/// certificate will do, as with RocketMQ's clients. Error: io_error.
-caf::expected<std::shared_ptr<ssl_ctx_st>> tls_client_context(const std::string& trust_file);
 
 /// One side of an encrypted connection. It works on memory: others carry the bytes.
 class tls_session {
@@ -53,6 +64,11 @@ public:
   /// The first byte of a client that wants encryption.
   static constexpr char first_byte = 0x16;
 
+  /// Before a client's handshake: names the server, for proxies that route by it.
+  void announce_host(const std::string& host);
+  /// Before a server's handshake: lets the client present any certificate, or none.
+  void invite_certificate();
+
   /// Both sides have shaken hands: from now on `send` works. A client calls `receive` with nothing
   /// to begin.
   bool is_ready() const;
@@ -62,12 +78,31 @@ public:
   /// Appends `plain` to `out`, encrypted. False: the connection is over.
   bool send(std::string_view plain, std::vector<char>& out);
 
-private:
-  void drain(std::vector<char>& out);
+  /// How many bytes the next `receive` can take without passing the end of a record.
+  std::size_t bytes_wanted() const { return wire_.wanted; }
+  /// Why `receive` failed, with the peer as "it"; empty: the peer closed the session in order.
+  const std::string& problem() const { return problem_; }
+  /// A ready client: whether the server may still refuse its certificate. In TLS 1.3 the client
+  /// finishes first.
+  bool awaits_verdict() const;
 
+  /// Null: the peer presented none.
+  certificate_ptr peer_certificate() const;
+  certificate_ptr own_certificate() const;
+  /// Whether the authorities of `other` have signed the client's certificate.
+  bool is_client_trusted_by(const ssl_ctx_st& other) const;
+
+  /// What OpenSSL reads from and writes to during one call.
+  struct wire {
+    std::string_view in;
+    std::vector<char>* out = nullptr;
+    std::size_t wanted = 0;
+  };
+
+private:
+  wire wire_;
   ssl_st* session_;
-  bio_st* incoming_; // the session owns both
-  bio_st* outgoing_;
+  std::string problem_;
 };
 
 } // namespace cafmq

@@ -14,8 +14,10 @@
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/file_limit.hpp"
+#include "runtime/net/link_verifier.hpp"
 #include "runtime/net/port_reservation.hpp"
 #include "runtime/net/publish.hpp"
+#include "runtime/net/tls_dial.hpp"
 #include "runtime/node/broker_role.hpp"
 #include "runtime/node/controller_role.hpp"
 #include "runtime/node/failure_report.hpp"
@@ -76,11 +78,18 @@ public:
         report_(std::make_shared<failure_report>()) {
     visit here;
     raise_file_limit();
+    // The audit log asks it for the addresses of native peers.
+    system_->registry().put(caf::atom("Middleman"), caf::actor_cast<caf::strong_actor_ptr>(
+                                                      system_->middleman().actor_handle()));
     try {
       port_.tls = value_or_fail(tls_terms::make(config_));
-      port_.link = {config_.trusted_network, config_.trusted_addresses};
+      port_.link.policy = port_.tls->policy();
+      if (port_.tls->cluster())
+        port_.link.verifier = value_or_fail(link_verifier::start(port_.tls, {}));
       if (config_.name_server) start_name_server();
-      if (config_.controller || config_.broker) connector_ = spawn_connector(*system_, dial_limit);
+      if (config_.controller || config_.broker)
+        connector_ = spawn_node_connector(*system_, dial_limit,
+                                          tls_dialing_of(config_.cluster_tls, *port_.tls));
       if (config_.controller) start_controller();
       if (config_.broker) start_broker();
       open_figures();
@@ -110,7 +119,9 @@ public:
       ended_ = end_actor(*system_, name_server_, "name server", deadline) && ended_;
     }
     ended_ = end_actor(*system_, connector_, "connector", deadline) && ended_;
+    if (port_.link.verifier) port_.link.verifier->stop();
     // A handle that outlives the actor system can keep its end waiting for ever.
+    system_->registry().erase(caf::atom("Middleman"));
     name_server_ = nullptr;
     connector_ = nullptr;
     drain_clock(*system_);
@@ -129,6 +140,7 @@ public:
   }
   std::uint16_t name_server_port() const { return name_server_port_; }
   std::uint16_t broker_port() const { return broker_ ? broker_->port() : std::uint16_t{0}; }
+  bool reload() { return port_.tls->reload(); }
   failure_report& report() { return *report_; }
   node_figures figures(std::chrono::milliseconds patience) {
     return figures_ ? figures_->look(patience) : node_figures{};
@@ -139,9 +151,10 @@ private:
     name_server_ = spawn_name_server(*system_, *config_.name_server);
     route_clients_ = make_client_port(
       *system_, port_.tls,
-      [this](const gateway::client_connection& client, const gateway::client_place&) {
+      [&system = *system_, name_server = name_server_](const gateway::client_connection& client,
+                                                       const gateway::client_place& place) {
         return gateway::spawn_name_server_session(
-          *system_, {client, name_server_, home_at_sockets(*system_)});
+          system, {client, name_server, home_at_sockets(system), place});
       });
     name_server_port_ =
       value_or_fail(publish(*system_, name_server_, config_.name_server->bind_address,
@@ -236,6 +249,7 @@ node& node::operator=(node&&) noexcept = default;
 node::~node() = default;
 
 bool node::stop() { return running_->stop(); }
+bool node::reload() { return running_->reload(); }
 std::string node::name_server_address() const { return running_->name_server_address(); }
 std::string node::broker_address() const { return running_->broker_address(); }
 std::string node::controller_address() const { return running_->controller_address(); }

@@ -43,6 +43,11 @@ public:
   /// then.
   bool stop();
 
+  /// Reads the TLS files again now; without this call a change applies within seconds. Returns
+  /// false when a file cannot be used: the log says why, and the previous ones stay in use. Any
+  /// thread may call it.
+  bool reload();
+
   /// host:port of its name server, broker and controller; empty when it runs none.
   std::string name_server_address() const;
   std::string broker_address() const;

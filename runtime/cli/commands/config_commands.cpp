@@ -48,7 +48,7 @@ exit_code check_file(const config_options& options) {
 exit_code show_file(const config_options& options) {
   const auto values = usable(read(options));
   if (options.json) {
-    print(to_json(values) + "\n");
+    print(to_json(without_secrets(values)) + "\n");
     return exit_code::ok;
   }
   std::string_view section;

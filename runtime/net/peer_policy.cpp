@@ -1,0 +1,85 @@
+#include "runtime/net/peer_policy.hpp"
+
+#include <arpa/inet.h>
+#include <array>
+#include <cstring>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "config/config_check.hpp"
+#include "config/tls_settings.hpp"
+#include "messages/address_pattern.hpp"
+#include "runtime/net/certificate.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// `ask` is getpeername or getsockname.
+peer_address end_of_socket(int socket, int (*ask)(int, sockaddr*, socklen_t*)) {
+  sockaddr_in6 six{};
+  socklen_t size = sizeof six;
+  if (ask(socket, reinterpret_cast<sockaddr*>(&six), &size) != 0) return {};
+  sockaddr_in four{};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (six.sin6_family == AF_INET) {
+    std::memcpy(&four, &six, sizeof four);
+  } else if (IN6_IS_ADDR_V4MAPPED(&six.sin6_addr)) {
+    constexpr std::size_t prefix_bytes = sizeof(in6_addr) - sizeof(in_addr);
+    std::memcpy(&four.sin_addr, &six.sin6_addr.s6_addr[prefix_bytes], sizeof four.sin_addr);
+    four.sin_port = six.sin6_port;
+  } else {
+    ::inet_ntop(AF_INET6, &six.sin6_addr, text.data(), text.size());
+    return {text.data(), 0, ntohs(six.sin6_port)};
+  }
+  ::inet_ntop(AF_INET, &four.sin_addr, text.data(), text.size());
+  return {text.data(), ntohl(four.sin_addr.s_addr), ntohs(four.sin_port)};
+}
+
+} // namespace
+
+peer_address peer_of(int socket) {
+  auto peer = end_of_socket(socket, ::getpeername);
+  peer.is_own_machine =
+    is_loopback(peer.host)
+    || (!peer.host.empty() && peer.host == end_of_socket(socket, ::getsockname).host);
+  return peer;
+}
+
+peer_policy::peer_policy(const node_config& config)
+    : trusts_network_(config.trusted_network), addresses_(config.trusted_addresses),
+      tls_(config.cluster_tls) {}
+
+std::string peer_policy::refusal_without_certificate(const peer_address& peer) const {
+  if (tls_.mode == cluster_tls_mode::required)
+    return "it requires TLS (node.clusterTlsMode is REQUIRED). Operators need a certificate: use "
+           "--config with the operator.json of cafmq security init. Applications need useTLS and a "
+           "user";
+  if (!peer.is_own_machine && !trusts_network_)
+    return "the address " + peer.host
+           + " is not trusted. Nodes and operators need a certificate (cafmq security init), or "
+             "node.trustedNetwork and node.trustedAddresses. Applications need a user";
+  return refusal_by_list(peer);
+}
+
+std::string peer_policy::refusal_with_certificate(const peer_address& peer,
+                                                  const std::vector<std::string>& names) const {
+  if (!is_node(names) && !has_listed_name(names, tls_.operator_names))
+    return "the certificate for " + names_text(names)
+           + " is not that of a node or operator (node.clusterTlsNodeNames, "
+             "node.clusterTlsOperatorNames). Applications use protocol=ROCKETMQ";
+  return refusal_by_list(peer);
+}
+
+bool peer_policy::is_node(const std::vector<std::string>& names) const {
+  return has_listed_name(names, tls_.node_names);
+}
+
+std::string peer_policy::refusal_by_list(const peer_address& peer) const {
+  if (peer.is_own_machine || addresses_.empty()) return {};
+  const auto address = ip_address::parse(peer.host);
+  if (address && names_address(addresses_, *address)) return {};
+  return "the address " + peer.host + " is not in node.trustedAddresses";
+}
+
+} // namespace cafmq

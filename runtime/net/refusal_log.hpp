@@ -1,0 +1,38 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "runtime/net/peer_policy.hpp"
+
+namespace cafmq {
+
+/// Logs connections that were refused. Peers retry, so each distinct line appears once a minute at
+/// most, and there is a limit on distinct lines. Thread-safe.
+class refusal_log {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+  static constexpr std::size_t lines_per_minute_max = 64;
+
+  /// This node refused a peer of the native protocol.
+  void native_refused(const peer_address& peer, const std::string& reason);
+  /// This node refused an application.
+  void client_refused(const peer_address& peer, const std::string& reason);
+  /// A server refused this process, or could not be verified.
+  void dial_denied(const std::string& problem);
+
+  /// `text` with the number of lines left out before it; nullopt: leave this one out.
+  std::optional<std::string> admit(const std::string& text, time_point now);
+
+private:
+  std::mutex mutex_;
+  std::set<std::string> logged_; // in this minute
+  time_point minute_ends_;
+  std::int64_t left_out_ = 0;
+};
+
+} // namespace cafmq
