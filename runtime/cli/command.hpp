@@ -91,6 +91,7 @@ void print(std::string_view text);
 // One file a noun. Each adds its commands to `app` and sets `chosen` when one is given.
 void add_node_commands(CLI::App& app, action& chosen);
 void add_config_commands(CLI::App& app, action& chosen);
+void add_security_commands(CLI::App& app, action& chosen);
 void add_produce_command(CLI::App& app, action& chosen);
 void add_consume_command(CLI::App& app, action& chosen);
 void add_request_command(CLI::App& app, action& chosen);

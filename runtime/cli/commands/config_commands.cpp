@@ -98,6 +98,8 @@ void add_config_commands(CLI::App& app, action& chosen) {
   add_set(*show, *options);
   show->add_flag("--json", options->json, "A complete configuration file");
   show->callback([&chosen, options] { chosen = [options] { return show_file(*options); }; });
+
+  add_security_commands(app, chosen); // they write configuration files
 }
 
 } // namespace cafmq::program

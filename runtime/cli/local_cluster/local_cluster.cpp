@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "config/config_reader.hpp"
+#include "config/tls_settings.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/local_cluster/background_process.hpp"
 
@@ -22,23 +23,6 @@ constexpr std::chrono::seconds start_limit{120};
 constexpr std::chrono::seconds stop_limit{20};
 constexpr std::chrono::milliseconds end_poll_interval{10};
 constexpr const char* process_extension = ".pid";
-
-std::vector<fs::path> configurations_in(const std::string& folder) {
-  std::error_code problem;
-  std::vector<fs::path> files;
-  for (const auto& entry : fs::directory_iterator{folder, problem})
-    if (entry.path().extension() == ".json") files.push_back(entry.path());
-  if (problem)
-    throw command_failed(exit_code::wrong_use,
-                         "cannot read the folder " + folder + ": " + problem.message());
-  if (files.empty())
-    throw command_failed(exit_code::wrong_use,
-                         folder
-                           + " has no configuration files; each node needs one, such as "
-                             "broker-a.json");
-  std::ranges::sort(files);
-  return files;
-}
 
 std::string last_line_of(const std::string& file) {
   std::ifstream log{file};
@@ -59,6 +43,24 @@ std::string address_of(const settings& values) {
   return join(values.controller.bind_address, values.controller.listen_port);
 }
 
+/// No certificate is valid for a wildcard address.
+std::string local_name_server(const name_server_config& server) {
+  const bool is_everywhere = server.bind_address == "0.0.0.0" || server.bind_address == "::";
+  return (is_everywhere ? "127.0.0.1" : server.bind_address) + ":"
+         + std::to_string(server.listen_port);
+}
+
+/// Lets `client` reach the node of `values`, too, which runs in the folder `data`.
+void add_tls_of(settings values, const std::string& data, client_config& client) {
+  values.client = {};
+  auto own = client_of_node(values);
+  if (!client.tls_cert_path.empty() || own.tls_cert_path.empty()) return;
+  for (auto* path : {&own.tls_cert_path, &own.tls_key_path, &own.tls_trust_cert_path})
+    *path = fs::path{data} / *path;
+  own.namesrv_addr = std::move(client.namesrv_addr);
+  client = std::move(own);
+}
+
 /// Asks a process to stop, and waits until it has ended. False: it runs on.
 bool end(const background_process& process) {
   process.ask_to_stop();
@@ -70,6 +72,18 @@ bool end(const background_process& process) {
 
 } // namespace
 
+std::vector<fs::path> configuration_files_in(const std::string& folder) {
+  std::error_code problem;
+  std::vector<fs::path> files;
+  for (const auto& entry : fs::directory_iterator{folder, problem})
+    if (entry.path().extension() == ".json") files.push_back(entry.path());
+  if (problem)
+    throw command_failed(exit_code::wrong_use,
+                         "cannot read the folder " + folder + ": " + problem.message());
+  std::ranges::sort(files);
+  return files;
+}
+
 local_cluster::local_cluster(const std::string& data)
     : data_(fs::absolute(data).lexically_normal()) {}
 
@@ -77,17 +91,29 @@ std::vector<local_cluster::node> local_cluster::nodes_of(const std::string& fold
   std::vector<config_fault> faults;
   std::vector<node> nodes;
   name_servers_.clear();
-  for (const auto& file : configurations_in(folder)) {
+  client_ = {};
+  const auto files = configuration_files_in(folder);
+  if (files.empty())
+    throw command_failed(exit_code::wrong_use,
+                         folder
+                           + " has no configuration files; each node needs one, such as "
+                             "broker-a.json");
+  bool all_require_tls = true;
+  for (const auto& file : files) {
     const auto read = read_settings(read_file(file), file);
     faults.insert(faults.end(), read.faults.begin(), read.faults.end());
     const auto& values = read.values;
     const bool is_name_server = values.has("namesrv");
     nodes.push_back(
       {file.stem(), fs::absolute(file), address_of(values), values.has("broker"), is_name_server});
-    if (is_name_server)
-      name_servers_ += (name_servers_.empty() ? "" : ";") + values.name_server.bind_address + ":"
-                       + std::to_string(values.name_server.listen_port);
+    add_tls_of(values, data_, client_);
+    all_require_tls &= values.node.cluster_tls.mode == cluster_tls_mode::required;
+    if (!is_name_server) continue;
+    client_.namesrv_addr.push_back(local_name_server(values.name_server));
+    name_servers_ += (name_servers_.empty() ? "" : ";") + client_.namesrv_addr.back();
   }
+  client_.use_tls = all_require_tls;
+  client_.tls_if_offered = !all_require_tls && !client_.tls_cert_path.empty();
   if (!faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(faults));
   std::stable_partition(nodes.begin(), nodes.end(), std::mem_fn(&node::is_name_server));
   return nodes;

@@ -1,9 +1,15 @@
 #pragma once
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
+#include "config/client_config.hpp"
+
 namespace cafmq::program {
+
+/// The *.json files of a deployment, sorted. Throws command_failed (wrong_use).
+std::vector<std::filesystem::path> configuration_files_in(const std::string& folder);
 
 /// The nodes that a folder of configuration files describes, all on this machine: for a trial, and
 /// for tests. They go on when the program that started them has ended. Their logs, their process
@@ -46,6 +52,8 @@ public:
 
   /// host:port of the name servers that were started, joined as -n wants them.
   const std::string& name_servers() const { return name_servers_; }
+  /// How a client reaches these nodes: with a node's certificate, if they have TLS.
+  const client_config& client() const { return client_; }
   const std::string& data() const { return data_; }
 
 private:
@@ -53,6 +61,7 @@ private:
 
   std::string data_;
   std::string name_servers_;
+  client_config client_;
 };
 
 } // namespace cafmq::program

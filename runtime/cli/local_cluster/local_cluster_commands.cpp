@@ -96,7 +96,11 @@ exit_code start_cluster(const local_options& options) {
   bool is_well = print_nodes(options, cluster.start(folder));
   if (is_well) is_well = add_topics(options, story, cluster.name_servers());
   if (!options.json) {
-    if (!cluster.name_servers().empty())
+    const auto as_operator = std::filesystem::absolute(folder) / "security/operator.json";
+    if (!cluster.client().tls_cert_path.empty() && std::filesystem::exists(as_operator))
+      print("\nTo use it:   export CAFMQ_CONFIG='" + as_operator.lexically_normal().string()
+            + "'\n");
+    else if (!cluster.name_servers().empty())
       print("\nTo use it:   export NAMESRV_ADDR='" + cluster.name_servers() + "'\n");
     print("To stop it:  cafmq cluster stop " + options.place
           + (options.data.empty() ? "" : " --data " + options.data)

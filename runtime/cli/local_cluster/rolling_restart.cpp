@@ -7,6 +7,8 @@
 #include <thread>
 
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/spoken_log.hpp"
+#include "runtime/net/tls_dial.hpp"
 
 namespace cafmq::program {
 
@@ -21,10 +23,24 @@ constexpr std::chrono::seconds controller_limit{20};
 constexpr std::chrono::milliseconds restart_look_interval{50};
 
 /// A client of this cluster. It must be gone before a node is started: it has threads.
-admin open(const local_cluster& cluster) {
-  client_options options;
-  options.name_servers = cluster.name_servers();
-  return open_admin(options);
+admin open(const local_cluster& cluster) { return admin{client{cluster.client(), spoken_log()}}; }
+
+/// A node that requires TLS could not speak to those that still run without it.
+void refuse_skipped_mode(const local_cluster& cluster, const std::vector<trial_node>& nodes) {
+  if (!cluster.client().use_tls) return;
+  const auto tls = tls_dialing_of(cluster.client());
+  if (!tls) throw command_failed(exit_code::wrong_use, sentence(tls.error()));
+  for (const auto& one : nodes) {
+    const auto address = parse_address(one.address);
+    if (!address) continue;
+    const auto link = dial_node(*address, cluster.client().connect_timeout, **tls);
+    if (!link && code_of(link.error()) == errc::not_supported)
+      throw command_failed(exit_code::failed,
+                           one.name
+                             + " runs without TLS, but the files require it, so nothing was "
+                               "restarted. Restart with clusterTlsMode BOTH first (cafmq security "
+                               "init --mode both), or stop and start the cluster");
+  }
 }
 
 struct found_broker {
@@ -148,6 +164,7 @@ node_result restart(const local_cluster& cluster, const trial_node& one) {
 
 std::vector<node_result> restart_in_turn(local_cluster& cluster, const std::string& folder) {
   auto nodes = cluster.nodes_of(folder);
+  refuse_skipped_mode(cluster, nodes);
   sort_by_duty(cluster, nodes);
   std::vector<node_result> results;
   for (const auto& one : nodes) {

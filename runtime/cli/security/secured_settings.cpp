@@ -1,0 +1,126 @@
+#include "runtime/cli/security/secured_settings.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "config/field_table.hpp"
+#include "runtime/net/certificate.hpp"
+#include "runtime/net/dial.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+bool is_wildcard(const std::string& address) { return address == "0.0.0.0" || address == "::"; }
+
+/// The hosts in `addresses` that may lead to a role at `bind_address` and `port`. Name servers that
+/// listen on all addresses with the same port cannot be told apart, so each gets all their hosts.
+void add_dialed_hosts(const std::vector<std::string>& addresses, const std::string& bind_address,
+                      std::uint16_t port, std::set<std::string>& hosts) {
+  for (const auto& address : addresses)
+    if (const auto dialed = parse_address(address);
+        dialed && dialed->port == port
+        && (is_wildcard(bind_address) || !is_ip_address(dialed->host)))
+      hosts.insert(dialed->host);
+}
+
+std::string host_of_broker(const broker_config& broker) { return broker.broker_ip1; }
+
+} // namespace
+
+certificate_paths node_paths(const std::string& folder, const std::string& node) {
+  const auto stem = folder + "/nodes/" + node;
+  return {stem + ".pem", stem + ".key", folder + "/authority.pem"};
+}
+
+certificate_paths operator_paths(const std::string& folder) {
+  return {folder + "/operator.pem", folder + "/operator.key", folder + "/authority.pem"};
+}
+
+std::optional<std::string> folder_of(const std::string& certificate, const std::string& node) {
+  const auto tail = node_paths("", node).certificate;
+  if (!certificate.ends_with(tail)) return std::nullopt;
+  return certificate.substr(0, certificate.size() - tail.size());
+}
+
+std::vector<std::string> hosts_of_node(const settings& node, const std::vector<settings>& all) {
+  std::set<std::string> hosts{default_node_name, "localhost", "127.0.0.1", "::1"};
+  if (node.has("broker"))
+    hosts.insert({node.broker.broker_ip1, node.broker.bind_address, host_of_broker(node.broker)});
+  if (node.has("console")) hosts.insert(node.console.bind_address);
+  if (const auto& server = node.name_server; node.has("namesrv")) {
+    hosts.insert(server.bind_address);
+    for (const auto& other : all)
+      for (const auto* addresses :
+           {&other.broker.namesrv_addr, &other.console.namesrv_addr, &other.client.namesrv_addr})
+        add_dialed_hosts(*addresses, server.bind_address, server.listen_port, hosts);
+  }
+  if (const auto& controller = node.controller; node.has("controller")) {
+    hosts.insert(controller.bind_address);
+    const auto& peers = controller.controller_peers;
+    if (const auto index = static_cast<std::size_t>(controller.controller_id - 1);
+        index < peers.size())
+      if (const auto own = parse_address(peers[index])) hosts.insert(own->host);
+    for (const auto& other : all)
+      add_dialed_hosts(other.broker.controller_addr, controller.bind_address,
+                       controller.listen_port, hosts);
+  }
+  std::erase_if(hosts, [](const auto& host) { return host.empty() || is_wildcard(host); });
+  return {hosts.begin(), hosts.end()};
+}
+
+std::vector<std::string> name_servers_of(const std::vector<settings>& all) {
+  std::set<std::string> found;
+  for (const auto& node : all)
+    found.insert(node.broker.namesrv_addr.begin(), node.broker.namesrv_addr.end());
+  if (!found.empty()) return {found.begin(), found.end()};
+  for (const auto& node : all) {
+    if (!node.has("namesrv")) continue;
+    auto host = node.name_server.bind_address;
+    if (is_wildcard(host)) host = host_of_broker(node.broker);
+    if (host.find(':') != std::string::npos) host = "[" + host + "]";
+    found.insert(host + ":" + std::to_string(node.name_server.listen_port));
+  }
+  return {found.begin(), found.end()};
+}
+
+std::string secured_text(const std::string& text, const settings& values,
+                         const certificate_paths& paths, const security_choice& choice) {
+  const auto before = nlohmann::ordered_json::parse(text);
+  auto file = before;
+  auto& node = file["node"];
+  node["clusterTlsMode"] = choice.mode == cluster_tls_mode::required ? "REQUIRED" : "BOTH";
+  node["clusterTlsCertPath"] = paths.certificate;
+  node["clusterTlsKeyPath"] = paths.key;
+  node["clusterTlsTrustCertPath"] = paths.authorities;
+  if (const auto& own = values.node.tls_server_cert_path;
+      own.empty() || own == values.node.cluster_tls.cert_path) {
+    node["tlsServerCertPath"] = paths.certificate;
+    node["tlsServerKeyPath"] = paths.key;
+  }
+  if (choice.secures_applications)
+    node["tlsServerMode"] = "ENFORCING";
+  else if (values.node.tls_server_mode == tls_mode::disabled)
+    node["tlsServerMode"] = "PERMISSIVE";
+  if (values.has("broker")) {
+    auto& broker = file["broker"];
+    if (choice.secures_applications && !values.broker.authenticates()) broker["aclEnable"] = true;
+    if (values.broker.init_authentication_user.empty())
+      broker["initAuthenticationUser"] = choice.admin;
+  }
+  return file == before ? text : file.dump(2) + "\n";
+}
+
+std::string client_text(const client_config& client) {
+  const settings defaults;
+  settings values;
+  values.client = client;
+  auto section = nlohmann::ordered_json::object();
+  for (const auto& field : field_table())
+    if (const auto value = field.get(values); value != field.get(defaults))
+      std::visit([&](const auto& one) { section[std::string{field.key}] = one; }, value);
+  return nlohmann::ordered_json{{"client", section}}.dump(2) + "\n";
+}
+
+} // namespace cafmq::program

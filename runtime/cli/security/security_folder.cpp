@@ -1,0 +1,251 @@
+#include "runtime/cli/security/security_folder.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <utility>
+
+#include "runtime/cli/command.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+constexpr std::chrono::years authority_lifetime{10};
+
+[[noreturn]] void cannot_write(const std::string& path, int error) {
+  throw command_failed(exit_code::failed, path + " cannot be written: " + std::strerror(error));
+}
+
+std::string text_if_there(const std::string& file) {
+  return std::filesystem::exists(file) ? read_file(file) : std::string{};
+}
+
+std::string random_hex(std::size_t bytes) {
+  std::vector<unsigned char> random(bytes);
+  if (::getentropy(random.data(), random.size()) != 0)
+    throw command_failed(exit_code::failed, "the system provides no random numbers");
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string text;
+  for (const auto byte : random)
+    text += {digits[byte / digits.size()], digits[byte % digits.size()]};
+  return text;
+}
+
+certified_key issued(const certificate_request& request, const certified_key* issuer) {
+  auto made = issue_certificate(request, issuer);
+  if (!made.key)
+    throw command_failed(exit_code::failed,
+                         "OpenSSL cannot create a certificate for " + names_text(request.hosts));
+  return made;
+}
+
+/// Its name is unique, so that two authorities in one file cannot be confused.
+certified_key new_authority() {
+  return issued(
+    {certificate_kind::authority, "CafMQ authority " + random_hex(4), {}, authority_lifetime},
+    nullptr);
+}
+
+certificate_request node_request(std::vector<std::string> hosts) {
+  return {certificate_kind::server_and_client, default_node_name, std::move(hosts)};
+}
+
+certificate_request operator_request() { return {certificate_kind::client, default_operator_name}; }
+
+certificate_ptr certificate_at(const std::string& file) {
+  const auto all = certificates_in(text_if_there(file));
+  return all.empty() ? nullptr : all.front();
+}
+
+/// Of `path`, or else of its folder. Only root can give files away.
+std::optional<security_folder::owner> present_owner(const std::filesystem::path& path) {
+  struct stat status {};
+  if (::geteuid() != 0
+      || (::stat(path.c_str(), &status) != 0 && ::stat(path.parent_path().c_str(), &status) != 0))
+    return std::nullopt;
+  return security_folder::owner{status.st_uid, status.st_gid};
+}
+
+/// Returns 0 or the error number.
+int replace_atomically(const std::filesystem::path& path, const std::string& text, mode_t mode,
+                       const std::optional<security_folder::owner>& owner) {
+  auto temporary = path.string() + ".XXXXXX";
+  const int file = ::mkostemp(temporary.data(), O_CLOEXEC); // mode 600
+  if (file < 0) return errno;
+  errno = ENOSPC; // a short write sets none
+  const bool is_written = ::write(file, text.data(), text.size()) == std::ssize(text)
+                          && (!owner || ::fchown(file, owner->user, owner->group) == 0)
+                          && ::fchmod(file, mode) == 0 && ::fsync(file) == 0
+                          && ::rename(temporary.c_str(), path.c_str()) == 0;
+  int error = is_written ? 0 : errno;
+  ::close(file);
+  if (!is_written) ::unlink(temporary.c_str());
+  const int folder = ::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (error == 0 && (folder < 0 || ::fsync(folder) != 0)) error = errno;
+  if (folder >= 0) ::close(folder);
+  return error;
+}
+
+} // namespace
+
+security_folder::security_folder(const std::string& deployment, std::chrono::days lifetime,
+                                 std::optional<owner> new_owner)
+    : path_((std::filesystem::absolute(deployment) / "security").lexically_normal()),
+      lifetime_(lifetime), owner_(new_owner) {}
+
+void security_folder::create() {
+  make_folder(path_);
+  make_folder(path_ + "/nodes");
+  if (std::filesystem::exists(path_ + "/authority.pem")) {
+    write(path_ + "/authority.pem", read_file(path_ + "/authority.pem"), secrecy::readable);
+    return;
+  }
+  if (!node_names().empty())
+    throw command_failed(exit_code::failed,
+                         path_
+                           + " has node certificates, but no authority.pem; restore it from a "
+                             "node, or delete the folder to start again");
+  const auto authority = new_authority();
+  write(path_ + "/authority.key", to_pem(*authority.key), secrecy::secret);
+  write(path_ + "/authority.pem", to_pem(*authority.certificate), secrecy::readable);
+}
+
+void security_folder::ensure_node(const std::string& name, const std::vector<std::string>& hosts) {
+  ensure(node_paths(path_, name), node_request(hosts));
+}
+
+void security_folder::ensure_operator() { ensure(operator_paths(path_), operator_request()); }
+
+std::string security_folder::admin_password() const {
+  constexpr std::size_t password_bytes = 16;
+  auto stored = text_if_there(path_ + "/admin-password");
+  stored.erase(stored.find_last_not_of("\r\n") + 1);
+  return stored.empty() ? random_hex(password_bytes) : stored;
+}
+
+void security_folder::store_admin_password(const std::string& password) {
+  write(path_ + "/admin-password", password, secrecy::secret);
+}
+
+void security_folder::renew() {
+  issue(operator_paths(path_), operator_request());
+  for (const auto& name : node_names())
+    issue(node_paths(path_, name), node_request({default_node_name}));
+}
+
+void security_folder::add_authority() {
+  const auto trusted = authorities();
+  if (trusted.size() > 1)
+    throw command_failed(exit_code::failed,
+                         "two authorities are trusted already; finish that rotation with cafmq "
+                         "security renew and cafmq security drop-authority");
+  const auto authority = new_authority();
+  write(path_ + "/authority.pem", to_pem(*authority.certificate) + to_pem(*trusted.front()),
+        secrecy::readable);
+  write(path_ + "/authority.key", to_pem(*authority.key), secrecy::secret);
+}
+
+void security_folder::drop_old_authority() {
+  const auto current = signer().certificate;
+  std::vector files{operator_paths(path_).certificate};
+  for (const auto& name : node_names())
+    files.push_back(node_paths(path_, name).certificate);
+  for (const auto& file : files)
+    if (const auto one = certificate_at(file); one && !is_issued_by(*one, *current))
+      throw command_failed(exit_code::failed,
+                           file + " is from the old authority; run cafmq security renew first");
+  write(path_ + "/authority.pem", to_pem(*current), secrecy::readable);
+}
+
+void security_folder::write(const std::string& file, const std::string& text, secrecy kind) {
+  const mode_t mode = kind == secrecy::secret ? 0600 : 0644;
+  const auto target = std::filesystem::weakly_canonical(std::filesystem::absolute(file));
+  struct stat before {};
+  const bool existed = ::stat(target.c_str(), &before) == 0;
+  const bool is_same = existed && read_file(target) == text
+                       && (kind == secrecy::readable || (before.st_mode & ALLPERMS) == mode)
+                       && (!owner_ || before.st_uid == owner_->user);
+  if (!is_same) {
+    const auto kept = existed && kind == secrecy::readable ? before.st_mode & ALLPERMS : mode;
+    if (const int error =
+          replace_atomically(target, text, kept, owner_ ? owner_ : present_owner(target)))
+      cannot_write(file, error);
+  }
+  written_.push_back({file, is_same ? "unchanged" : existed ? "updated" : "created"});
+}
+
+std::vector<certificate_ptr> security_folder::authorities() const {
+  auto all = certificates_in(text_if_there(path_ + "/authority.pem"));
+  if (all.empty())
+    throw command_failed(exit_code::wrong_use,
+                         path_
+                           + "/authority.pem is missing or holds no certificate; cafmq security "
+                             "init creates it");
+  return all;
+}
+
+certified_key security_folder::signer() const {
+  const auto trusted = authorities();
+  const auto key = private_key_in(text_if_there(path_ + "/authority.key"));
+  for (const auto& authority : trusted)
+    if (key && is_key_of(*key, *authority)) return {authority, key};
+  throw command_failed(exit_code::failed,
+                       path_
+                         + "/authority.key is missing or does not belong to authority.pem; restore "
+                           "it, or replace the authority with cafmq security add-authority");
+}
+
+std::vector<std::string> security_folder::node_names() const {
+  std::vector<std::string> names;
+  std::error_code none;
+  for (const auto& entry : std::filesystem::directory_iterator{path_ + "/nodes", none})
+    if (entry.path().extension() == ".pem") names.push_back(entry.path().stem());
+  std::ranges::sort(names);
+  return names;
+}
+
+void security_folder::make_folder(const std::string& folder) const {
+  const auto wanted = owner_ ? owner_ : present_owner(folder);
+  if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
+      || (wanted && ::chown(folder.c_str(), wanted->user, wanted->group) != 0))
+    cannot_write(folder, errno);
+}
+
+void security_folder::ensure(const certificate_paths& paths, certificate_request request) {
+  const auto present = certificate_at(paths.certificate);
+  const auto key_text = text_if_there(paths.key);
+  const auto key = private_key_in(key_text);
+  const bool is_valid =
+    present && key && is_key_of(*key, *present) && expiry_of(*present) > system_wall_clock()()
+    && std::ranges::any_of(authorities(),
+                           [&](const auto& one) { return is_issued_by(*present, *one); })
+    && std::ranges::all_of(request.hosts,
+                           [&](const auto& host) { return is_for_host(*present, host); });
+  if (!is_valid) return issue(paths, std::move(request));
+  write(paths.key, key_text, secrecy::secret); // corrects mode and owner
+  write(paths.certificate, read_file(paths.certificate), secrecy::readable);
+}
+
+/// Keeps the hosts of the certificate that it replaces.
+void security_folder::issue(const certificate_paths& paths, certificate_request request) {
+  if (const auto present = certificate_at(paths.certificate))
+    for (auto& host : hosts_of(*present))
+      if (std::ranges::count(request.hosts, host) == 0) request.hosts.push_back(std::move(host));
+  request.lifetime = lifetime_;
+  const auto authority = signer();
+  if (expiry_of(*authority.certificate) <= system_wall_clock()())
+    throw command_failed(exit_code::failed,
+                         "the authority has expired; run cafmq security add-authority first");
+  const auto made = issued(request, &authority);
+  write(paths.key, to_pem(*made.key), secrecy::secret);
+  write(paths.certificate, to_pem(*made.certificate), secrecy::readable);
+}
+
+} // namespace cafmq::program

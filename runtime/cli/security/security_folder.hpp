@@ -1,0 +1,72 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <sys/types.h>
+#include <vector>
+
+#include "runtime/cli/security/secured_settings.hpp"
+#include "runtime/net/certificate.hpp"
+
+namespace cafmq::program {
+
+/// The folder `security` of a deployment: its authority, certificates and admin password.
+///
+/// Each file is replaced atomically, and a repeated command completes an interrupted one. All
+/// functions throw command_failed.
+class security_folder {
+public:
+  struct owner {
+    uid_t user = 0;
+    gid_t group = 0;
+  };
+  struct written_file {
+    std::string path;
+    const char* result = ""; ///< created, updated or unchanged
+  };
+  enum class secrecy : std::uint8_t { readable, secret };
+
+  /// Without `new_owner`, a replaced file keeps its owner, and a new one gets that of its folder.
+  security_folder(const std::string& deployment, std::chrono::days lifetime,
+                  std::optional<owner> new_owner);
+
+  /// Absolute.
+  const std::string& path() const { return path_; }
+  const std::vector<written_file>& written() const { return written_; }
+
+  /// Creates the folder and its authority if there is none.
+  void create();
+  /// These issue a certificate unless a valid one with all of `hosts` exists.
+  void ensure_node(const std::string& name, const std::vector<std::string>& hosts);
+  void ensure_operator();
+  /// The stored password, or else a new random one, which is not stored yet.
+  std::string admin_password() const;
+  void store_admin_password(const std::string& password);
+
+  /// New keys and certificates for all nodes and the operator, from the current authority.
+  void renew();
+  /// Trusts a second authority, which signs from now on.
+  void add_authority();
+  /// Trusts the current authority only. Refuses while a certificate depends on another.
+  void drop_old_authority();
+
+  /// For any file of the deployment. A secret gets mode 600.
+  void write(const std::string& file, const std::string& text, secrecy kind);
+
+private:
+  std::vector<certificate_ptr> authorities() const;
+  certified_key signer() const;
+  std::vector<std::string> node_names() const;
+  void make_folder(const std::string& folder) const;
+  void ensure(const certificate_paths& paths, certificate_request request);
+  void issue(const certificate_paths& paths, certificate_request request);
+
+  std::string path_;
+  std::chrono::days lifetime_;
+  std::optional<owner> owner_;
+  std::vector<written_file> written_;
+};
+
+} // namespace cafmq::program

@@ -1,0 +1,85 @@
+#include "runtime/cli/security/security_review.hpp"
+
+#include <algorithm>
+
+#include "config/config_check.hpp"
+#include "config/tls_settings.hpp"
+#include "runtime/net/dial.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+constexpr const char* secure_it = "Run cafmq security init: docs/security.md";
+
+symptom::weight weight_for(bool is_exposed) {
+  return is_exposed ? symptom::weight::risk : symptom::weight::note;
+}
+
+void review_native(const node_config& node, bool is_exposed, std::vector<symptom>& found) {
+  if (node.cluster_tls.mode == cluster_tls_mode::required) return;
+  std::string who = "each process of this machine, and each client of a local forwarder,";
+  if (is_exposed && node.trusted_network)
+    who = node.trusted_addresses.empty()
+            ? "anyone who reaches a port"
+            : "this machine, clients of a local forwarder, and " + node.trusted_addresses;
+  found.push_back({weight_for(is_exposed),
+                   who + " can control the node in clear text, without a user or certificate",
+                   node.cluster_tls.mode == cluster_tls_mode::both
+                     ? "Set node.clusterTlsMode=REQUIRED when all nodes run with BOTH."
+                     : secure_it});
+}
+
+void review_application_tls(const node_config& node, std::vector<symptom>& found) {
+  if (node.tls_server_mode != tls_mode::enforcing && node.tls_server_trust_cert_path.empty())
+    found.push_back({symptom::weight::risk, "applications may connect without TLS",
+                     "Set node.tlsServerMode=ENFORCING when all of them use TLS."});
+  if (node.tls_server_mode != tls_mode::disabled && node.tls_server_cert_path.empty())
+    found.push_back({symptom::weight::risk,
+                     "applications cannot verify this node, because it generates its certificate",
+                     "Set node.tlsServerCertPath and node.tlsServerKeyPath."});
+}
+
+void review_users(const settings& values, bool is_exposed, std::vector<symptom>& found) {
+  const auto& broker = values.broker;
+  if (broker.authenticates() && !broker.authorizes())
+    found.push_back({symptom::weight::note, "each user may use all topics and groups",
+                     "Set broker.aclEnable to apply policies: docs/authorization.md"});
+  if (!broker.authenticates() && is_exposed && values.node.tls_server_trust_cert_path.empty())
+    found.push_back({symptom::weight::risk,
+                     "anyone who reaches the broker can send and consume without a user",
+                     "Set broker.aclEnable: docs/authorization.md"});
+}
+
+} // namespace
+
+std::vector<symptom> review_security(const settings& values) {
+  const auto is_exposed = [&](std::string_view section, const std::string& bind_address) {
+    return values.has(section) && !is_loopback(bind_address);
+  };
+  const bool exposes_broker = is_exposed("broker", values.broker.bind_address);
+  const bool serves_network =
+    exposes_broker || is_exposed("namesrv", values.name_server.bind_address);
+  std::vector<symptom> found;
+  if (!values.has("broker") && !values.has("namesrv") && !values.has("controller")) return found;
+  review_native(values.node,
+                serves_network || is_exposed("controller", values.controller.bind_address), found);
+  if (serves_network) review_application_tls(values.node, found);
+  if (values.has("broker")) review_users(values, exposes_broker, found);
+  return found;
+}
+
+std::vector<symptom> review_connection(const client_config& client) {
+  const bool is_local = std::ranges::all_of(client.namesrv_addr, [](const auto& address) {
+    const auto parsed = parse_address(address);
+    return parsed && is_loopback(parsed->host);
+  });
+  if (is_local || client.use_tls || client.tls_if_offered
+      || protocol_of(client) != client_protocol::native)
+    return {};
+  return {{symptom::weight::note,
+           "the cluster gave this command full control in clear text, without a certificate",
+           secure_it}};
+}
+
+} // namespace cafmq::program

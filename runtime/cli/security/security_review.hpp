@@ -1,0 +1,17 @@
+#pragma once
+
+#include <vector>
+
+#include "config/settings.hpp"
+#include "runtime/admin/reports/checkup.hpp"
+
+namespace cafmq::program {
+
+/// What a node's configuration leaves open. It is a risk where other machines can connect, and a
+/// note where only this machine can.
+std::vector<symptom> review_security(const settings& values);
+
+/// What follows from the fact that a cluster has served a client with these settings.
+std::vector<symptom> review_connection(const client_config& client);
+
+} // namespace cafmq::program
