@@ -1,5 +1,6 @@
 # A cluster that goes on when any one pod or machine fails: three name servers, which are also the controllers, and broker-a
 # with two copies of every message. docs/installing.md says how to start it, and how to add brokers.
+# It needs the Secrets cafmq-tls and cafmq-admin. Pod addresses change, so certificates are verified by the name cafmq-node.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -9,7 +10,16 @@ data:
   console-users: "" # nobody, until the Secret cafmq-console has a file of this name
   name-server.json: |
     {
-      "node": {"trustedNetwork": true},
+      "node": {
+        "clusterTlsMode": "REQUIRED",
+        "clusterTlsCertPath": "/etc/cafmq-tls/tls.crt",
+        "clusterTlsKeyPath": "/etc/cafmq-tls/tls.key",
+        "clusterTlsTrustCertPath": "/etc/cafmq-tls/ca.crt",
+        "clusterTlsServerName": "cafmq-node",
+        "tlsServerMode": "ENFORCING",
+        "tlsServerCertPath": "/etc/cafmq-tls/tls.crt",
+        "tlsServerKeyPath": "/etc/cafmq-tls/tls.key"
+      },
       "namesrv": {"bindAddress": "0.0.0.0", "listenPort": 9876},
       "controller": {
         "bindAddress": "0.0.0.0",
@@ -25,9 +35,20 @@ data:
     }
   broker.json: |
     {
-      "node": {"trustedNetwork": true},
+      "node": {
+        "clusterTlsMode": "REQUIRED",
+        "clusterTlsCertPath": "/etc/cafmq-tls/tls.crt",
+        "clusterTlsKeyPath": "/etc/cafmq-tls/tls.key",
+        "clusterTlsTrustCertPath": "/etc/cafmq-tls/ca.crt",
+        "clusterTlsServerName": "cafmq-node",
+        "tlsServerMode": "ENFORCING",
+        "tlsServerCertPath": "/etc/cafmq-tls/tls.crt",
+        "tlsServerKeyPath": "/etc/cafmq-tls/tls.key"
+      },
       "broker": {
         "brokerRole": "SYNC_MASTER",
+        "aclEnable": true,
+        "initAuthenticationUser": "FROM_SECRET",
         "bindAddress": "0.0.0.0",
         "listenPort": 10911,
         "namesrvAddr": [
@@ -43,6 +64,22 @@ data:
       },
       "store": {"storePathRootDir": "/var/lib/cafmq/store"},
       "console": {"bindAddress": "0.0.0.0", "listenPort": 9880}
+    }
+  # For `kubectl exec POD -- cafmq ...`.
+  operator.json: |
+    {
+      "client": {
+        "namesrvAddr": [
+          "cafmq-name-server-0.cafmq-name-servers:9876",
+          "cafmq-name-server-1.cafmq-name-servers:9876",
+          "cafmq-name-server-2.cafmq-name-servers:9876"
+        ],
+        "useTLS": true,
+        "tlsCertPath": "/etc/cafmq-tls/tls.crt",
+        "tlsKeyPath": "/etc/cafmq-tls/tls.key",
+        "tlsTrustCertPath": "/etc/cafmq-tls/ca.crt",
+        "tlsServerName": "cafmq-node"
+      }
     }
 ---
 # Where clients find the cluster: NAMESRV_ADDR=cafmq:9876
@@ -122,6 +159,7 @@ spec:
             - exec cafmq node --config /etc/cafmq/name-server.json
               --set controller.controllerId=$((${POD_NAME##*-} + 1))
           env:
+            - {name: CAFMQ_CONFIG, value: /etc/cafmq/operator.json}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports:
             - {name: name-server, containerPort: 9876}
@@ -151,8 +189,11 @@ spec:
             limits: {memory: 1Gi}
           volumeMounts:
             - {name: configuration, mountPath: /etc/cafmq, readOnly: true}
+            - {name: tls, mountPath: /etc/cafmq-tls, readOnly: true}
             - {name: store, mountPath: /var/lib/cafmq}
       volumes:
+        - name: tls
+          secret: {secretName: cafmq-tls, defaultMode: 288} # 0440
         - name: configuration
           projected:
             sources:
@@ -202,13 +243,16 @@ spec:
         - name: cafmq
           image: cafmq
           imagePullPolicy: IfNotPresent
-          command: [sh, -c]
-          args:
-            - exec cafmq node --config /etc/cafmq/broker.json
+          command: [bash, -ec]
+          args: # the password goes through standard input, because process lists show arguments
+            - text=`cat /etc/cafmq/broker.json`; password=`cat /etc/cafmq-admin/password`;
+              exec cafmq node --config -
               --set broker.brokerName=broker-a
               --set broker.brokerId=$((${POD_NAME##*-} + 1))
               --set broker.brokerIP1=$POD_IP
+              <<<"${text/FROM_SECRET/"admin:$password"}"
           env:
+            - {name: CAFMQ_CONFIG, value: /etc/cafmq/operator.json}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports:
@@ -235,8 +279,14 @@ spec:
             limits: {memory: 4Gi}
           volumeMounts:
             - {name: configuration, mountPath: /etc/cafmq, readOnly: true}
+            - {name: tls, mountPath: /etc/cafmq-tls, readOnly: true}
+            - {name: admin, mountPath: /etc/cafmq-admin, readOnly: true}
             - {name: store, mountPath: /var/lib/cafmq}
       volumes:
+        - name: tls
+          secret: {secretName: cafmq-tls, defaultMode: 288} # 0440
+        - name: admin
+          secret: {secretName: cafmq-admin, defaultMode: 288} # 0440
         - name: configuration
           configMap: {name: cafmq}
   volumeClaimTemplates:
@@ -269,7 +319,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/instance: cafmq-broker-a}
 ---
-# CafMQ's own ports know no users: only pods of this namespace reach them.
+# Only pods of this namespace reach the ports. Add the namespaces of your applications and of your monitoring.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
