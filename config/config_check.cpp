@@ -184,12 +184,18 @@ private:
     if (!is_ipv4(c.broker_ip1) || c.broker_ip1 == "0.0.0.0")
       faults_.add("broker.brokerIP1", "is \"" + c.broker_ip1
                                         + "\", but must be an IPv4 address that clients can reach");
-    else if (is_loopback(c.broker_ip1) && !c.bind_address.empty() && !is_loopback(c.bind_address))
+    else if (c.advertised_host.empty() && is_loopback(c.broker_ip1) && !c.bind_address.empty()
+             && !is_loopback(c.bind_address))
       faults_.add("broker.brokerIP1",
                   "is " + c.broker_ip1 + ", but broker.bindAddress is " + c.bind_address
                     + ": clients on other machines would connect to themselves; set "
                       "broker.brokerIP1 to this machine's "
                       "address");
+    if (!c.advertised_host.empty() && !is_address(c.advertised_host + ":1"))
+      faults_.add(
+        "broker.advertisedHost",
+        "is \"" + c.advertised_host
+          + "\", but must be a host name, an IPv4 address, or an IPv6 address in brackets");
     if (c.namesrv_addr.empty() && !values_.has("namesrv"))
       faults_.add(
         "broker.namesrvAddr",

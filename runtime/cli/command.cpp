@@ -17,6 +17,7 @@
 #include "config/config_reader.hpp"
 #include "config/tls_settings.hpp"
 #include "runtime/cli/spoken_log.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/time_text.hpp"
 
 namespace cafmq::program {
@@ -127,7 +128,7 @@ std::string gaps_text(const std::vector<unreachable_broker>& brokers, const char
 }
 
 exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* consequence) {
-  std::fputs(gaps_text(brokers, consequence).c_str(), stderr);
+  std::fputs(printable_lines(gaps_text(brokers, consequence)).c_str(), stderr);
   return brokers.empty() ? exit_code::ok : exit_code::failed;
 }
 
@@ -145,7 +146,9 @@ std::string read_file(const std::string& path) {
 }
 
 void print(std::string_view text) {
-  if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() || std::fflush(stdout) != 0)
+  const auto shown = printable_lines(text);
+  if (std::fwrite(shown.data(), 1, shown.size(), stdout) != shown.size()
+      || std::fflush(stdout) != 0)
     throw command_failed(exit_code::failed,
                          std::string{"standard output cannot be written: "} + std::strerror(errno));
 }

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/format/printable.hpp"
 #include "runtime/format/time_text.hpp"
 
 namespace cafmq {
@@ -19,7 +20,7 @@ namespace {
 constexpr std::size_t waiting_max = 10'000;
 
 void write_to_standard_error(const log_line& line) {
-  std::fprintf(stderr, "%s\n", to_text(line).c_str());
+  std::fprintf(stderr, "%s\n", printable_line(to_text(line)).c_str());
 }
 
 /// Calls a function of the program.

@@ -18,6 +18,7 @@
 
 #include "actors/support/log_redirection.hpp"
 #include "messages/register_messages.hpp"
+#include "runtime/system/resource_limits.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -135,8 +136,7 @@ owned_actor_system make_actor_system(const actor_system_options& options) {
   auto& host = config->host;
   register_messages(*config);
   config->load<caf::io::middleman>();
-  const auto cores = std::max(1u, std::thread::hardware_concurrency());
-  const auto threads = options.scheduler_threads == 0 ? cores : options.scheduler_threads;
+  const auto threads = options.scheduler_threads == 0 ? usable_cores() : options.scheduler_threads;
   config->set("scheduler.policy", caf::atom("sharing"));
   config->set("scheduler.max-threads", static_cast<std::size_t>(threads));
   config->set("scheduler.max-throughput", static_cast<std::size_t>(messages_per_turn_max));
