@@ -25,7 +25,11 @@ void add_dialed_hosts(const std::vector<std::string>& addresses, const std::stri
       hosts.insert(dialed->host);
 }
 
-std::string host_of_broker(const broker_config& broker) { return broker.broker_ip1; }
+std::string host_of_broker(const broker_config& broker) {
+  const auto& host = broker.advertised_host;
+  if (host.empty()) return broker.broker_ip1;
+  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
 
 } // namespace
 
