@@ -29,7 +29,7 @@ namespace {
 using remote::frames_received;
 using remote::frames_to_send;
 
-constexpr gateway::client_place simulated_peer{.address = 0x7F000001, .port = 50'000};
+const gateway::client_place simulated_peer{.address = 0x7F000001, .port = 50'000};
 
 /// The server's end of a connection. Its session monitors it.
 caf::behavior server_connection(caf::event_based_actor* self, const caf::actor& line) {
