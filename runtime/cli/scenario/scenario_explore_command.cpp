@@ -34,6 +34,9 @@ struct explore_options {
   int workers = static_cast<int>(std::max(std::thread::hardware_concurrency(), 1U));
   std::string folder = ".";
   bool json = false;
+  scenario::family family = scenario::family::by_seed;
+  bool lists_coverage = false;
+  bool shrinks = true;
 };
 
 /// A promise that some stories break.
@@ -108,8 +111,8 @@ private:
       const auto seed = one.seeds.front();
       pool_.begin(
         -1 - static_cast<std::int64_t>(place),
-        [seed, promise = one.promise] {
-          return shrunk_story_file(scenario::invent(seed), seed, promise);
+        [seed, family = options_.family, promise = one.promise] {
+          return shrunk_story_file(scenario::invent(seed, family), seed, promise);
         },
         shrinking_limit);
       return true;
@@ -135,10 +138,10 @@ private:
     under_way_.emplace(ticket, run);
     pool_.begin(
       ticket,
-      [run] {
+      [run, family = options_.family] {
         std::string all;
         for (auto seed = run.first; seed < run.first + run.count; ++seed)
-          all += try_story(scenario::invent(seed), seed).str() + trial_end;
+          all += try_story(scenario::invent(seed, family), seed).str() + trial_end;
         return all;
       },
       story_limit);
@@ -178,6 +181,7 @@ private:
     progress_.update(++played_);
     virtual_time_ += trial.lasted;
     faults_ += trial.faults;
+    covered_ += trial.covered;
     if (!trial.broken.empty()) ++failing_seeds_;
     for (const auto& [promise, detail] : trial.broken) {
       const auto known = std::ranges::find(violations_, promise, &violation::promise);
@@ -185,7 +189,7 @@ private:
         known->seeds.push_back(seed);
         continue;
       }
-      unshrunk_.push_back(violations_.size());
+      if (options_.shrinks) unshrunk_.push_back(violations_.size());
       violations_.push_back({promise, detail, {seed}, {}});
     }
   }
@@ -205,12 +209,28 @@ private:
     return std::chrono::duration<double, std::ratio<3600>>(virtual_time_).count();
   }
 
+  std::int64_t covered_pairs() const {
+    return std::ranges::count_if(covered_.pairs(), [](const auto& one) { return one.runs > 0; });
+  }
+
+  void print_coverage() const {
+    if (covered_pairs() == 0) return;
+    const auto pairs = covered_.pairs();
+    print(grouped(covered_pairs()) + " of " + grouped(std::ssize(pairs))
+          + " pairs of feature and fault covered\n");
+    if (!options_.lists_coverage) return;
+    for (const auto& one : pairs)
+      print("  " + std::string{one.feature} + ", " + std::string{one.fault} + ": "
+            + grouped(one.runs) + "\n");
+  }
+
   void print_text() const {
     char time[32];
     std::snprintf(time, sizeof time, "%.1f", hours());
     print(grouped(played_) + " seeds from " + std::to_string(options_.from) + ", " + time
           + " virtual hours, " + grouped(faults_) + " faults, " + grouped(failing_seeds_)
           + (failing_seeds_ == 1 ? " seed breaks" : " seeds break") + " a promise\n");
+    print_coverage();
     for (const auto& one : violations_) {
       print("\n" + one.promise + ": broken by "
             + grouped(static_cast<std::int64_t>(one.seeds.size())) + ", first by seed "
@@ -222,6 +242,14 @@ private:
   }
 
   void print_json() const {
+    if (options_.lists_coverage)
+      for (const auto& one : covered_.pairs())
+        print(json_line{}
+                .text("feature", one.feature)
+                .text("fault", one.fault)
+                .number("seeds", one.runs)
+                .str()
+              + "\n");
     for (const auto& one : violations_)
       print(json_line{}
               .text("promise", one.promise)
@@ -237,6 +265,8 @@ private:
             .real("virtualHours", hours())
             .number("faults", faults_)
             .number("violations", failing_seeds_)
+            .number("pairsCovered", covered_pairs())
+            .number("pairs", std::ssize(covered_.pairs()))
             .str()
           + "\n");
   }
@@ -255,6 +285,7 @@ private:
   std::int64_t faults_ = 0;
   std::int64_t failing_seeds_ = 0;
   std::chrono::milliseconds virtual_time_{0};
+  scenario::coverage covered_;
   std::vector<violation> violations_;
   std::vector<std::size_t> unshrunk_; // places in `violations_`
 };
@@ -266,7 +297,8 @@ exit_code explore(explore_options options) {
     options.from = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(
                                                 std::chrono::system_clock::now().time_since_epoch())
                                                 .count())
-                   * 1'000;
+                     * 1'000
+                   + scenario::mixed_seeds_from;
   exploration all{options};
   all.run();
   return all.report();
@@ -285,6 +317,19 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
       CLI::AsNumberWithUnit(std::map<std::string, std::int64_t>{{"s", 1}, {"m", 60}, {"h", 3600}}))
     ->excludes(seeds);
   command->add_option("--from", options->from, "The first seed; otherwise each run takes new ones");
+  const std::map<std::string, scenario::family> families{{"short", scenario::family::short_running},
+                                                         {"long", scenario::family::long_running}};
+  command
+    ->add_option_function<std::string>(
+      "--family",
+      [options, families](const std::string& name) { options->family = families.at(name); },
+      "Only short scenarios, or only long-running ones with retention and operator steps; "
+      "otherwise the seed decides")
+    ->check(CLI::IsMember(families));
+  command->add_flag("--coverage", options->lists_coverage,
+                    "List how many seeds covered each pair of feature and fault");
+  command->add_flag("!--no-shrink", options->shrinks,
+                    "Report failing seeds without writing scenario files");
   command->add_option("--to", options->folder, "The folder for stories that fail")
     ->check(CLI::ExistingDirectory)
     ->capture_default_str();

@@ -6,6 +6,7 @@
 #include "messages/errors.hpp"
 #include "runtime/cli/child_pool.hpp"
 #include "runtime/testing/scenario/explore/explore.hpp"
+#include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
@@ -28,6 +29,11 @@ bool is_fault(const scenario::step& what) {
     case deed::tear_disk:
     case deed::damage_disk:
     case deed::wipe_disk:
+    case deed::restore:
+    case deed::delete_file:
+    case deed::empty_file:
+    case deed::truncate_file:
+    case deed::revert_file:
     case deed::move_clock: return true;
     case deed::slow_disk: return what.by.count() > 0;
     default: return false;
@@ -37,7 +43,8 @@ bool is_fault(const scenario::step& what) {
 } // namespace
 
 std::string story_trial::str() const {
-  auto text = std::to_string(lasted.count()) + ' ' + std::to_string(faults) + '\n';
+  auto text =
+    std::to_string(lasted.count()) + ' ' + std::to_string(faults) + ' ' + covered.str() + '\n';
   for (const auto& [promise, detail] : broken)
     text += promise + '\t' + detail + '\n';
   return text;
@@ -46,7 +53,9 @@ std::string story_trial::str() const {
 story_trial::story_trial(const std::string& text) {
   std::istringstream lines{text};
   std::int64_t milliseconds = 0;
-  lines >> milliseconds >> faults;
+  std::string pairs;
+  lines >> milliseconds >> faults >> pairs;
+  covered = scenario::coverage{pairs};
   lasted = std::chrono::milliseconds{milliseconds};
   std::string line;
   std::getline(lines, line);
@@ -77,7 +86,9 @@ story_trial try_story(const scenario::story& what, std::uint64_t seed) {
     result.broken.push_back({"the story can be played", sentence(played.error())});
     return result;
   }
-  result.lasted = std::chrono::duration_cast<std::chrono::milliseconds>(played->run.healed);
+  result.lasted = std::chrono::duration_cast<std::chrono::milliseconds>(
+    scenario::calendar{played->run}.between({}, played->run.healed));
+  result.covered = {what, played->run};
   for (const auto& verdict : played->verdicts)
     if (!verdict.is_kept) result.broken.push_back({verdict.promise, verdict.detail});
   return result;
@@ -91,7 +102,10 @@ story_trial try_story_apart(const scenario::story& what, std::uint64_t seed) {
 std::string shrunk_story_file(const scenario::story& failing, std::uint64_t seed,
                               const std::string& promise) {
   const auto fails = [&](const scenario::story& candidate) {
-    return scenario::check(candidate).empty() && try_story_apart(candidate, seed).breaks(promise);
+    // Another set of checks would apply to a scenario that is no longer long-running.
+    return scenario::check(candidate).empty()
+           && scenario::is_long_running(candidate) == scenario::is_long_running(failing)
+           && try_story_apart(candidate, seed).breaks(promise);
   };
   auto small = scenario::shrink(failing, fails);
   const auto trial = try_story_apart(small, seed);

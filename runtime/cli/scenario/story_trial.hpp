@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/testing/scenario/explore/coverage.hpp"
 #include "runtime/testing/scenario/story.hpp"
 
 namespace cafmq::program {
@@ -17,9 +18,10 @@ struct story_trial {
     std::string promise;
     std::string detail;
   };
-  std::chrono::milliseconds lasted{0}; ///< with the healing
+  std::chrono::milliseconds lasted{0}; ///< with the healing and the time that was skipped
   std::int64_t faults = 0;
   std::vector<broken_promise> broken{};
+  scenario::coverage covered{};
 
   /// For a parent process, and back.
   std::string str() const;

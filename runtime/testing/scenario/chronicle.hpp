@@ -2,11 +2,15 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "runtime/testing/scenario/story.hpp"
 
 namespace cafmq::scenario {
+
+/// The `text` of a `begun` event of a pop consumer.
+inline constexpr std::string_view popped_text = "popped";
 
 /// What can be seen of a run from outside, as it happens.
 enum class happening : std::uint8_t {
@@ -83,6 +87,26 @@ struct slave_copy {
   std::string who;
   std::string difference; ///< from what its master has, in a sentence; empty: none
 };
+/// A fact that clients cannot see, for the ledger of a long-running scenario.
+struct audit_entry {
+  enum class kind : std::uint8_t {
+    skipped,        ///< `length` passed, which the times of the history leave out
+    removed,        ///< retention has removed this record from a replica
+    destroyed,      ///< a step took the last copy of this record, or let a failover discard it
+    recalled,       ///< the broker confirmed the recall
+    recall_unknown, ///< the recall got no response
+    resent,         ///< a dead letter of the group `who`
+    committed,      ///< the offset of the group `who` when its master was stopped
+    dead_letter,    ///< of the group `who`, at the end
+    parked,         ///< a transaction, at the end
+  };
+  story_time at{0};
+  kind what;
+  std::string who{};     ///< also the group of a removed or destroyed retry or dead letter
+  std::string message{}; ///< empty: a record of the broker's own
+  message_place place{};
+  story_time length{0};
+};
 struct last_look {
   bool is_quiet = false; ///< all sends have ended, and all groups have caught up
   std::string problem{}; ///< what is not quiet, in a sentence
@@ -91,6 +115,7 @@ struct last_look {
   std::vector<group_position> positions{};
   std::vector<broker_topics> topics{};
   std::vector<slave_copy> copies{};
+  std::vector<audit_entry> audit{}; ///< by time
 };
 
 /// Everything that happened in a run.

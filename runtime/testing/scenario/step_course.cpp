@@ -71,11 +71,19 @@ std::string step_course::objection(const step& what, const std::string& name, co
       break;
     case deed::tear_disk:
     case deed::wipe_disk:
+    case deed::back_up:
+    case deed::restore:
+    case deed::delete_file:
+    case deed::empty_file:
+    case deed::truncate_file:
+    case deed::revert_file:
       if (now.is == state::running || now.is == state::frozen)
         return is("still runs", "kill it before, because a running process holds its files");
       break;
     default: break;
   }
+  if ((what.what == deed::restore || what.what == deed::revert_file) && !now.has_backup)
+    return name + " has no backup at " + to_text(what.at) + "; add a backUp step before";
   return {};
 }
 
@@ -85,6 +93,7 @@ void step_course::follow(const step& what, const std::string& path) {
     if (!what.point && now.is != state::unsure)
       if (auto sentence = objection(what, name, now); !sentence.empty())
         faults_.push_back({"", path, std::move(sentence), ""});
+    now.has_backup |= what.what == deed::back_up;
     auto next = now.is;
     switch (what.what) {
       case deed::start:
@@ -95,7 +104,7 @@ void step_course::follow(const step& what, const std::string& path) {
       case deed::freeze: next = state::frozen; break;
       default: continue; // processes stay as they are
     }
-    now = {what.point ? state::unsure : next, &what};
+    now = {what.point ? state::unsure : next, &what, now.has_backup};
   }
 }
 

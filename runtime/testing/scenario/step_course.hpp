@@ -28,6 +28,7 @@ private:
   struct life {
     state is = state::running;
     const step* since = nullptr; ///< the step that made it so; nullptr: so from the beginning
+    bool has_backup = false;
   };
 
   void follow(const step& what, const std::string& path);

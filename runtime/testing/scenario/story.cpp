@@ -18,6 +18,32 @@ bool uses_remoting(const client_role& client) {
   return setting(client.settings, "protocol") == "ROCKETMQ";
 }
 
+bool is_long_running(const story& of) {
+  const auto needs_ledger = [](const client_role& client) {
+    if (const auto* member = std::get_if<member_role>(&client.does))
+      return member->rejects_every > 0;
+    const auto& sender = std::get<sender_role>(client.does);
+    return sender.delay_level > 0 || sender.is_undecided || sender.reuses_id;
+  };
+  return std::ranges::any_of(of.steps, [](const step& one) { return one.what >= deed::skip; })
+         || std::ranges::any_of(of.clients, needs_ledger);
+}
+
+bool has_step(const story& of, std::initializer_list<deed> kinds) {
+  return std::ranges::any_of(
+    of.steps, [&](const step& one) { return std::ranges::find(kinds, one.what) != kinds.end(); });
+}
+
+std::vector<std::string> values_of(const story& of, std::string_view key) {
+  std::vector<std::string> values;
+  values.reserve(of.brokers.size());
+  for (const auto& broker : of.brokers)
+    values.emplace_back(setting(settings_of(of, broker), key));
+  for (const auto& one : of.steps)
+    if (const auto value = setting(one.settings, key); !value.empty()) values.emplace_back(value);
+  return values;
+}
+
 bool is_there_at_first(const story& of, const std::string& process) {
   for (const auto& one : of.steps)
     if (std::ranges::find(one.who, process) != one.who.end()) {

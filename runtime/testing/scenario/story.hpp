@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -54,6 +55,9 @@ struct sender_role {
   bool numbered = false; ///< each message says its number as a property, for filters
   /// Each message is a question, whose answer must come within this time; 0: it is none.
   std::chrono::milliseconds asks{0};
+  std::int32_t delay_level = 0; ///< 0: none
+  bool is_undecided = false;    ///< its transactions never get an outcome, so brokers park them
+  bool reuses_id = false;       ///< all its messages have the same message id
 
   bool operator==(const sender_role&) const = default;
 };
@@ -70,6 +74,7 @@ struct member_role {
   std::string filter{};         ///< a condition on `number`; empty: all messages
   /// Members share messages, not queues, and each has a message for so long; 0: they own queues.
   story_time pops{0};
+  std::int32_t rejects_every = 0; ///< every n-th message always fails; 0: none
 
   bool operator==(const member_role&) const = default;
 };
@@ -108,7 +113,31 @@ enum class deed : std::uint8_t {
   create_topic, ///< `topic` with `queues` queues on all running brokers
   change_topic, ///< `topic` gets `queues` queues
   delete_topic,
+  // From here on: virtual time only. Each makes a scenario long-running.
+  skip,             ///< all clocks advance by `by` at once
+  configure,        ///< brokers get `settings` at their next start
+  join_controllers, ///< brokers use the controllers from their next start on, and not before
+  switch_mode,      ///< a group's consumers pop for `by` from their next start on; 0: they push
+  resend,           ///< the dead letters of a group
+  recall,           ///< the timed messages with odd numbers of a producer
+  force_master,     ///< the fullest running replica, if this broker name has no master
+  back_up,          ///< the disk of a stopped broker or controller
+  restore,          ///< its last backup
+  delete_file,      ///< `file` of a stopped broker
+  empty_file,
+  truncate_file, ///< to a length that the seed chooses
+  revert_file,   ///< to its version in the last backup
 };
+
+constexpr bool needs_controllers(deed what) {
+  return what == deed::promote || what == deed::join_controllers;
+}
+
+/// Whether the step can set the offsets or pops in a store back.
+constexpr bool loses_metadata(deed what) {
+  return what == deed::wipe_disk || what == deed::power_cut || what == deed::tear_disk
+         || what == deed::force_master || what >= deed::restore;
+}
 
 /// A moment in a broker's work on its log. Only virtual time can stop there.
 enum class log_moment : std::uint8_t {
@@ -139,11 +168,15 @@ struct step {
   std::string topic{};
   std::int32_t queues = 0;
   int line = 0; ///< in the file; 0: in none
+  std::vector<std::string> settings{};
+  /// A file or folder of a store. With `*` at its end: one file with this prefix, chosen by seed.
+  std::string file{};
 
   /// Wherever they stand in a file.
   bool operator==(const step& x) const {
-    return std::tie(at, point, what, who, one_way, by, amount, topic, queues)
-           == std::tie(x.at, x.point, x.what, x.who, x.one_way, x.by, x.amount, x.topic, x.queues);
+    return std::tie(at, point, what, who, one_way, by, amount, topic, queues, settings, file)
+           == std::tie(x.at, x.point, x.what, x.who, x.one_way, x.by, x.amount, x.topic, x.queues,
+                       x.settings, x.file);
   }
 };
 
@@ -189,6 +222,16 @@ struct story {
 
 /// Whether the client speaks RocketMQ's remoting protocol: `protocol=ROCKETMQ`.
 bool uses_remoting(const client_role& client);
+
+/// Whether the scenario skips time or has an operator step that the checkers of short scenarios do
+/// not know. Its messages are then checked by the ledger.
+bool is_long_running(const story& of);
+
+/// Whether the scenario has a step of one of these kinds.
+bool has_step(const story& of, std::initializer_list<deed> kinds);
+
+/// Every value that a broker setting has at some time; an empty one stands for the default.
+std::vector<std::string> values_of(const story& of, std::string_view key);
 
 /// Whether the process runs from the beginning.
 bool is_there_at_first(const story& of, const std::string& process);

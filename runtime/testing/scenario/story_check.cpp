@@ -195,6 +195,16 @@ private:
       fault(path + "filter", sentence(read.error()));
   }
 
+  void check_deferral(const std::string& path, const sender_role& sender) {
+    if (sender.is_undecided && !sender.transactions)
+      fault(path + "undecided", R"(is for transactions; add "transactions": true)");
+    if (sender.delay_level > 0
+        && (sender.batch > 1 || sender.in_order || sender.transactions || sender.delay.count() > 0
+            || sender.asks.count() > 0))
+      fault(path + "delayLevel",
+            "cannot be combined with batch, inOrder, transactions, delay or asks");
+  }
+
   void check_client(const client_role& client) {
     const auto path = "clients." + client.name + ".";
     const auto* member = std::get_if<member_role>(&client.does);
@@ -223,6 +233,7 @@ private:
       fault("clients." + client.name,
             "has the name of a group, so an expectation could mean both; give it another name");
     }
+    if (!member) check_deferral(path, std::get<sender_role>(client.does));
     const auto native_only = member ? member->pops : std::get<sender_role>(client.does).asks;
     if (uses_remoting(client) && native_only.count() > 0)
       fault(path + (member ? "pops" : "asks"),
@@ -240,10 +251,11 @@ private:
     if (what.point && !std::ranges::binary_search(brokers_, what.point->broker))
       miss(path + "at", "broker", what.point->broker, brokers_);
     const bool of_processes = form.of != step_object::brokers && form.of != step_object::disks;
-    const auto& known = form.of == step_object::groups    ? groups_
-                        : of_processes                    ? processes_
-                        : form.of == step_object::brokers ? brokers_
-                                                          : disks_;
+    const auto& known = form.of == step_object::groups      ? groups_
+                        : form.of == step_object::producers ? senders_
+                        : of_processes                      ? processes_
+                        : form.of == step_object::brokers   ? brokers_
+                                                            : disks_;
     name_list missing;
     for (const auto& name : what.who)
       if (!std::ranges::binary_search(known, name)) missing.push_back(name);
@@ -251,6 +263,8 @@ private:
       const auto name = names_in(range).front();
       if (form.of == step_object::groups)
         miss(key, "group", name, known);
+      else if (form.of == step_object::producers)
+        miss(key, "producer", name, known);
       else if (of_processes)
         miss_process(key, name);
       else
@@ -265,12 +279,30 @@ private:
         fault(key, sentence(named.error()));
       else if (!std::ranges::binary_search(topics_, what.topic))
         miss(key, "topic", what.topic, topics_);
-    } else if (what.who.empty()) {
+    } else if (what.who.empty() && form.of != step_object::time) {
       fault(key, "names nobody");
-    } else if (what.what == deed::promote && of_.controllers == 0) {
+    } else if (needs_controllers(what.what) && of_.controllers == 0) {
       fault(key, "needs controllers, which decide who is the master; add \"controllers\": 3");
     }
+    check_operator_step(path, what);
     has_wrong_steps_ |= faults_.size() > faults_before;
+  }
+
+  void check_operator_step(const std::string& path, const step& what) {
+    const auto& form = form_of(what.what);
+    if (what.what >= deed::skip && what.point)
+      fault(path + "at", "must be a time for the step " + std::string{form.key});
+    if (what.what == deed::configure)
+      check_settings(path + "settings", what.settings, {"broker", "store"});
+    if (form.amount == "file" && what.file.empty())
+      fault(path + "file", R"(is empty; name a file, a folder, or a prefix such as "config/*")");
+    if (what.what != deed::switch_mode || what.by.count() == 0) return;
+    for (const auto& client : of_.clients)
+      if (const auto* member = std::get_if<member_role>(&client.does);
+          member && std::ranges::find(what.who, member->group) != what.who.end()
+          && (member->broadcasting || uses_remoting(client)))
+        fault(path + "pops",
+              client.name + " cannot pop: it needs the native protocol and no broadcasting");
   }
 
   void miss_process(const std::string& key, const std::string& name) {

@@ -199,7 +199,8 @@ private:
   void read(const json_tree& from, const std::string& path, const story_key& key, story_time* to) {
     const auto* text = std::get_if<std::string>(&from.value.value);
     const auto time = text ? parse_duration(*text) : std::nullopt;
-    if (!time) return refuse(from, path, R"(a whole number of us, ms, s, m or h, such as "500ms")");
+    if (!time)
+      return refuse(from, path, R"(a whole number of us, ms, s, m, h or d, such as "500ms")");
     if (time->count() < key.min)
       fault(from.line, path,
             "is " + *text + ", but must be at least " + to_text(story_time{key.min}));
@@ -336,6 +337,8 @@ private:
                                && std::get<std::string>(deeds[0]->value.value) == everything;
     if (form.of == step_object::topic)
       read(*deeds[0], key, {}, &to.topic);
+    else if (form.of == step_object::time)
+      read(*deeds[0], key, {form.key, &to.by, story_key::need::required, 1'000}, &to.by);
     else if (form.of != step_object::links || !is_everything)
       read_names(*deeds[0], key, to.who);
     if (deeds[0]->value.what == shape::strings && to.who.empty())

@@ -28,7 +28,7 @@ std::string to_text(const step& what);
 
 /// `1500ms`: a whole number of the largest unit.
 std::string to_text(story_time time);
-/// nullopt: it is not a whole number of us, ms, s, m or h, or it is longer than 100,000 h.
+/// nullopt: it is not a whole number of us, ms, s, m, h or d, or it is longer than 100,000 h.
 std::optional<story_time> parse_duration(std::string_view text);
 
 } // namespace cafmq::scenario

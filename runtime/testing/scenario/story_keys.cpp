@@ -22,9 +22,10 @@ struct duration_unit {
   std::string_view name;
   std::int64_t microseconds;
 };
-constexpr duration_unit duration_units[] = {
-  {"h", 3'600'000'000}, {"m", 60'000'000}, {"s", 1'000'000}, {"ms", 1'000}, {"us", 1}};
-constexpr std::int64_t duration_max = 100'000 * duration_units[0].microseconds;
+constexpr duration_unit duration_units[] = {{"d", 86'400'000'000}, {"h", 3'600'000'000},
+                                            {"m", 60'000'000},     {"s", 1'000'000},
+                                            {"ms", 1'000},         {"us", 1}};
+constexpr std::int64_t duration_max = 100'000 * duration_units[1].microseconds;
 
 } // namespace
 
@@ -61,6 +62,9 @@ std::vector<story_key> keys_of(sender_role& of) {
           {"transactions", &of.transactions},
           {"numbered", &of.numbered},
           {"asks", &of.asks},
+          {"delayLevel", &of.delay_level, optional, 0, 100},
+          {"undecided", &of.is_undecided},
+          {"reusesId", &of.reuses_id},
           {"inOrder", &of.in_order}};
 }
 
@@ -72,6 +76,7 @@ std::vector<story_key> keys_of(member_role& of) {
           {"inOrder", &of.in_order},
           {"broadcasting", &of.broadcasting},
           {"failsEvery", &of.fails_every, optional, 0, int32_max},
+          {"rejectsEvery", &of.rejects_every, optional, 0, int32_max},
           {"filter", &of.filter},
           {"pops", &of.pops}};
 }
@@ -124,6 +129,22 @@ const std::vector<step_form>& step_forms() {
     {deed::create_topic, "createTopic", object::topic, "queues", "{who} is created with {amount}"},
     {deed::change_topic, "changeTopic", object::topic, "queues", "{who} gets {amount}"},
     {deed::delete_topic, "deleteTopic", object::topic, "", "{who} is deleted"},
+    {deed::skip, "skip", object::time, "", "{who} pass"},
+    {deed::configure, "configure", object::brokers, "settings",
+     "{who} is configured with {amount}"},
+    {deed::join_controllers, "joinControllers", object::brokers, "",
+     "{who} is configured to use the controllers"},
+    {deed::switch_mode, "switch", object::groups, "pops", "{who} is switched to {amount}"},
+    {deed::resend, "resend", object::groups, "", "the dead letters of {who} are resent"},
+    {deed::recall, "recall", object::producers, "", "timed messages of {who} are recalled"},
+    {deed::force_master, "forceMaster", object::brokers, "", "a master is forced for {who}"},
+    {deed::back_up, "backUp", object::disks, "", "the disk of {who} is backed up"},
+    {deed::restore, "restore", object::disks, "", "the disk of {who} is restored"},
+    {deed::delete_file, "deleteFile", object::brokers, "file", "{amount} of {who} is deleted"},
+    {deed::empty_file, "emptyFile", object::brokers, "file", "{amount} of {who} is emptied"},
+    {deed::truncate_file, "truncateFile", object::brokers, "file",
+     "{amount} of {who} is truncated"},
+    {deed::revert_file, "revertFile", object::brokers, "file", "{amount} of {who} is reverted"},
   };
   return forms;
 }
@@ -140,6 +161,12 @@ std::vector<story_key> keys_of(step& of) {
   if (form.of == step_object::links) keys.push_back({"oneWay", &of.one_way});
   if (form.amount == "by")
     keys.push_back({"by", &of.by, required, of.what == deed::move_clock ? -duration_max : 0});
+  else if (form.amount == "pops")
+    keys.push_back({"pops", &of.by, required});
+  else if (form.amount == "settings")
+    keys.push_back({"settings", setting_list{&of.settings}, required});
+  else if (form.amount == "file")
+    keys.push_back({"file", &of.file, required});
   else if (form.amount == "queues")
     keys.push_back({"queues", &of.queues, required, 1, topic_queues_max});
   else if (form.amount == "percent")

@@ -60,6 +60,8 @@ enum class step_object : std::uint8_t {
   links,
   groups,
   topic,
+  producers,
+  time, ///< the key's value is a duration
 };
 
 /// How a deed looks in a file, and in words.

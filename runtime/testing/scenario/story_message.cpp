@@ -4,6 +4,7 @@
 #include <charconv>
 #include <system_error>
 
+#include "messages/codec/message_id.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
 
@@ -22,6 +23,8 @@ message message_for(const std::string& sender, const sender_role& role, std::int
     const auto [name, value] = delay_property(role.delay);
     one.set(name, value);
   }
+  if (role.delay_level > 0) one.set(property::delay, std::to_string(role.delay_level));
+  if (role.reuses_id) one.set(property::unique_key, std::string(unique_key_length, 'A'));
   if (role.numbered) one.set("number", std::to_string(number));
   return one;
 }

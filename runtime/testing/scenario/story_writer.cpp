@@ -133,6 +133,8 @@ std::string line_of(step one) {
   if (one.point && one.at.count() != 0) line.add("from", json_text(to_text(one.at)));
   if (form.of == step_object::topic)
     line.add(form.key, json_text(one.topic));
+  else if (form.of == step_object::time)
+    line.add(form.key, json_text(to_text(one.by)));
   else if (one.who.empty())
     line.add(form.key, json_text(everything));
   else if (const auto who = as_ranges(one.who); who.size() == 1)
@@ -168,6 +170,9 @@ std::string amount_words(const step& what, std::string_view unit) {
     auto time = to_text(story_time{what.by});
     return time.insert(time.find_first_not_of("-0123456789"), " ");
   }
+  if (unit == "pops") return what.by.count() > 0 ? "pop consumption" : "push consumption";
+  if (unit == "settings") return and_joined(what.settings);
+  if (unit == "file") return what.file;
   const auto count = unit == "queues" ? what.queues : what.amount;
   if (count == 0 && unit == "bytes") return std::string{unit};
   if (unit == "percent") return std::to_string(count) + " %";
@@ -212,6 +217,8 @@ std::string to_text(const step& what) {
   std::string who = and_joined(what.who);
   if (form.of == step_object::topic)
     who = "topic " + what.topic;
+  else if (form.of == step_object::time)
+    who = amount_words(what, "by");
   else if (form.of == step_object::links && what.who.size() != 2)
     who = "every link";
   else if (form.of == step_object::links)

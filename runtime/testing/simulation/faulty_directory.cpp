@@ -28,6 +28,7 @@ public:
   /// How many syncs have failed so far.
   int failures() const { return failures_; }
   wall_time_ms modified_at() const { return modified_at_; }
+  void set_modified_at(wall_time_ms time) { modified_at_ = time; }
 
   caf::expected<void> write(std::int64_t at, std::span<const std::uint8_t> bytes) {
     disk_.tell(moment::before_write, path_);
@@ -158,6 +159,22 @@ void faulty_directory::cut(const std::string& path, std::int64_t at) {
   files_.at(path)->settle();
 }
 
+std::map<std::string, faulty_directory::file_copy> faulty_directory::copy_files() const {
+  std::map<std::string, file_copy> copies;
+  for (const auto& [path, file] : files_)
+    copies[path] = {file->bytes(), file->modified_at()};
+  return copies;
+}
+
+void faulty_directory::put(const std::string& path, const file_copy& content) {
+  auto made = std::make_shared<disk_file>(*this, path, 0);
+  made->bytes() = content.bytes;
+  made->set_modified_at(content.modified_at);
+  made->settle();
+  files_[path] = std::move(made);
+  unnamed_.erase(path);
+}
+
 void faulty_directory::flip_bit(const std::string& path, std::int64_t at, int bit) {
   files_.at(path)->bytes()[static_cast<std::size_t>(at)] ^= static_cast<std::uint8_t>(1 << bit);
   files_.at(path)->settle();
@@ -193,6 +210,7 @@ caf::expected<void> faulty_directory::remove(const std::string& path) {
   if (now.is_deaf) return caf::unit;
   if (!now.removals_fail_below.empty() && path.starts_with(now.removals_fail_below))
     return make_error(errc::io_error, "removing " + path + " failed: Input/output error");
+  if (now.on_remove) now.on_remove(path);
   std::erase_if(files_, [&](const auto& entry) {
     return entry.first == path || entry.first.starts_with(path + "/");
   });

@@ -35,6 +35,7 @@ public:
     std::function<void()> on_read; ///< the same whenever somebody looks into a file
     /// Called at each moment, for a process that dies there.
     std::function<void(moment, const std::string& path)> on_work;
+    std::function<void(const std::string& path)> on_remove; ///< before a file or folder is removed
     bool is_deaf = false; ///< the process has died: what it still writes or syncs has no effect
   };
 
@@ -50,6 +51,16 @@ public:
   /// Everything from `at` of the file on is cut, as if it had never been written.
   void cut(const std::string& path, std::int64_t at);
   void flip_bit(const std::string& path, std::int64_t at, int bit);
+  /// A file as a backup holds it.
+  struct file_copy {
+    std::vector<std::uint8_t> bytes;
+    wall_time_ms modified_at = 0;
+  };
+  std::map<std::string, file_copy> copy_files() const;
+  /// Replaces or adds a file, whatever the faults are.
+  void put(const std::string& path, const file_copy& content);
+  /// Deletes a file, whatever the faults are, and without calling `on_remove`.
+  void erase(const std::string& path) { files_.erase(path); }
   std::int64_t syncs() const { return syncs_; }
 
   std::string description() const override { return "a faulty disk"; }

@@ -23,6 +23,7 @@ struct broker_machine {
   std::shared_ptr<memory_files> metadata;
   std::int64_t disks = 0; ///< that it has had
   broker_assembly parts{};
+  bool uses_controllers = true;
 };
 
 struct controller_machine {
@@ -120,6 +121,10 @@ void simulated_cluster::add_controller(const std::string& name, const controller
 
 void simulated_cluster::configure_broker(const std::string& name, broker_config config) {
   std::get<broker_machine>(at(name).role).config = named(std::move(config), name);
+}
+
+void simulated_cluster::use_controllers(const std::string& broker, bool uses) {
+  std::get<broker_machine>(at(broker).role).uses_controllers = uses;
 }
 
 void simulated_cluster::add_client(const std::string& name, const client_config& config) {
@@ -241,7 +246,7 @@ caf::error simulated_cluster::start_broker(machine& one) {
   auto& role = std::get<broker_machine>(one.role);
   auto config = role.config;
   config.namesrv_addr = name_servers();
-  config.controller_addr = controllers();
+  if (role.uses_controllers) config.controller_addr = controllers();
   role.disk->now.is_deaf = role.metadata->is_deaf = false;
   auto made = inside(one.name, [&] {
     return broker_assembly::make(

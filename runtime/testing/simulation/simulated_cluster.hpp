@@ -45,6 +45,8 @@ public:
   void add_client(const std::string& name, const client_config& config = {});
   /// For its next start. What is filled in is as above.
   void configure_broker(const std::string& name, broker_config config);
+  /// For its next start: whether it uses the controllers, as it does by default.
+  void use_controllers(const std::string& broker, bool uses);
   bool has(const std::string& name) const { return machines_.contains(name); }
 
   /// Starts a process, a broker again from what its disk holds. Error: why its store does not open.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/testing/scenario/explore/dice.hpp"
+#include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
 #include "runtime/testing/scenario/play.hpp"
@@ -282,6 +283,13 @@ story invent(std::uint64_t seed) {
   // occur.
   if (seed % 5 == 0 || seed % 5 == 4) use_remoting(result, dice{seed * 31});
   return result;
+}
+
+story invent(std::uint64_t seed, family of) {
+  // 7 is coprime to the periods of the short family's features.
+  const bool is_long =
+    of == family::by_seed ? seed >= mixed_seeds_from && seed % 7 < 3 : of == family::long_running;
+  return is_long ? invent_long(seed) : invent(seed);
 }
 
 } // namespace cafmq::scenario

@@ -10,6 +10,15 @@ namespace cafmq::scenario {
 /// A random cluster with random clients and faults; one seed, one story.
 story invent(std::uint64_t seed);
 
+/// Which generator a seed uses.
+enum class family : std::uint8_t {
+  by_seed,       ///< short below `mixed_seeds_from`; from there on three of seven are long-running
+  short_running, ///< `invent`: seconds, with faults at exact moments
+  long_running,  ///< `invent_long`: weeks, with retention and operator steps
+};
+inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
+story invent(std::uint64_t seed, family of);
+
 /// Makes a story that fails smaller for as long as `fails` says that it still does: fewer steps,
 /// clients, brokers, topics and messages, and less time. Calls it `tries_max` times at most.
 story shrink(story failing, const std::function<bool(const story&)>& fails, int tries_max = 500);

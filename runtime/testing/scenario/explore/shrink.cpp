@@ -6,6 +6,7 @@
 
 #include "runtime/testing/scenario/explore/explore.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
+#include "runtime/testing/scenario/story_keys.hpp"
 
 namespace cafmq::scenario {
 
@@ -31,13 +32,16 @@ void forget_processes(story& of, const name_set& gone) {
   });
 }
 
-/// Expectations forget groups and senders that are gone.
+/// Steps and expectations forget groups and senders that are gone.
 void forget_expectations(story& of) {
   name_set there;
   for (const auto& client : of.clients) {
     there.insert(client.name);
     if (const auto* member = std::get_if<member_role>(&client.does)) there.insert(member->group);
   }
+  std::erase_if(of.steps, [&](const step& one) {
+    return form_of(one.what).of == step_object::groups && !there.contains(one.who.front());
+  });
   std::erase_if(of.groups, [&](const auto& one) { return !there.contains(one.group); });
   std::erase_if(of.senders, [&](const auto& one) { return !there.contains(one.client); });
 }
@@ -101,7 +105,7 @@ story without_name_servers(story of, std::size_t begin, std::size_t end) {
 story without_controllers(story of) {
   const auto controllers = controllers_of(of);
   of.controllers = 0;
-  std::erase_if(of.steps, [](const step& one) { return one.what == deed::promote; });
+  std::erase_if(of.steps, [](const step& one) { return needs_controllers(one.what); });
   forget_processes(of, {controllers.begin(), controllers.end()});
   return of;
 }
@@ -180,8 +184,12 @@ constexpr change plainer_clients[] = {
     change_role<sender_role>(of, i, [](auto& role) { role.in_order = false; });
   },
   [](story& of, std::size_t i) {
+    change_role<sender_role>(of, i, [](auto& role) { role.reuses_id = false; });
+  },
+  [](story& of, std::size_t i) {
     change_role<member_role>(of, i, [](auto& role) { role.fails_every = 0; });
   },
+  [](story& of, std::size_t i) { change_group(of, i, [](auto& role) { role.rejects_every = 0; }); },
   [](story& of, std::size_t i) {
     change_role<member_role>(of, i, [](auto& role) { role.takes = story_time{0}; });
   },

@@ -4,9 +4,9 @@
 #include <iterator>
 
 #include "runtime/testing/scenario/judge/expectations.hpp"
+#include "runtime/testing/scenario/judge/ledger.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
-
 namespace cafmq::scenario {
 
 namespace {
@@ -21,23 +21,26 @@ verdict everything_is_quiet(const chronicle& run) {
   return result;
 }
 
-} // namespace
+/// Retention, restores and resends make messages vanish and repeat, so the ledger replaces the
+/// checks that expect each message at its place.
+std::vector<verdict> long_running_verdicts(const evidence& seen) {
+  auto verdicts = judge_ledger(seen.of, seen.run);
+  verdicts.insert(verdicts.begin(), everything_is_quiet(seen.run));
+  verdicts.push_back(commits_are_not_ahead_of_the_log(seen));
+  if (broker_names(seen.of).size() < seen.of.brokers.size())
+    verdicts.push_back(slaves_have_what_their_masters_have(seen));
+  return verdicts;
+}
 
-std::vector<verdict> judge(const story& of, const chronicle& run) {
-  const evidence seen{of, run};
+std::vector<verdict> general_verdicts(const evidence& seen) {
+  const auto& of = seen.of;
   std::vector<verdict> verdicts{
-    everything_is_quiet(run),
-    nothing_acknowledged_is_lost(seen),
-    all_that_is_stored_is_consumed(seen),
-    only_what_was_accepted_is_stored(seen),
-    each_message_is_stored_once(seen),
-    nothing_is_repeated_without_a_fault(seen),
-    offsets_have_no_gaps(seen),
-    each_offset_is_one_message(seen),
-    senders_order_is_kept(seen),
-    queues_are_consumed_in_order(seen),
-    no_queue_has_two_owners(seen),
-    commits_are_not_ahead_of_the_log(seen),
+    everything_is_quiet(seen.run),        nothing_acknowledged_is_lost(seen),
+    all_that_is_stored_is_consumed(seen), only_what_was_accepted_is_stored(seen),
+    each_message_is_stored_once(seen),    nothing_is_repeated_without_a_fault(seen),
+    offsets_have_no_gaps(seen),           each_offset_is_one_message(seen),
+    senders_order_is_kept(seen),          queues_are_consumed_in_order(seen),
+    no_queue_has_two_owners(seen),        commits_are_not_ahead_of_the_log(seen),
     all_nodes_know_the_same_topics(seen),
   };
   const auto add = [&](std::vector<verdict> more) {
@@ -59,6 +62,17 @@ std::vector<verdict> judge(const story& of, const chronicle& run) {
     add({questions_are_answered(seen)});
   if (std::ranges::any_of(of.steps, [](const step& one) { return one.what == deed::replay; }))
     add({replays_bring_everything_again(seen)});
+  return verdicts;
+}
+
+} // namespace
+
+std::vector<verdict> judge(const story& of, const chronicle& run) {
+  const evidence seen{of, run};
+  auto verdicts = is_long_running(of) ? long_running_verdicts(seen) : general_verdicts(seen);
+  const auto add = [&](std::vector<verdict> more) {
+    std::move(more.begin(), more.end(), std::back_inserter(verdicts));
+  };
   for (const auto& group : of.groups)
     add(judge_group(seen, group));
   for (const auto& sender : of.senders)

@@ -5,6 +5,7 @@
 #include "messages/errors.hpp"
 #include "runtime/testing/scenario/real/performance.hpp"
 #include "runtime/testing/scenario/real/work_folder.hpp"
+#include "runtime/testing/scenario/story_keys.hpp"
 
 namespace cafmq::scenario {
 
@@ -26,7 +27,7 @@ std::string needs_virtual_time(const step& what) {
     case deed::free_disk: return "freeDisk" + end;
     case deed::slow_disk: return "slowDisk" + end;
     case deed::move_clock: return "moveClock" + end;
-    default: return {};
+    default: return what.what >= deed::skip ? std::string{form_of(what.what).key} + end : "";
   }
 }
 
@@ -36,6 +37,9 @@ caf::error check(const story& of) {
   for (const auto& one : of.steps)
     if (const auto why = needs_virtual_time(one); !why.empty())
       return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + why);
+  if (is_long_running(of))
+    return no_such_deed("delayLevel, undecided, reusesId and rejectsEvery only work on virtual "
+                        "time; leave out --real");
   return {};
 }
 

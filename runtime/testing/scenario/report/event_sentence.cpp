@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 
+#include "runtime/testing/scenario/story_file.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
@@ -89,6 +91,7 @@ std::string mark_text(const step& what) {
     case deed::create_topic: return what.topic + " created";
     case deed::change_topic: return what.topic + " changed";
     case deed::delete_topic: return what.topic + " deleted";
+    default: return to_text(what);
   }
   return who;
 }

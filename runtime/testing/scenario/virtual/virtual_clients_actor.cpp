@@ -77,13 +77,14 @@ void report_stored(sender_state& state, const std::string& message, const sent_m
              text};
   if (const auto where = parse_offset_message_id(result.offset_msg_id))
     told.position = where->position.value;
+  if (state.role.delay.count() > 0) state.progress->timers.emplace(number_of(message), result);
   state.tell(std::move(told));
 }
 
 /// The message is stored, and the local transaction has ended as the message's number says.
 void end_transaction_of(sender_pointer self, const std::string& message, const sent_message& half) {
   const auto number = number_of(message);
-  if (is_forgotten(number)) return ended(self, 1);
+  if (is_forgotten(number) || self->state.role.is_undecided) return ended(self, 1);
   const auto state =
     half.status == send_status::send_ok ? end_of(number) : transaction_state::rollback;
   self->request(self->state.producer, caf::infinite, end_transaction{half, state})
@@ -165,6 +166,7 @@ caf::behavior sender_actor(sender_pointer self, sender_state start) {
   self->send(self, next_send{});
   return {[=](next_send) { send_next(self); },
           [=](const check_transaction& question) {
+            if (self->state.role.is_undecided) return transaction_checked{};
             return transaction_checked{end_of(number_of(message_of(question.message().body())))};
           }};
 }
@@ -191,8 +193,13 @@ struct listener_state {
 
 using listener_pointer = listener_inbox::stateful_pointer<listener_state>;
 
+bool is_rejected(const member_role& role, std::string_view message) {
+  return role.rejects_every > 0 && number_of(message) % role.rejects_every == 0;
+}
+
 /// Whether this try of a message is to fail: the first one of every n-th message.
 bool fails(const member_role& role, std::string_view message, std::int32_t failures) {
+  if (is_rejected(role, message)) return true;
   if (role.fails_every == 0 || failures > 0) return false;
   return number_of(message) % role.fails_every == role.fails_every - 1;
 }
@@ -278,12 +285,13 @@ using popping_pointer = caf::stateful_actor<popping_state>*;
 void report_all(popping_state& state, happening what) {
   const auto& content = state.at_work.content;
   for_each_record(content.records.span(), [&](const record_view& record) {
-    state.tell({{},
-                what,
-                state.client,
-                message_of(record.body),
-                place_of({content.queue.topic, state.at_work.broker, content.queue.id},
-                         record.offset.value)});
+    state.tell(
+      {{},
+       what,
+       state.client,
+       message_of(record.body),
+       place_of({content.queue.topic, state.at_work.broker, content.queue.id}, record.offset.value),
+       std::string{popped_text}});
   });
 }
 
@@ -315,19 +323,23 @@ void pop_next(popping_pointer self) {
       [=](const caf::error&) { self->delayed_send(self, rest, next_send{}); });
 }
 
-/// What fails comes again in a second.
+/// What fails comes again in a second. A rejected message is given up at its second delivery.
 void finish_popped(popping_pointer self) {
   auto& state = self->state;
   const auto& content = state.at_work.content;
   settle_received done{state.at_work.broker, {}};
   settle_received failed{state.at_work.broker,
                          {{}, {}, pop_outcome::again, std::chrono::seconds{1}}};
+  settle_received hopeless{state.at_work.broker, {{}, {}, pop_outcome::hopeless, {}}};
   std::size_t at = 0;
   for_each_record(content.records.span(), [&](const record_view& record) {
     const auto delivery = content.deliveries.at(at++);
     const auto name = message_of(record.body);
     const auto has_failed = fails(state.role, name, delivery - 1);
-    (has_failed ? failed : done)
+    const bool gives_up = delivery > 1 && is_rejected(state.role, name);
+    (gives_up     ? hopeless
+     : has_failed ? failed
+                  : done)
       .what.receipts.push_back(
         {content.queue, content.history, content.since, record.offset, delivery});
     state.tell({{},
@@ -340,7 +352,7 @@ void finish_popped(popping_pointer self) {
   const auto settled = [self] {
     if (--self->state.unsettled == 0 && self->state.goodbye) end_popping(self);
   };
-  for (auto* letter : {&done, &failed})
+  for (auto* letter : {&done, &failed, &hopeless})
     if (!letter->what.receipts.empty()) {
       ++state.unsettled;
       self->request(state.consumer, caf::infinite, std::move(*letter))

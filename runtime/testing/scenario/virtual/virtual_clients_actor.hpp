@@ -22,6 +22,8 @@ struct sender_progress {
   std::int64_t next = 0; ///< number of its next message
   std::int64_t open = 0; ///< messages without an outcome
   bool is_done = false;  ///< it will begin nothing new
+  /// Acknowledged timed messages that nobody has tried to recall, by number.
+  std::map<std::int64_t, sent_message> timers{};
 };
 
 /// The program of a sending client on virtual time. It ends when it is told to stop, by an exit

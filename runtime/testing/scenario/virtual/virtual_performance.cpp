@@ -20,17 +20,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Which member of its broker name a broker is. The controllers say who is the master.
-void assign_member(const story& of, const broker_role& broker, broker_config& config) {
-  const auto members = members_of(of, broker_name_of(broker));
-  config.broker_name = broker_name_of(broker);
-  config.broker_id = std::ranges::find(members, &broker) - members.begin();
-  if (of.controllers > 0)
-    ++config.broker_id;
-  else if (!broker.slave_of.empty())
-    config.broker_role = broker_role_type::slave;
-}
-
 /// The acknowledgements in a network message of either protocol.
 std::vector<send_receipt> receipts_in(const caf::message& what) {
   if (what.match_elements<send_receipt>()) return {what.get_as<send_receipt>(0)};
@@ -61,8 +50,9 @@ virtual_performance::virtual_performance(std::uint64_t seed)
     const auto& who = cluster_.system.scheduler().name_of(from);
     // A broker that is alone is always the master.
     const auto tell_if_new = [&](std::optional<event> news) {
-      if (news && members_of(story_, broker_name_of(story_, who)).size() > 1)
-        tell(std::move(*news));
+      if (!news || members_of(story_, broker_name_of(story_, who)).size() == 1) return;
+      if (news->what == happening::leads) records_.leads(who, uses_controllers(who));
+      tell(std::move(*news));
     };
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
@@ -124,12 +114,10 @@ caf::error virtual_performance::add_nodes() {
   }
   for (const auto& broker : broker_names(story_))
     for (const auto* member : members_of(story_, broker)) {
-      auto defaults = standalone_settings();
-      defaults.broker.store = simulation::small_store();
-      auto values = configured(std::move(defaults), member->name, settings_of(story_, *member));
-      if (!values) return values.error();
-      assign_member(story_, *member, values->broker);
-      cluster_.add_broker(member->name, values->broker);
+      const auto config = config_of(*member);
+      if (!config) return config.error();
+      cluster_.add_broker(member->name, *config);
+      cluster_.use_controllers(member->name, uses_controllers(member->name));
       processes_.push_back(member->name);
     }
   return {};
@@ -149,7 +137,7 @@ caf::error virtual_performance::start_nodes() {
       if (!is_there(member->name)) continue;
       if (auto problem = start(member->name)) return problem;
       if (!cluster_.runs(member->name)) break; // it is told why
-      if (member->name == broker || story_.controllers > 0)
+      if (member->name == broker || uses_controllers(member->name))
         if (auto problem = await(has_begun)) return problem;
     }
   }
@@ -199,7 +187,15 @@ caf::error virtual_performance::start(const std::string& name) {
   if (cluster_.runs(name)) return {};
   damage(name);
   duties_.ended(name);
-  if (auto problem = cluster_.start(name)) {
+  records_.starts(name);
+  auto problem = cluster_.start(name);
+  while (problem && stores_.put_back(name, sentence(problem))) {
+    tell(
+      {{}, happening::said, name, {}, {}, "the operator restores the file: " + sentence(problem)});
+    problem = cluster_.start(name);
+  }
+  stores_.forget_damage(name);
+  if (problem) {
     not_started_ = name + " does not start: " + sentence(problem);
     tell({{}, happening::said, name, {}, {}, not_started_});
     return {};
@@ -320,8 +316,11 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   last_look result;
   constexpr auto longest_wait = 5'000ms;
   auto wait = 300ms;
-  const auto delay = longest_delay(story_);
-  const auto deadline = now() + limit + delay;
+  const bool is_long = is_long_running(story_);
+  settling so_far{now()};
+  const auto delay = is_long ? 0ms : longest_delay(story_);
+  const auto deadline =
+    now() + (is_long ? std::min<std::chrono::milliseconds>(limit, 3min) : limit) + delay;
   // News of what was healed are on their way. Members that get everything for themselves look every
   // 3 s whether a topic is back, connect with the next look, and nobody else knows what they lack.
   const auto is_alone = [](const client_role& client) {
@@ -331,11 +330,13 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   cluster_.system.advance(std::ranges::any_of(story_.clients, is_alone) ? 7'000ms : 100ms);
   // A broker whose disk was full looks every few seconds whether it can write again.
   if (delay > 0ms) cluster_.system.advance(11s);
+  if (is_long) cluster_.system.advance(2s); // a new master reads what is waiting
   const auto await_quiet = [&] {
     while (!(result.is_quiet = is_quiet(result.problem)) && now() < deadline) {
       cluster_.system.advance(wait);
       wait = std::min(2 * wait, longest_wait);
       topics_.go_on();
+      if (is_long) help_to_settle(so_far);
       for (const auto& name : processes_) // some may have been about to stop
         static_cast<void>(start(name));
     }
@@ -350,6 +351,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
     const auto master = master_of(broker);
     if (master.empty()) continue;
     look_at(cluster_.system, cluster_.broker(master), broker, result);
+    if (is_long) audit_the_end(master);
     for (const auto* member : members_of(story_, broker))
       if (member->name != master && !is_left_to_operator(member->name))
         result.copies.push_back(
@@ -357,6 +359,8 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   }
   for (const auto& server : story_.name_servers)
     look_at(cluster_.system, cluster_.name_server(server), server, result);
+  records_.look();
+  result.audit = records_.take();
   return result;
 }
 

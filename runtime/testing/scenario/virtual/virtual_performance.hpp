@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,8 @@
 #include "config/config_reader.hpp"
 #include "runtime/testing/scenario/stage.hpp"
 #include "runtime/testing/scenario/virtual/duty_watch.hpp"
+#include "runtime/testing/scenario/virtual/record_watch.hpp"
+#include "runtime/testing/scenario/virtual/store_steps.hpp"
 #include "runtime/testing/scenario/virtual/topic_changes.hpp"
 #include "runtime/testing/scenario/virtual/virtual_clients_actor.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
@@ -73,6 +76,11 @@ private:
     int index;
   };
 
+  struct settling {
+    story_time last_help;
+    int skips = 0;
+  };
+
   /// What a client process runs.
   struct running_client {
     client_role role{};
@@ -124,6 +132,20 @@ private:
   bool has_damaged_copies();
   std::string description_of_broker(const broker_role& broker);
 
+  // Long-running scenarios, in virtual_operator.cpp.
+  caf::expected<broker_config> config_of(const broker_role& broker) const;
+  bool uses_controllers(const std::string& broker) const;
+  caf::error operate(const step& what);
+  caf::error operate_on(step& what, const std::string& name);
+  caf::error reconfigure(const step& what, const std::string& broker);
+  void skip(std::chrono::milliseconds time);
+  void recall(const std::string& producer);
+  void resend(const std::string& group);
+  caf::error force_master(const std::string& broker);
+  void note_commits(const std::string& broker);
+  void help_to_settle(settling& so_far);
+  void audit_the_end(const std::string& master);
+
   simulation::simulated_cluster cluster_;
   topic_changes topics_{cluster_, [this](const std::string& broker) { return master_of(broker); }};
   duty_watch duties_;
@@ -136,9 +158,13 @@ private:
   /// Messages on the disks of brokers that are to be damaged before the next start.
   std::map<std::string, std::int64_t> damaged_;
   std::vector<event> events_;
-  caf::actor_clock::time_point begun_{};
+  caf::actor_clock::time_point begun_{}; ///< moves on with the time that is skipped
   int step_ = -1;
   std::string not_started_;
+  record_watch records_{cluster_, story_, [this] { return now(); }};
+  store_steps stores_{cluster_, story_};
+  std::map<std::string, std::vector<std::string>> changed_settings_; ///< by broker process
+  std::set<std::string> joined_; ///< brokers whose joinControllers step is done
 };
 
 } // namespace cafmq::scenario

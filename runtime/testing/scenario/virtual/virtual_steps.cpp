@@ -36,11 +36,12 @@ caf::error virtual_performance::act(const step& what) {
 }
 
 caf::error virtual_performance::carry_out(const step& what) {
+  if (what.what >= deed::skip) return operate(what);
   switch (what.what) {
     case deed::power_cut:
       for (const auto& name : what.who)
         if (cluster_.runs(name)) tell({{}, happening::lost_power, name});
-      cluster_.power_cut(what.who);
+      records_.around(what.who, [&] { cluster_.power_cut(what.who); });
       return {};
     case deed::cut:
     case deed::heal:
@@ -63,6 +64,7 @@ caf::error virtual_performance::carry_out(const step& what) {
         replay(group);
       break;
     case deed::move_clock:
+      records_.look();
       for (const auto& name : what.who)
         cluster_.move_clock(name, what.by);
       break;
@@ -118,6 +120,7 @@ caf::error virtual_performance::change_process(const step& what, const std::stri
 void virtual_performance::stop(const std::string& name) {
   const auto found = clients_.find(name);
   if (found == clients_.end()) {
+    note_commits(name);
     cluster_.stop(name);
     return tell({{}, happening::stopped, name});
   }
@@ -208,6 +211,7 @@ void virtual_performance::change_links(const step& what) {
 caf::error virtual_performance::change_disk(const step& what, const std::string& broker) {
   auto& disk = cluster_.disk(broker);
   const bool is_broker = !broker_name_of(story_, broker).empty();
+  caf::error problem;
   switch (what.what) {
     case deed::fill_disk:
       disk.now.bytes_left = 0;
@@ -229,13 +233,14 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
       if (!cluster_.runs(broker)) damage(broker);
       break;
     case deed::tear_disk:
-      if (!cluster_.runs(broker)) return tear_log(disk, what.amount, random_);
+      if (cluster_.runs(broker)) break;
+      records_.around({broker}, [&] { problem = tear_log(disk, what.amount, random_); });
       break;
     default:
-      if (!cluster_.runs(broker)) cluster_.wipe(broker);
+      if (!cluster_.runs(broker)) records_.replace(broker, [&] { cluster_.wipe(broker); });
       break;
   }
-  return {};
+  return problem;
 }
 
 /// What a broker has in memory stays sound, whatever the disk does: it meets the damage at its next
@@ -243,7 +248,10 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
 void virtual_performance::damage(const std::string& broker) {
   const auto messages = std::exchange(damaged_[broker], 0);
   if (messages == 0) return;
-  if (const auto problem = damage_log(cluster_.disk(broker), messages, random_))
+  caf::error problem;
+  records_.around({broker},
+                  [&] { problem = damage_log(cluster_.disk(broker), messages, random_); });
+  if (problem)
     tell({{}, happening::step_done, broker, {}, {}, "nothing is damaged: " + sentence(problem)});
 }
 

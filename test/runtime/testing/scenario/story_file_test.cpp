@@ -107,7 +107,7 @@ TEST_CASE(
 f:3: brokers.broker-a.flushDiskType: must be one of SYNC_FLUSH, ASYNC_FLUSH, not the string "SYNC" (did you mean SYNC_FLUSH?)
 f:4: topics.orders.queus: is not a known key (did you mean queues?)
 f:6: clients.shop.sned: is not a known key (did you mean sends?)
-f:6: clients.shop.every: must be a whole number of us, ms, s, m or h, such as "500ms", not the string "5"
+f:6: clients.shop.every: must be a whole number of us, ms, s, m, h or d, such as "500ms", not the string "5"
 f:7: clients.billing-1.consumes: there is no topic ordres (did you mean orders?)
 f:7: clients.billing-1.settings.namesrvAddr: is chosen when the story is played; leave it out
 f:10: steps.kil: is not a known key (did you mean kill?)

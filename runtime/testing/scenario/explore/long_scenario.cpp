@@ -1,0 +1,129 @@
+#include "runtime/testing/scenario/explore/long_scenario.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "runtime/testing/scenario/story_check.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Timeouts are scaled to seconds, and segments hold about twenty messages.
+broker_role aging_broker(const std::string& name, dice& random) {
+  broker_role broker{name,
+                     {"deleteWhen=12", // the simulated hour
+                      "cleanResourceInterval=500", "timerMaxDelaySec=31536000",
+                      "registerNameServerPeriod=2000", "channelExpiredTimeout=12000",
+                      "scanNotActiveChannelInterval=2000", "flushConsumerOffsetInterval=500",
+                      "rebalanceLockMaxLiveTime=6000", "queueReleaseTimeout=2000",
+                      "transactionTimeOut=600", "transactionCheckInterval=1000",
+                      "transactionCheckMax=3", "maxHashSlotNum=50", "maxIndexNum=100"}};
+  const auto add = [&](std::initializer_list<const char*> choices) {
+    if (const std::string chosen = random.one_of(choices); !chosen.empty())
+      broker.settings.push_back(chosen);
+  };
+  add({"mappedFileSizeCommitLog=8192", "mappedFileSizeCommitLog=16384"});
+  add({"mappedFileSizeConsumeQueue=100", "mappedFileSizeConsumeQueue=2000"});
+  add({"", "", "fileReservedTime=24", "fileReservedTime=168"});
+  add({"", "flushDiskType=SYNC_FLUSH"});
+  // A resend waits on level 1, and the first retry on level 3.
+  add({"messageDelayLevel=1s 1s 1s 2s 2d 7d", "messageDelayLevel=1s 1s 1s 2s 2d 7d",
+       "messageDelayLevel=1s 1s 4d 2s 2d 7d"});
+  return broker;
+}
+
+void add_aging_nodes(story& to, dice& random) {
+  to.brokers.push_back(aging_broker("broker-a", random));
+  if (random.chance(15)) to.brokers.push_back(aging_broker("broker-b", random));
+  if (random.chance(40)) return;
+  if (random.chance(50)) to.controllers = random.one_of({1, 1, 3});
+  auto& master = to.brokers.front().settings;
+  master.insert(master.end(), {"haHousekeepingInterval=2000", "haSendHeartbeatInterval=500",
+                               "haMaxTimeSlaveNotCatchup=1500"});
+  const bool is_sync = random.chance(70);
+  if (is_sync) master.emplace_back("brokerRole=SYNC_MASTER");
+  if (is_sync && random.chance(25)) master.emplace_back("minInSyncReplicas=2");
+  for (int i = 1, slaves = random.one_of({1, 1, 1, 2}); i <= slaves; ++i)
+    to.brokers.push_back({"broker-a-slave-" + std::to_string(i), {}, "broker-a"});
+}
+
+client_role aging_client(const std::string& name, bool is_remoting) {
+  client_role client{name, {"pollNameServerInterval=2000", "heartbeatBrokerInterval=2000"}, {}};
+  if (is_remoting) client.settings.emplace_back("protocol=ROCKETMQ");
+  return client;
+}
+
+/// The plain producer is always there: only a segment that is full can expire.
+void add_aging_producers(story& to, dice& random) {
+  const auto add = [&](const std::string& name, sender_role does) {
+    auto client = aging_client(name, random.chance(35));
+    client.settings.emplace_back("batchBytesMax=2048");
+    does.topic = "orders";
+    does.reuses_id = does.batch == 1 && name != "timer" && random.chance(25);
+    if (does.messages == 0) does.messages = random.one_of({7, 14});
+    if (does.body_bytes == 0) does.body_bytes = random.one_of({0, 300});
+    client.does = std::move(does);
+    to.clients.push_back(std::move(client));
+  };
+  const auto long_delay = [&] {
+    return random.one_of<std::chrono::milliseconds>({2'500ms, 20h, 50h, 10 * 24h, 300 * 24h});
+  };
+  add("shop", {.topic = {}, .messages = 40, .body_bytes = 700});
+  if (random.chance(25)) add("till", {.topic = {}, .batch = 3});
+  if (random.chance(25)) add("ledger", {.topic = {}, .in_order = true});
+  if (random.chance(70)) add("timer", {.topic = {}, .delay = long_delay()});
+  if (random.chance(30)) add("reminder", {.topic = {}, .delay = long_delay()});
+  if (random.chance(60)) add("level", {.topic = {}, .delay_level = random.one_of({1, 4, 5, 6})});
+  if (random.chance(60)) add("bank", {.topic = {}, .transactions = true});
+  if (random.chance(35)) add("escrow", {.topic = {}, .transactions = true, .is_undecided = true});
+}
+
+void add_aging_group(story& to, const std::string& group, dice& random) {
+  member_role does{.group = group, .topic = "orders"};
+  const auto kind = random.between(1, 100);
+  if (kind <= 35) does.pops = random.one_of<story_time>({2s, 12h});
+  does.in_order = kind > 80 && kind <= 92;
+  does.broadcasting = kind > 92;
+  does.takes = random.one_of<story_time>({0ms, 0ms, 60ms});
+  if (random.chance(60)) does.fails_every = random.one_of({2, 5});
+  if (random.chance(60)) does.rejects_every = random.one_of({4, 9});
+  const bool starts_at_end = !does.broadcasting && random.chance(30);
+  const auto remoting_percent = does.pops > 0s ? 0 : random.one_of({0, 50, 100});
+  for (int i = 1, consumers = random.one_of({1, 1, 2}); i <= consumers; ++i) {
+    auto client = aging_client(group + "-" + std::to_string(i), random.chance(remoting_percent));
+    client.settings.insert(client.settings.end(),
+                           {"maxReconsumeTimes=1", "persistConsumerOffsetInterval=500",
+                            "lockInterval=2000", "lockExpiry=3000", "suspendCurrentQueueTime=100"});
+    if (starts_at_end) client.settings.emplace_back("consumeFromWhere=CONSUME_FROM_LAST_OFFSET");
+    client.does = does;
+    to.clients.push_back(std::move(client));
+  }
+}
+
+} // namespace
+
+story invent_long(std::uint64_t seed) {
+  dice random{seed};
+  story made;
+  made.says = "Invented from seed " + std::to_string(seed) + " of the long-running family.";
+  add_aging_nodes(made, random);
+  made.topics.push_back({"orders", random.one_of({1, 2, 4})});
+  add_aging_producers(made, random);
+  add_aging_group(made, "billing", random);
+  if (random.chance(50)) add_aging_group(made, "shipping", random);
+  add_episodes(made, random);
+  // Some producers finish early, so that their kind of message is absent for days.
+  for (auto& client : made.clients)
+    if (auto* sender = std::get_if<sender_role>(&client.does)) {
+      const auto percent = client.name == "shop" ? 90 : random.one_of({10, 50, 90});
+      sender->every = made.lasts * percent / 100 * sender->batch / sender->messages;
+    }
+  std::ranges::stable_sort(made.steps, {}, &step::at);
+  return without_senseless_steps(std::move(made));
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,154 @@
+#include <algorithm>
+#include <array>
+
+#include "messages/delay.hpp"
+#include "runtime/testing/scenario/judge/calendar.hpp"
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/ledger.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using ledger = std::vector<ledger_entry>;
+
+/// `90 consumed, 4 expired`
+std::string balance_of(const ledger& entries) {
+  constexpr std::array names{"consumed",    "waiting", "dead-lettered",      "recalled",
+                             "rolled back", "expired", "destroyed by a step"};
+  std::string text;
+  for (std::size_t i = 0; i < names.size(); ++i)
+    if (const auto count =
+          std::ranges::count(entries, static_cast<disposition>(i), &ledger_entry::result);
+        count > 0)
+      text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + names[i];
+  return text;
+}
+
+verdict all_are_accounted_for(const ledger& entries) {
+  finding lost;
+  for (const auto& one : entries)
+    if (one.result == disposition::lost)
+      lost.add(one.acknowledged->at, one.member().group, [&] {
+        return "message " + one.sent->message + ", acknowledged at "
+               + moment_text(one.acknowledged->at) + ", is lost for " + one.member().group + ": "
+               + one.why_lost;
+      });
+  return lost.as("every acknowledged message is accounted for", balance_of(entries));
+}
+
+/// A recall has no effect if its record was destroyed, or if the message was stored twice.
+bool is_recalled_for_good(const ledger_entry& entry, const chronicle& run) {
+  const auto* recall = entry.first(audit_entry::kind::recalled);
+  const auto undoes = [&](const audit_entry& one) {
+    return one.what == audit_entry::kind::destroyed && one.at >= recall->at;
+  };
+  const bool was_resent = entry.acknowledged->at - entry.sent->at > std::chrono::milliseconds{5};
+  return recall != nullptr && !was_resent && std::ranges::none_of(run.end.audit, undoes);
+}
+
+verdict nothing_withdrawn_is_delivered(const ledger& entries, const chronicle& run) {
+  finding wrong;
+  for (const auto& one : entries) {
+    const auto* begun = one.first(happening::begun);
+    if (begun == nullptr) continue;
+    const auto* what = one.result == disposition::rolled_back ? "rolled back"
+                       : one.sender().is_undecided            ? "never committed"
+                       : is_recalled_for_good(one, run)       ? "recalled"
+                                                              : nullptr;
+    if (what != nullptr)
+      wrong.add(begun->at, begun->who, [&] {
+        return "message " + begun->message + " was " + what + ", but delivered at "
+               + moment_text(begun->at);
+      });
+  }
+  return wrong.as("no recalled or uncommitted message is delivered");
+}
+
+/// By the shortest of the tables of delay levels that the brokers have had.
+story_time shortest_delay(const story& of, const sender_role& sender) {
+  const auto [name, value] = delay_property(sender.delay);
+  const auto level = name == property::delay ? std::stoi(value) : sender.delay_level;
+  if (level == 0) return sender.delay;
+  auto shortest = story_time::max();
+  for (const auto& table : values_of(of, "messageDelayLevel"))
+    shortest = std::min<story_time>(
+      shortest, delay_levels::parse(table).value_or(delay_levels{}).delay(level));
+  return shortest;
+}
+
+verdict nothing_is_early(const ledger& entries, const story& of, const chronicle& run) {
+  constexpr std::chrono::milliseconds rounding{1};
+  finding early;
+  const calendar time{run};
+  const bool are_clocks_right = !has_step(of, {deed::move_clock});
+  for (const auto& one : entries)
+    if (const auto* begun = one.first(happening::begun);
+        begun && are_clocks_right
+        && time.between(one.sent->at, begun->at) + rounding <= shortest_delay(of, one.sender()))
+      early.add(begun->at, begun->who, [&] {
+        return "message " + begun->message + ", sent at " + moment_text(one.sent->at)
+               + ", came too early, at " + moment_text(begun->at);
+      });
+  return early.as("no delayed message is early");
+}
+
+/// Whether the group was reset, its master's store was changed, or it consumed from a slave.
+bool may_go_back(const audit_entry& commit, const event& again, const story& of,
+                 const chronicle& run) {
+  const auto explains = [&](const step& one) {
+    if (one.at > again.at) return false;
+    if (one.what == deed::replay) return std::ranges::count(one.who, commit.who) > 0;
+    return one.at >= commit.at
+           && (one.what == deed::delete_topic || one.what == deed::join_controllers
+               || (loses_metadata(one.what)
+                   && std::ranges::count(one.who, commit.place.broker) > 0));
+  };
+  if (std::ranges::any_of(of.steps, explains) || has_step(of, {deed::fill_disk})) return true;
+  bool has_master = false;
+  for (const auto& one : run.events) {
+    if (one.at < commit.at || one.at > again.at) continue;
+    if (one.what == happening::leads && one.who == commit.place.broker) has_master = true;
+    if (one.what == happening::stands_in) has_master = false;
+    if (one.what == happening::took_queue && !has_master
+        && members_of(of, commit.place.broker).size() > 1)
+      return true;
+    if (&one == &again) break;
+  }
+  return !has_master && members_of(of, commit.place.broker).size() > 1;
+}
+
+verdict offsets_do_not_go_back(const story& of, const chronicle& run) {
+  finding repeated;
+  for (const auto& commit : run.end.audit) {
+    if (commit.what != audit_entry::kind::committed) continue;
+    const auto is_repeat = [&](const event& one) {
+      if (one.what != happening::begun || one.at <= commit.at) return false;
+      auto place = one.place;
+      place.offset = commit.place.offset;
+      const auto& consumer = *std::ranges::find(of.clients, one.who, &client_role::name);
+      return one.place.offset < commit.place.offset && place == commit.place
+             && std::get<member_role>(consumer.does).group == commit.who;
+    };
+    const auto again = std::ranges::find_if(run.events, is_repeat);
+    if (again != run.events.end() && !may_go_back(commit, *again, of, run))
+      repeated.add(again->at, commit.who, [&] {
+        return commit.who + " had committed message " + again->message
+               + " when its master stopped at " + moment_text(commit.at) + ", and got it again at "
+               + moment_text(again->at);
+      });
+  }
+  return repeated.as("committed offsets do not go back");
+}
+
+} // namespace
+
+std::vector<verdict> judge_ledger(const story& of, const chronicle& run) {
+  const auto entries = make_ledger(of, run);
+  return {all_are_accounted_for(entries), nothing_withdrawn_is_delivered(entries, run),
+          nothing_is_early(entries, of, run), offsets_do_not_go_back(of, run)};
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,168 @@
+#include "runtime/testing/scenario/virtual/record_watch.hpp"
+
+#include <algorithm>
+
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/delay.hpp"
+#include "messages/names.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+/// The group that a retry or a dead letter is for; empty for other records.
+std::string group_of(const record_view& record) {
+  const auto topic =
+    record.topic == schedule_topic ? own_topic_of(record.properties) : std::string{record.topic};
+  for (const std::string_view prefix : {retry_topic_prefix, dead_letter_topic_prefix})
+    if (topic.starts_with(prefix)) return std::string{topic.substr(prefix.size())};
+  return {};
+}
+
+enum class reading : std::uint8_t {
+  everything,
+  up_to_a_gap, ///< recovery may truncate a log at its first invalid bytes
+};
+
+/// Finds records at any byte, so it needs no knowledge of the file's format. False at a gap.
+bool read_records(store_directory& disk, const std::string& path, const std::string& broker,
+                  reading how, log_contents& into) {
+  constexpr std::uint8_t magic_start = 0xDA; // after the four bytes of the size
+  const auto file = disk.open(path);
+  if (!file) return true;
+  const bool is_segment = path.starts_with("commitlog");
+  for (auto rest = (*file)->view(); rest.size() > 4;) {
+    if (is_segment && how == reading::up_to_a_gap)
+      if (const auto next = check_record(rest, body_check::crc).kind; next != record_kind::valid)
+        return next == record_kind::blank;
+    const auto magic = std::find(rest.begin() + 4, rest.end(), magic_start);
+    if (magic == rest.end()) break;
+    rest = {magic - 4, rest.end()};
+    const auto checked = check_record(rest, body_check::crc);
+    const bool is_valid = checked.kind == record_kind::valid;
+    rest = rest.subspan(is_valid ? static_cast<std::size_t>(checked.size) : 1);
+    if (!is_valid) continue;
+    const auto& record = checked.record;
+    into.end = std::max(into.end, record.position.value + checked.size);
+    if (!is_segment) into.retained.insert(record.position.value);
+    const auto message = message_of(record.body);
+    into.records[{record.position.value, record.store_timestamp, message}] = {
+      .what = audit_entry::kind::destroyed,
+      .who = group_of(record),
+      .message = message,
+      .place = {std::string{record.topic}, broker, record.queue.value, record.offset.value}};
+  }
+  return true;
+}
+
+log_contents contents_of(simulation::simulated_cluster& cluster, const story& of,
+                         const std::vector<std::string>& replicas,
+                         reading how = reading::everything) {
+  log_contents all;
+  for (const auto& replica : replicas)
+    for (const std::string folder : {"commitlog", "retained"}) {
+      auto& disk = cluster.disk(replica);
+      const auto files = disk.files(folder);
+      if (!files || files->empty()) continue;
+      if (folder == "commitlog")
+        all.begin = std::max(all.begin, segment_offset(files->front().name).value_or(0));
+      for (const auto& file : *files)
+        if (!read_records(disk, folder + "/" + file.name, broker_name_of(of, replica), how, all))
+          break;
+    }
+  return all;
+}
+
+/// Records that another replica has already expired are not missed.
+std::vector<audit_entry> missing_records(const log_contents& before, const log_contents& after) {
+  std::vector<audit_entry> missing;
+  for (const auto& [key, entry] : before.records) {
+    const auto position = std::get<0>(key);
+    const bool is_live =
+      position >= std::min(before.begin, after.begin) || before.retained.contains(position);
+    if (is_live && !after.records.contains(key)) missing.push_back(entry);
+  }
+  return missing;
+}
+
+} // namespace
+
+std::vector<std::string> record_watch::replicas_of(const std::string& process) const {
+  std::vector<std::string> replicas;
+  if (const auto broker = broker_name_of(story_, process); !broker.empty())
+    for (const auto* one : members_of(story_, broker))
+      replicas.push_back(one->name);
+  return replicas;
+}
+
+void record_watch::add(audit_entry entry) {
+  entry.at = now_();
+  entries_.push_back(std::move(entry));
+}
+
+void record_watch::starts(const std::string& process) {
+  if (!broker_name_of(story_, process).empty() && !required_ends_.contains(process))
+    must_catch_up(process);
+}
+
+/// What is missing behind the start of the log was truncated, not expired.
+void record_watch::look() {
+  if (!is_long_running(story_)) return;
+  for (const auto& broker : story_.brokers) {
+    auto& seen = seen_[broker.name];
+    auto before = std::exchange(seen, contents_of(cluster_, story_, {broker.name}));
+    for (auto& [key, entry] : before.records) {
+      entry.what = audit_entry::kind::removed;
+      if (std::get<0>(key) < seen.begin && !entry.message.empty() && !seen.records.contains(key))
+        add(std::move(entry));
+    }
+  }
+}
+
+void record_watch::around(const std::vector<std::string>& processes,
+                          const std::function<void()>& change) {
+  if (!is_long_running(story_)) return change();
+  look();
+  std::map<std::string, log_contents> before; // by one replica of each broker name
+  for (const auto& process : processes)
+    if (const auto replicas = replicas_of(process); !replicas.empty())
+      before[replicas.front()] = contents_of(cluster_, story_, replicas);
+  change();
+  for (const auto& [replica, had] : before)
+    for (auto& entry : missing_records(
+           had, contents_of(cluster_, story_, replicas_of(replica), reading::up_to_a_gap)))
+      add(std::move(entry));
+}
+
+void record_watch::replace(const std::string& process, const std::function<void()>& change) {
+  around({process}, change);
+  const bool is_controller = broker_name_of(story_, process).empty();
+  for (const auto& broker : story_.brokers)
+    if (broker.name == process || (is_controller && required_ends_.contains(broker.name)))
+      must_catch_up(broker.name);
+}
+
+void record_watch::must_catch_up(const std::string& process) {
+  if (is_long_running(story_))
+    required_ends_[process] = contents_of(cluster_, story_, replicas_of(process)).end;
+}
+
+void record_watch::leads(const std::string& process, bool has_controllers) {
+  if (!has_controllers || !is_long_running(story_)) return;
+  const auto replicas = members_of(story_, broker_name_of(story_, process));
+  const bool may_lose = std::ranges::any_of(replicas, [&](const broker_role* one) {
+    return setting(settings_of(story_, *one), "brokerRole") != "SYNC_MASTER";
+  });
+  if (may_lose && contents_of(cluster_, story_, {process}).end >= required_ends_[process])
+    discard_for(process);
+}
+
+void record_watch::discard_for(const std::string& process) {
+  for (auto& entry : missing_records(contents_of(cluster_, story_, replicas_of(process)),
+                                     contents_of(cluster_, story_, {process})))
+    add(std::move(entry));
+}
+
+} // namespace cafmq::scenario

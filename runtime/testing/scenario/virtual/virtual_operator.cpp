@@ -1,0 +1,245 @@
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "config/field_table.hpp"
+#include "messages/delay.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/cluster_look.hpp"
+#include "runtime/testing/scenario/virtual/held_messages.hpp"
+#include "runtime/testing/scenario/virtual/virtual_performance.hpp"
+
+// The steps of long-running scenarios, and their end.
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+using audit_kind = audit_entry::kind;
+
+std::chrono::milliseconds longest_pop_of(const story& of) {
+  story_time longest{0};
+  for (const auto& client : of.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does))
+      longest = std::max(longest, member->pops);
+  for (const auto& one : of.steps)
+    if (one.what == deed::switch_mode) longest = std::max<story_time>(longest, one.by);
+  return std::chrono::ceil<std::chrono::milliseconds>(longest);
+}
+
+/// After this time every waiting message is due, also by clocks that were moved.
+std::chrono::milliseconds longest_wait_of(const story& of) {
+  auto longest = longest_delay(of);
+  for (const auto& table : values_of(of, "messageDelayLevel")) {
+    const auto levels = delay_levels::parse(table).value_or(delay_levels{});
+    for (std::int32_t level = 1; level <= levels.count(); ++level)
+      longest = std::max(longest, levels.delay(level));
+  }
+  longest = std::max(longest, longest_pop_of(of));
+  for (const auto& one : of.steps)
+    if (one.what == deed::move_clock) longest += std::chrono::abs(one.by);
+  return longest;
+}
+
+/// Clients have some of the same keys, such as maxMessageSize.
+std::string with_section(const std::string& given) {
+  const auto key = given.substr(0, given.find('='));
+  const bool is_of_store = std::ranges::any_of(
+    field_table(), [&](const auto& field) { return field.section == "store" && field.key == key; });
+  return is_of_store ? "store." + given : given;
+}
+
+std::set<std::string> groups_in(const story& of) {
+  std::set<std::string> groups;
+  for (const auto& client : of.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does)) groups.insert(member->group);
+  return groups;
+}
+
+} // namespace
+
+bool virtual_performance::uses_controllers(const std::string& broker) const {
+  const auto joins_later = [&](const step& one) {
+    return one.what == deed::join_controllers && std::ranges::count(one.who, broker) > 0;
+  };
+  return story_.controllers > 0
+         && (joined_.contains(broker) || std::ranges::none_of(story_.steps, joins_later));
+}
+
+/// With controllers, ids start at 1 and no replica is configured as a slave.
+caf::expected<broker_config> virtual_performance::config_of(const broker_role& broker) const {
+  auto defaults = standalone_settings();
+  defaults.broker.store = simulation::small_store();
+  auto given = settings_of(story_, broker);
+  if (const auto changed = changed_settings_.find(broker.name); changed != changed_settings_.end())
+    for (const auto& one : changed->second) {
+      std::erase_if(
+        given, [&](const auto& old) { return old.starts_with(one.substr(0, one.find('=') + 1)); });
+      given.push_back(one);
+    }
+  std::ranges::transform(given, given.begin(), with_section);
+  auto values = configured(std::move(defaults), broker.name, given);
+  if (!values) return values.error();
+  auto config = std::move(values->broker);
+  const auto replicas = members_of(story_, broker_name_of(broker));
+  config.broker_name = broker_name_of(broker);
+  config.broker_id = std::ranges::find(replicas, &broker) - replicas.begin();
+  if (uses_controllers(broker.name))
+    ++config.broker_id;
+  else if (!broker.slave_of.empty())
+    config.broker_role = broker_role_type::slave;
+  return config;
+}
+
+caf::error virtual_performance::operate(const step& what) {
+  if (what.what == deed::skip) {
+    tell({{}, happening::step_done, "", {}, {}, to_text(what)});
+    skip(what.by);
+  }
+  for (const auto& name : what.who) {
+    auto done = what;
+    done.who = {name};
+    const auto problem = operate_on(done, name);
+    if (code_of(problem) == errc::config_invalid) return problem;
+    const auto but = problem ? ", but: " + sentence(problem) : "";
+    tell({{}, happening::step_done, name, {}, {}, to_text(done) + but});
+  }
+  return {};
+}
+
+/// Replaces a pattern in `what.file` with the file that it chose.
+caf::error virtual_performance::operate_on(step& what, const std::string& name) {
+  switch (what.what) {
+    case deed::configure:
+    case deed::join_controllers: return reconfigure(what, name);
+    case deed::switch_mode:
+      for (auto& [process, client] : clients_)
+        if (auto* member = std::get_if<member_role>(&client.role.does);
+            member && member->group == name)
+          member->pops = what.by;
+      return {};
+    case deed::resend: resend(name); return {};
+    case deed::recall: recall(name); return {};
+    case deed::force_master: return force_master(broker_name_of(story_, name));
+    default: break;
+  }
+  if (cluster_.runs(name)) return make_error(errc::invalid_parameter, name + " is still running");
+  if (what.what == deed::back_up) {
+    stores_.back_up(name);
+  } else if (what.what == deed::restore) {
+    records_.replace(name, [&] { stores_.restore(name); });
+  } else {
+    const auto paths = stores_.damage(what, name, random_);
+    if (paths.empty()) return make_error(errc::invalid_parameter, "no such file can be changed");
+    if (what.file.ends_with('*')) what.file = paths.front();
+  }
+  return {};
+}
+
+caf::error virtual_performance::reconfigure(const step& what, const std::string& broker) {
+  if (what.what == deed::join_controllers) {
+    joined_.insert(broker);
+    records_.must_catch_up(broker);
+  }
+  auto& changed = changed_settings_[broker];
+  changed.insert(changed.end(), what.settings.begin(), what.settings.end());
+  const auto config = config_of(*std::ranges::find(story_.brokers, broker, &broker_role::name));
+  if (!config) return config.error();
+  cluster_.configure_broker(broker, *config);
+  cluster_.use_controllers(broker, uses_controllers(broker));
+  return {};
+}
+
+/// Each timer that falls due fires once, at the end. The scenario's own time advances by only one
+/// microsecond, which keeps the events before the skip apart from those after it.
+void virtual_performance::skip(std::chrono::milliseconds time) {
+  records_.look();
+  records_.add({.what = audit_kind::skipped, .length = time});
+  cluster_.system.pass_under_way(time + 1us);
+  begun_ += time;
+  cluster_.system.settle();
+}
+
+void virtual_performance::recall(const std::string& producer) {
+  for (const auto& [number, sent] : std::exchange(clients_.at(producer).sent->timers, {})) {
+    const auto master = number % 2 == 1 ? master_of(sent.queue.broker.value) : "";
+    if (master.empty()) continue;
+    const auto done = cluster_.system.await<message_recalled>(cluster_.broker(master),
+                                                              recall_message{sent.msg_id}, 3s);
+    const auto code = done ? errc{} : code_of(done.error());
+    if (code == errc::message_not_found || code == errc::invalid_parameter) continue;
+    records_.add({.what = done ? audit_kind::recalled : audit_kind::recall_unknown,
+                  .message = producer + " " + std::to_string(number)});
+  }
+}
+
+void virtual_performance::resend(const std::string& group) {
+  for (const auto& broker : broker_names(story_))
+    if (const auto master = master_of(broker); !master.empty())
+      for (auto& message : resend_dead_letters_on(cluster_.system, cluster_.broker(master), group))
+        records_.add({.what = audit_kind::resent, .who = group, .message = std::move(message)});
+}
+
+caf::error virtual_performance::force_master(const std::string& broker) {
+  if (!master_of(broker).empty()) return make_error(errc::invalid_parameter, "it has a master");
+  return make_error(errc::invalid_parameter, "not supported");
+}
+
+/// Only of groups without a running consumer: nobody can hold an older offset then.
+void virtual_performance::note_commits(const std::string& broker) {
+  if (!is_long_running(story_) || broker_name_of(story_, broker) != broker
+      || uses_controllers(broker) || master_of(broker) != broker)
+    return;
+  auto groups = groups_in(story_);
+  for (const auto& [name, client] : clients_)
+    if (const auto* member = std::get_if<member_role>(&client.role.does))
+      if (cluster_.runs(name) || member->broadcasting) groups.erase(member->group);
+  for (const auto& group : groups)
+    if (const auto state =
+          cluster_.system.ask<group_description>(cluster_.broker(broker), describe_group{{group}}))
+      for (const auto& one : state->queues)
+        records_.add(
+          {.what = audit_kind::committed,
+           .who = group,
+           .place = {one.queue.topic.value, broker, one.queue.id.value, one.committed.value}});
+}
+
+/// What an operator does while a long-running scenario ends: wait for delayed messages, and decide
+/// where the cluster cannot know which replica is complete.
+void virtual_performance::help_to_settle(settling& so_far) {
+  constexpr int skips_max = 16; // a retry can follow a timer, and a resend a retry
+  constexpr auto pause = 3s;
+  constexpr auto patience = 40s; // replicas wait 30 s for each other
+  if (now() < so_far.last_help + pause) return;
+  // Messages that a dead consumer has popped are invisible for a while.
+  bool has_delayed = longest_pop_of(story_) > 10s && now() >= so_far.last_help + 3 * pause;
+  for (const auto& broker : broker_names(story_)) {
+    if (const auto master = master_of(broker); !master.empty()) {
+      const auto status = status_of(cluster_.system, cluster_.broker(master));
+      has_delayed |= status && status->delayed > 0;
+    } else if (now() >= so_far.last_help + patience
+               && has_step(story_, {deed::wipe_disk, deed::restore, deed::join_controllers})) {
+      static_cast<void>(force_master(broker)); // a failure shows as a missing master
+      so_far.last_help = now();
+      return;
+    } else {
+      return;
+    }
+  }
+  if (!has_delayed || so_far.skips++ >= skips_max) return;
+  skip(longest_wait_of(story_));
+  so_far.last_help = now();
+  cluster_.system.advance(pause);
+}
+
+void virtual_performance::audit_the_end(const std::string& master) {
+  const auto broker = cluster_.broker(master);
+  for (const auto& group : groups_in(story_))
+    for (auto& message : dead_letters_on(cluster_.system, broker, group))
+      records_.add({.what = audit_kind::dead_letter, .who = group, .message = std::move(message)});
+  for (auto& message : parked_transactions_on(cluster_.system, broker))
+    records_.add({.what = audit_kind::parked, .message = std::move(message)});
+}
+
+} // namespace cafmq::scenario

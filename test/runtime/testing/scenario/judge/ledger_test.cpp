@@ -1,0 +1,160 @@
+#include <algorithm>
+#include <doctest/doctest.h>
+
+#include "runtime/testing/scenario/explore/coverage.hpp"
+#include "runtime/testing/scenario/judge/ledger.hpp"
+#include "runtime/testing/scenario/judge/told_run.hpp"
+
+namespace cafmq::scenario::ledger_test {
+
+using namespace std::chrono_literals;
+using kind = audit_entry::kind;
+
+/// Message `shop 0` is acknowledged at 100 ms, and nothing has become of it yet.
+struct one_message : told_run {
+  one_message() {
+    add(0, happening::started, "billing-1");
+    add(100, happening::sent, "shop", shop(0));
+    add(100, happening::acknowledged, "shop", shop(0), place(0));
+  }
+
+  void skips(int at, std::chrono::hours length) {
+    does(at, deed::skip, {});
+    audit(at, kind::skipped).length = length;
+  }
+  audit_entry& audit(int at, kind what, const std::string& topic = "orders",
+                     const std::string& group = "") {
+    return run.end.audit.emplace_back(audit_entry{std::chrono::milliseconds{at},
+                                                  what,
+                                                  group,
+                                                  what == kind::skipped ? "" : shop(0),
+                                                  {topic, "broker-a", 0, 0}});
+  }
+  disposition result() const { return make_ledger(of, run).at(0).result; }
+  bool keeps(std::string_view promise) const {
+    const auto verdicts = judge_ledger(of, run);
+    const auto found = std::ranges::find(verdicts, promise, &verdict::promise);
+    REQUIRE(found != verdicts.end());
+    return found->is_kept;
+  }
+};
+
+TEST_CASE_FIXTURE(one_message, "ledger: a message without an outcome is lost, however long ago") {
+  skips(200, 1'000h);
+  CHECK(result() == disposition::lost);
+  CHECK_FALSE(keeps("every acknowledged message is accounted for"));
+  add(300, happening::consumed, "billing-1", shop(0), place(0));
+  CHECK(result() == disposition::consumed);
+  CHECK(keeps("every acknowledged message is accounted for"));
+}
+
+TEST_CASE("ledger: an unread message expires after the retention time, and not before") {
+  for (const auto age : {71h, 72h}) {
+    one_message told;
+    told.skips(200, age);
+    told.audit(300, kind::removed);
+    CHECK(told.result() == (age == 72h ? disposition::expired : disposition::lost));
+  }
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: a jump of the clock counts only after a restart") {
+  does(200, deed::move_clock, {"broker-a"});
+  of.steps.back().by = 100h;
+  audit(400, kind::removed);
+  CHECK(result() == disposition::lost);
+  add(300, happening::started, "broker-a");
+  CHECK(result() == disposition::expired);
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: timers, retries and pops do not expire") {
+  skips(9'000, 100h);
+  SUBCASE("a timer") {
+    sender().delay = 200h;
+    audit(9'100, kind::removed, "rmq_sys_wheel_timer");
+  }
+  SUBCASE("a timer that became due recently") {
+    sender().delay = 90h;
+    audit(9'100, kind::removed);
+  }
+  SUBCASE("a retry") {
+    audit(9'100, kind::removed);
+    audit(9'100, kind::removed, "%RETRY%billing", "billing");
+  }
+  SUBCASE("a pop") {
+    add(150, happening::begun, "billing-1", shop(0), place(0)).text = popped_text;
+    audit(9'100, kind::removed);
+  }
+  CHECK(result() == disposition::lost);
+}
+
+TEST_CASE("ledger: a dead letter has a retention of its own, which a resend restarts") {
+  for (const auto days : {29, 30}) {
+    one_message told;
+    told.add(150, happening::failed, "billing-1", told.shop(0), told.place(0));
+    told.skips(200, days * 24h);
+    told.audit(400, kind::removed, "%DLQ%billing", "billing");
+    CHECK(told.result() == (days == 30 ? disposition::expired : disposition::lost));
+    told.audit(300, kind::resent, "", "billing");
+    CHECK(told.result() == disposition::lost);
+    told.audit(500, kind::dead_letter, "", "billing");
+    CHECK(told.result() == disposition::dead_lettered);
+  }
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: another group's dead letter accounts for nothing") {
+  audit(500, kind::dead_letter, "", "shipping");
+  CHECK(result() == disposition::lost);
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: a recalled or undecided message must not be delivered") {
+  constexpr auto promise = "no recalled or uncommitted message is delivered";
+  SUBCASE("recalled") {
+    audit(200, kind::recalled);
+    CHECK(result() == disposition::recalled);
+  }
+  SUBCASE("parked") {
+    sender().transactions = sender().is_undecided = true;
+    audit(200, kind::parked);
+    CHECK(result() == disposition::waiting);
+  }
+  CHECK(keeps(promise));
+  add(300, happening::begun, "billing-1", shop(0), place(0));
+  CHECK_FALSE(keeps(promise));
+}
+
+TEST_CASE("ledger: skipped time counts towards a delay") {
+  for (const auto skipped : {49h, 50h}) {
+    one_message told;
+    told.sender().delay = 50h;
+    told.skips(200, skipped);
+    told.add(300, happening::begun, "billing-1", told.shop(0), told.place(0));
+    CHECK(told.keeps("no delayed message is early") == (skipped == 50h));
+  }
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: only a reset or a changed store sets offsets back") {
+  audit(200, kind::committed, "orders", "billing").place.offset = 1;
+  add(400, happening::begun, "billing-1", shop(0), place(0));
+  CHECK_FALSE(keeps("committed offsets do not go back"));
+  SUBCASE("reset") { does(300, deed::replay, {"billing"}); }
+  SUBCASE("restore") { does(300, deed::restore, {"broker-a"}); }
+  CHECK(keeps("committed offsets do not go back"));
+}
+
+TEST_CASE_FIXTURE(one_message, "coverage: a fault counts while the message is owed") {
+  sender().delay = 50h;
+  skips(200, 50h);
+  add(300, happening::consumed, "billing-1", shop(0), place(0));
+  does(400, deed::replay, {"billing"});
+  coverage total{of, run};
+  total += coverage{total.str()};
+  std::string covered;
+  for (const auto& one : total.pairs())
+    if (one.runs > 0)
+      covered += std::string{one.feature} + "/" + std::string{one.fault} + "="
+                 + std::to_string(one.runs) + " ";
+  CHECK(covered
+        == "timer/skip=2 native producer/skip=2 native consumer/skip=2 single broker/skip=2 ");
+}
+
+} // namespace cafmq::scenario::ledger_test
