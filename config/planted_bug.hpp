@@ -17,6 +17,9 @@ enum class bug : std::uint8_t {
   keep_diverged_end,       ///< a slave keeps messages that its new master does not have
   acknowledge_before_copy, ///< SYNC_MASTER answers like ASYNC_MASTER
   skip_reign_check,        ///< a master acknowledges after its lease has ended
+  expire_what_is_owed,     ///< retention deletes pending messages with their segment
+  elect_the_first_replica, ///< a restored or empty replica wins, and the others truncate their logs
+  deduplicate_by_id,       ///< a write counts as a repetition if only its unique key is the same
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

@@ -57,6 +57,8 @@ struct store_config {
   std::string message_delay_level{delay_levels::usual};
   /// A message may ask for a delivery time up to so far ahead.
   std::chrono::seconds timer_max_delay{3 * 24 * 3'600};
+  /// How long dead letters are kept, if that is longer than `file_reserved_time`.
+  std::chrono::hours dead_letter_reserved_time{30 * 24};
 };
 
 } // namespace cafmq

@@ -57,13 +57,16 @@ void add_delays(field_builder<config>& f) {
 
 void add_timers(field_builder<config>& f) {
   f.number("timerMaxDelaySec", &config::timer_max_delay, "s", 0, 365 * 86'400,
-           "How far ahead the delivery time of a message may be. It is never longer than "
-           "fileReservedTime, since the log keeps the message until then.");
+           "How far ahead the delivery time of a message may be. It may be longer than "
+           "fileReservedTime.");
 }
 
 void add_retention(field_builder<config>& f) {
   f.number("fileReservedTime", &config::file_reserved_time, "h", 0, 876'000,
-           "Log files are deleted this long after their last message.");
+           "Log files are deleted this long after their last message. Pending timers, retries, "
+           "transactions and pops are copied out first.");
+  f.number("deadLetterReservedTime", &config::dead_letter_reserved_time, "h", 0, 876'000,
+           "Dead letters are kept this long, or for fileReservedTime if that is longer.");
   f.text(
     "deleteWhen", &config::delete_when,
     "The hours of the day at which expired files are deleted, 00 to 23, several joined by ';'.");

@@ -244,6 +244,25 @@ struct found_messages {
 };
 CAFMQ_INSPECT(found_messages, count, records)
 
+/// Messages that wait too long, or that a broker has dropped.
+struct store_alert {
+  enum type : std::uint8_t {
+    overdue_timers,
+    overdue_delays,
+    unread_retries,
+    expiring_dead_letters,
+    truncated, ///< set aside by a replica
+    // The following count dropped messages since the start.
+    expired_unread,
+    expired_dead_letters,
+    damaged,
+    undeliverable,
+  };
+  type kind = overdue_timers;
+  std::int64_t messages = 0;
+  std::string sentence; ///< empty: it needs no attention any more
+};
+
 /// How a broker's store stands.
 struct store_status {
   bool accepts_messages = true;
@@ -254,6 +273,10 @@ struct store_status {
   std::vector<std::string>
     problems{}; ///< what needs an operator, one sentence each: damaged records
   std::int32_t disk_used_percent = 0; ///< 0: in memory
+
+  // These stay in the process; others get the sentences among the problems.
+  std::vector<store_alert> alerts{};
+  std::int64_t retained_bytes = 0; ///< of pending messages from expired segments
 };
 CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flushed, problems,
               disk_used_percent)

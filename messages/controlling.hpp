@@ -82,6 +82,15 @@ struct promote_member {
 };
 CAFMQ_INSPECT(promote_member, broker, member)
 
+/// A tool: this replica is to be the master although it may lack messages, and the others set aside
+/// what it lacks. To the leading controller; without controllers, to the master that waits for its
+/// slaves. Response: `reign`. Errors: is_slave, broker_not_exist, invalid_parameter.
+struct force_master {
+  broker_name broker;
+  std::int64_t member = 0;
+};
+CAFMQ_INSPECT(force_master, broker, member)
+
 /// The leading controller to a master: hand over to this member.
 struct hand_over {
   std::int64_t epoch = 0;

@@ -47,6 +47,8 @@ struct begin_copy {
   log_position begin;
   std::vector<queue_position> queue_starts;
   std::vector<topic_deletion> deletions;
+  /// The master has what is removed, or has let it expire, so it is not set aside.
+  bool is_redundant = false;
 };
 CAFMQ_INSPECT(begin_copy, keep_until, common_bytes, common_crc, epochs, is_anew, begin,
               queue_starts, deletions)
@@ -158,6 +160,7 @@ struct follow_member {
   std::string address;
   std::int64_t reign = 0;
   follow_mode mode = follow_mode::follow;
+  bool may_discard = false; ///< the operator has decided against this replica's messages
 };
 CAFMQ_INSPECT(follow_member, address, reign, mode)
 
@@ -256,7 +259,9 @@ CAFMQ_INSPECT(all_progress, groups)
 /// store: `metadata_saved`.
 struct merge_progress {
   std::vector<group_progress> groups;
-  bool is_newer = false; ///< false: of each queue the higher offset counts
+  /// Its owners and pops count, too. Of each queue the higher offset counts in any case, because
+  /// the other replica may have begun with stale ones.
+  bool is_newer = false;
 };
 CAFMQ_INSPECT(merge_progress, groups, is_newer)
 

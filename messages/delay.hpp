@@ -21,6 +21,13 @@ inline constexpr std::string_view timer_marks_topic = "rmq_sys_timer_marks";
 /// has no members: so it survives whatever the offsets of other groups survive.
 inline constexpr std::string_view schedule_group = "CID_RMQ_SYS_SCHEDULE";
 
+/// A broker that begins to lead does not know for certain what the former one has delivered last.
+/// It looks for messages first that were due before, or are until this long after: clocks differ.
+inline constexpr std::int64_t looked_back_for = 60'000;
+/// How many messages of a level it looks at again. What was copied may lack deliveries that the
+/// copied progress counts.
+inline constexpr std::int64_t looked_back_at = 1'000;
+
 /// How long messages can be delayed (RocketMQ: messageDelayLevel).
 class delay_levels {
 public:

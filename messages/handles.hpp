@@ -85,6 +85,9 @@ using controller_handle =
   typed_handle<member_told(report_member), reign(change_in_sync), reign(promote_member),
                reign(resign), void(controller_packet), controller_status(get_controller_status)>;
 
+/// What controllers and brokers do for an operator who decides which replica wins.
+using overruling_handle = typed_handle<reign(force_master)>;
+
 /// Syncs files on a thread of its own, so that appends go on meanwhile.
 using flusher_handle = typed_handle<files_synced(sync_files)>;
 

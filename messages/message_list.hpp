@@ -79,6 +79,7 @@
   X(follow_member)                                                                                 \
   X(follow_news)                                                                                   \
   X(followed_log)                                                                                  \
+  X(force_master)                                                                                  \
   X(forget_offsets)                                                                                \
   X(forget_topic)                                                                                  \
   X(found_messages)                                                                                \

@@ -31,6 +31,8 @@ struct log_extent {
   log_position end;
   std::vector<log_epoch> epochs;
   std::int64_t doubtful_bytes = 0; ///< at its end: the disk has damaged some of them
+  /// Producers may have had SEND_OK for all before this. It stays in the process.
+  log_position acknowledged{};
 
   bool operator==(const log_extent&) const = default;
 };

@@ -53,6 +53,9 @@ CAFMQ_INSPECT(transaction_decision, unique_key, half, state)
 
 /// A producer says how its transactions ended. Answer: `transactions_ended`. What has ended before
 /// stays as it is. Error: system_busy, when the broker has just become the master.
+///
+/// Under the name of `transaction_group`, a tool records decisions about parked messages; `half` is
+/// then the offset in `parked_topic`.
 struct end_transactions {
   group_name producer_group;
   std::vector<transaction_decision> decisions;

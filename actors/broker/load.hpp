@@ -47,6 +47,8 @@ struct broker_counters {
   traffic_table topics;
   duration_meter sends; ///< from taking a batch until it was acknowledged
   report_board log;
+  /// When the earliest undelivered timer is due; 0: there is none, or the broker does not lead.
+  std::atomic<wall_time_ms> next_timer{0};
   /// With controllers: their last response named this replica as in sync, so it can be elected.
   std::atomic<bool> is_in_sync{false};
 

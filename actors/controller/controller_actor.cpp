@@ -19,7 +19,8 @@ namespace cafmq {
 
 namespace {
 
-using controller_inbox = extended_handle<controller_handle, void(controller_tick)>;
+using controller_inbox =
+  extended_handle<controller_handle, void(controller_tick), reign(force_master)>;
 using time_point = caf::actor_clock::time_point;
 
 constexpr std::chrono::milliseconds redial_interval{200};
@@ -298,6 +299,23 @@ caf::result<reign> promote(controller_pointer self, const promote_member& wish) 
   return promise;
 }
 
+caf::result<reign> force(controller_pointer self, const force_master& wish) {
+  auto& state = self->state;
+  look_after(self);
+  if (state.led_term == 0) return not_leading(state);
+  const auto now = self->clock().now();
+  if (auto refused = state.course->force(wish.broker, wish.member, now)) return refused;
+  log::warn("master-forced", "an operator makes replica ", wish.member, " the master of ",
+            wish.broker);
+  const auto* former = state.agreed.find(wish.broker);
+  auto promise = self->make_response_promise<reign>();
+  state.promotions.push_back({{wish.broker, wish.member},
+                              former == nullptr ? 0 : former->reign.epoch,
+                              now + 2 * state.config.master_lease + promotion_limit,
+                              promise});
+  return promise;
+}
+
 void expire_promotions(controller_pointer self) {
   const auto now = self->clock().now();
   std::erase_if(self->state.promotions, [&](auto& one) {
@@ -394,6 +412,7 @@ controller_actor(controller_pointer self, const controller_config& config, contr
     [=](const report_member& report) { return hear(self, report); },
     [=](const change_in_sync& wish) { return change(self, wish); },
     [=](const promote_member& wish) { return promote(self, wish); },
+    [=](const force_master& wish) { return force(self, wish); },
     [=](const resign& wish) { return replace(self, wish); },
     [=](const controller_packet& packet) {
       self->state.node->receive(static_cast<std::uint64_t>(packet.from), packet.payload.view(),

@@ -72,7 +72,8 @@ void reign_course::hear(const report_member& report, time_point now) {
   const auto known = name.members.find(report.member);
   const bool goes_on = known != name.members.end() && known->second.report.life == report.life;
   const auto since = goes_on ? known->second.since : now;
-  name.members.insert_or_assign(report.member, member_state{report, now, since});
+  name.members.insert_or_assign(report.member,
+                                member_state{report, now, since, standing_of(report)});
   const auto* agreed = agreed_.find(report.broker);
   if (agreed != nullptr && agreed->reign.master == report.member
       && agreed->master_life == report.life)
@@ -109,8 +110,15 @@ member_told reign_course::answer(const report_member& report, time_point now) co
   if (is_master && agreed->master_life != report.life) return result;
   result.reign = agreed->reign;
   // A successor may get the office at any moment: no more time for this one.
-  if (is_master && under_way_.contains(report.broker)) result.lease = milliseconds{0};
-  if (is_master) result.gone = gone(report.broker, now);
+  const auto name = names_.find(report.broker);
+  const bool is_known = name != names_.end();
+  if (is_master && (under_way_.contains(report.broker) || (is_known && name->second.takeover)))
+    result.lease = milliseconds{0};
+  if (is_master)
+    result.gone = gone(report.broker, now);
+  else if (rules_.may_elect_unclean
+           || (is_known && name->second.forced_epoch == agreed->reign.epoch))
+    allow_discarding(result, report.member);
   return result;
 }
 
@@ -188,7 +196,14 @@ const reign_course::member_state* reign_course::successor(const registered_reign
                                                           const name_state& name,
                                                           time_point now) const {
   const auto* result = best(&former, name, now);
-  if (result != nullptr && !may_lack_end(former, result->report)) return result;
+  if (result != nullptr && !may_lack_end(former, result->report)) {
+    if (!unheard_in_sync(former, name, now).empty()) return nullptr;
+    // If its store is an old copy, a replica that fell behind may still be ahead of it.
+    const auto* longest = best(nullptr, name, now);
+    const bool is_outdone =
+      !result->standing.is_verified && is_longer(longest->report, result->report);
+    return is_outdone ? longest : result;
+  }
   if (result == nullptr && !former.waits_for_copies) return nullptr; // nobody in sync lives
   return best_after_cut(former, name, now);
 }
@@ -240,7 +255,8 @@ std::optional<begin_reign> reign_course::first_reign(const name_state& name, tim
     std::ranges::any_of(name.members, [](const auto& one) { return has_log(one.second.report); });
   const auto wait = has_logs ? rules_.lease + lease_margin() : rules_.lease / 4;
   const auto* master = best(nullptr, name, now);
-  if (now < name.first_heard + wait || master == nullptr) return std::nullopt;
+  if (now < name.first_heard + wait || master == nullptr || !unheard_peers(name, now).empty())
+    return std::nullopt;
   return reign_of(*master, nullptr, name);
 }
 
@@ -260,10 +276,12 @@ std::optional<begin_reign> reign_course::next_reign(const registered_reign& form
 
 std::vector<begin_reign> reign_course::due(time_point now) {
   std::vector<begin_reign> result;
-  for (const auto& [broker, name] : names_) {
+  for (auto& [broker, name] : names_) {
     if (under_way_.contains(broker)) continue;
     const auto* former = agreed_.find(broker);
-    auto next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
+    auto next = takeover_reign(broker, name, now);
+    if (!next && !name.takeover)
+      next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
     if (!next) continue;
     under_way_.insert(broker);
     result.push_back(std::move(*next));
@@ -298,11 +316,20 @@ bool reign_course::is_in_sync(const broker_name& broker, std::int64_t member) co
 std::vector<std::string> reign_course::problems(time_point now) const {
   std::vector<std::string> result;
   if (now < began_ + rules_.lease + lease_margin()) return result; // not all have reported yet
+  for (const auto& [broker, name] : names_)
+    if (agreed_.find(broker) == nullptr)
+      if (auto problem = waiting_problem(broker, name, now); !problem.empty())
+        result.push_back(std::move(problem));
   for (const auto& [broker, agreed] : agreed_.all()) {
     const auto name = names_.find(broker);
     if (name != names_.end()
         && (!is_vacant(agreed, name->second, now) || successor(agreed, name->second, now)))
       continue;
+    if (auto problem = name == names_.end() ? "" : waiting_problem(broker, name->second, now);
+        !problem.empty()) {
+      result.push_back(std::move(problem));
+      continue;
+    }
     auto missing = agreed.reign.in_sync;
     std::erase_if(missing, [&, &agreed = agreed](std::int64_t id) {
       if (name == names_.end()) return false;
@@ -324,10 +351,12 @@ std::vector<std::string> reign_course::problems(time_point now) const {
     result.push_back(
       broker.value + " has no master, because no member with all its messages runs. Start member "
       + list(missing) + " with its own disk"
-      + (others_live ? ". If its disk is lost: a member that runs can become the master with "
-                       "enableElectUncleanMaster on the controllers, and the messages that it "
-                       "lacks are lost"
-                     : ""));
+      + (others_live
+           ? ". If its disk is lost: a member that runs can become the master with "
+               + force_command(broker.value, "ID")
+               + ", or with enableElectUncleanMaster on the controllers, and the messages "
+                 "that it lacks are lost"
+           : ""));
   }
   return result;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <caf/error.hpp>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "actors/controller/reign_register.hpp"
+#include "actors/rules/replica_standing.hpp"
 
 namespace cafmq {
 
@@ -48,6 +50,9 @@ public:
   std::optional<begin_reign> succession(const broker_name& broker, std::int64_t successor,
                                         time_point now);
   bool is_in_sync(const broker_name& broker, std::int64_t member) const;
+  /// An operator's decision: `member` begins a reign as soon as the master's lease has ended, and
+  /// the others may set aside what it lacks. Errors: broker_not_exist, invalid_parameter.
+  caf::error force(const broker_name& broker, std::int64_t member, time_point now);
 
   /// Sentences for operators.
   std::vector<std::string> problems(time_point now) const;
@@ -57,6 +62,7 @@ private:
     report_member report;
     time_point heard;
     time_point since; ///< heard first in this life
+    replica_standing standing;
     bool is_lost = false;
 
     /// Its report says how the log was after `moment`, however long it was on its way.
@@ -64,10 +70,18 @@ private:
       return report.log_seen >= moment.time_since_epoch().count();
     }
   };
+  /// A replica is about to replace a master that may be alive.
+  struct pending_takeover {
+    std::int64_t member = 0;
+    time_point since;
+    bool is_forced = false; ///< by an operator; else the master has no messages
+  };
   struct name_state {
     std::map<std::int64_t, member_state> members;
     time_point first_heard;
     time_point master_heard; ///< in this reign: when its master got it, or was heard of last
+    std::optional<pending_takeover> takeover{};
+    std::int64_t forced_epoch = 0; ///< of the last reign that an operator forced
   };
 
   /// It reports four times in a lease.
@@ -91,6 +105,21 @@ private:
                            registered_reign& next);
   static begin_reign reign_of(const member_state& master, const registered_reign* former,
                               const name_state& name);
+
+  // reign_overruling.cpp
+  /// Before the first reign: replicas that the running ones have known, and that are not running.
+  std::vector<std::string> unheard_peers(const name_state& name, time_point now) const;
+  /// The in-sync replicas that are not running, if all running ones may have old copies of their
+  /// stores.
+  std::vector<std::string> unheard_in_sync(const registered_reign& former, const name_state& name,
+                                           time_point now) const;
+  /// Empty if the election does not wait for either.
+  std::string waiting_problem(const broker_name& broker, const name_state& name,
+                              time_point now) const;
+  const member_state* fuller_than_empty_master(const registered_reign& agreed,
+                                               const name_state& name, time_point now) const;
+  std::optional<begin_reign> takeover_reign(const broker_name& broker, name_state& name,
+                                            time_point now);
 
   const reign_register& agreed_;
   rules rules_;

@@ -43,6 +43,18 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.node_id }} has damaged stored messages"
           way_out: "cafmq cluster show says which. A slave heals them by itself. Replace the disk."
+      - alert: CafmqMessagesStalled
+        expr: cafmq_stalled > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} has messages that need attention: {{ $labels.kind }}"
+          way_out: "cafmq doctor names them and says what to do."
+      - alert: CafmqMessagesDropped
+        expr: increase(cafmq_dropped_messages_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node_id }} has deleted messages that nobody consumed: {{ $labels.reason }}"
+          way_out: "cafmq doctor and the log event messages-dropped name the topic and the group."
       - alert: CafmqDiskFilling
         expr: cafmq_disk_used_percent > 75
         for: 5m

@@ -25,6 +25,7 @@ constexpr std::string_view producer_group = "PGROUP";
 constexpr std::string_view checks_so_far = "TRANSACTION_CHECK_TIMES";
 constexpr std::string_view first_half = "TRAN_PREPARED_QUEUE_OFFSET";
 constexpr std::string_view immunity_seconds = "CHECK_IMMUNITY_TIME_IN_SECONDS";
+constexpr std::string_view decided_offset = "PARKED_QUEUE_OFFSET";
 /// They have done their duty when the message gets to its own topic.
 constexpr std::array spent{property::delay,
                            property::deliver_at,
@@ -135,6 +136,24 @@ half_facts facts_of(const record_view& half) {
       facts.immunity = std::min(positive_number(value), longest_delay / 1'000);
   });
   return facts;
+}
+
+std::vector<std::uint8_t> decision_draft(const record_view& parked, bool is_commit) {
+  std::string properties;
+  append_property(properties, decided_offset, std::to_string(parked.offset.value));
+  append_property(properties, property::unique_key, facts_of(parked).unique_key);
+  auto decision = parked;
+  decision.body = is_commit ? "commit" : "rollback";
+  decision.sys_flag &= sys_flag::born_host_v6;
+  std::vector<std::uint8_t> draft;
+  encode_copy(draft, decision, parked_topic, properties);
+  return draft;
+}
+
+std::optional<parked_decision> parked_decision_of(const record_view& record) {
+  const auto offset = find_property(record.properties, decided_offset);
+  if (offset.empty() || !find_property(record.properties, real_topic).empty()) return std::nullopt;
+  return parked_decision{{positive_number(offset)}, record.body == "commit"};
 }
 
 std::vector<std::uint8_t> at_once(const record_view& message) {

@@ -49,6 +49,15 @@ struct half_facts {
 };
 half_facts facts_of(const record_view& half);
 
+/// An operator's decision about a parked message. It is a record in the same topic, with the same
+/// unique key and without an own topic, so that earlier releases do not list it.
+struct parked_decision {
+  queue_offset parked;
+  bool is_commit = false;
+};
+std::vector<std::uint8_t> decision_draft(const record_view& parked, bool is_commit);
+std::optional<parked_decision> parked_decision_of(const record_view& record);
+
 /// A message that is due already, as a draft for its own topic.
 std::vector<std::uint8_t> at_once(const record_view& message);
 

@@ -236,6 +236,7 @@ caf::expected<store_identity> read_identity_json(std::string_view text) {
       identity.machine_run = run->get<std::string>();
     take(source, "lostEnds", identity.lost_ends);
     take(source, "lacksMessages", identity.lacks_messages);
+    take(source, "isReplaced", identity.is_replaced);
     if (auto members = source.find("members"); members != source.end() && members->is_object())
       for (const auto& [id, address] : members->items())
         if (address.is_string()) identity.members[number_of(id)] = address.get<std::string>();
@@ -249,6 +250,7 @@ std::string write_identity_json(const store_identity& identity) {
            {"machineRun", identity.machine_run},
            {"lostEnds", identity.lost_ends},
            {"lacksMessages", identity.lacks_messages}};
+  if (identity.is_replaced) out["isReplaced"] = true;
   for (const auto& [id, address] : identity.members)
     out["members"][std::to_string(id)] = address;
   return text_of(out);

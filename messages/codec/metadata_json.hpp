@@ -57,6 +57,8 @@ struct store_identity {
   std::int64_t lost_ends = 0; ///< how often a power cut may have taken the end of the log
   /// That were acknowledged, perhaps; other members may have them. Until `log_completed`.
   bool lacks_messages = false;
+  /// The store is new or a restored copy, so it may lack any number of them. Until then, too.
+  bool is_replaced = false;
 
   /// Of the messages in the store: another one after each lost end.
   std::string copy_id() const;

@@ -137,6 +137,14 @@ result<promotion> admin::promote(const broker_name& broker, std::int64_t member)
   return result_of([&] { return administration::promote(*cluster_, broker, member); });
 }
 
+result<promotion> admin::force_promote(const broker_name& broker, std::int64_t member) {
+  return result_of([&] { return administration::force_promote(*cluster_, broker, member); });
+}
+
+result<done> admin::send_again(const send_batch& message, const broker_name& broker) {
+  return result_of([&] { return administration::send_again(*cluster_, message, broker); });
+}
+
 result<changed_topic> admin::create_topic(const topic_config& topic, const broker_choice& where) {
   return result_of([&] { return administration::create_topic(*cluster_, topic, where); });
 }

@@ -23,6 +23,8 @@
 
 namespace cafmq {
 
+struct send_batch;
+
 class cluster_questions;
 
 /// A broker that stands in the routes.
@@ -291,6 +293,12 @@ public:
   /// lost. Failures: invalid_parameter, when no controllers decide, or the member has not all
   /// messages yet; broker_not_exist; request_timeout, when no controller leads.
   result<promotion> promote(const broker_name& broker, std::int64_t member);
+  /// Makes a replica the master although it may lack messages, where the cluster cannot know which
+  /// one has all. The others set aside what it lacks. Failures: as `promote`.
+  result<promotion> force_promote(const broker_name& broker, std::int64_t member);
+  /// Stores a message that a replica has set aside, unless the master has it. `broker` may be empty
+  /// if only one has the topic. Failures: those of a send.
+  result<done> send_again(const send_batch& message, const broker_name& broker = {});
 
   /// On every master of the choice; waits until the name server shows it, too. Failures:
   /// invalid_parameter, topic_exist_already, no_permission.

@@ -104,8 +104,9 @@ broker_handle link_to(const cluster_questions& cluster, const broker_info& broke
 }
 
 /// Asks for the change, and looks at the former master until the controllers have answered.
-reign change_master(const cluster_questions& cluster, const controller_handle& controller,
-                    const promote_member& wanted, change_watch& watch) {
+template <class Handle, class Request>
+reign change_master(const cluster_questions& cluster, const Handle& controller,
+                    const Request& wanted, change_watch& watch) {
   caf::expected<reign> answer{make_error(errc::request_timeout, "no answer came in time")};
   caf::scoped_actor self{cluster.core().system()};
   auto question = self->request(controller, promotion_limit, wanted);
@@ -117,6 +118,18 @@ reign change_master(const cluster_questions& cluster, const controller_handle& c
                    [&](caf::error& why) { answer = std::move(why); });
   if (!answer) refuse(answer.error());
   return std::move(*answer);
+}
+
+std::vector<member_report>::const_iterator find_member(const std::vector<member_report>& members,
+                                                       const broker_name& name,
+                                                       std::int64_t member) {
+  const auto found = std::ranges::find(
+    members, member, [](const auto& one) { return one.status.replication.member; });
+  if (found == members.end())
+    refuse(errc::broker_not_exist, "broker " + name.value + " has no member "
+                                     + std::to_string(member)
+                                     + " that answers; cafmq cluster show lists the members");
+  return found;
 }
 
 } // namespace
@@ -148,12 +161,7 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
              + " has no controllers, so the member with brokerId 0 is always its master. To change "
                "masters, give all members broker.controllerAddr; config/defaults/auto-failover "
                "shows how");
-  const auto successor = std::ranges::find(
-    members, member, [](const auto& one) { return one.status.replication.member; });
-  if (successor == members.end())
-    refuse(errc::broker_not_exist, "broker " + name.value + " has no member "
-                                     + std::to_string(member)
-                                     + " that answers; cafmq cluster show lists the members");
+  const auto successor = find_member(members, name, member);
   const auto controller = leader_of(cluster, addresses);
   const auto former = std::ranges::find(
     members, broker_duty::leading, [](const auto& one) { return one.status.replication.duty; });
@@ -165,9 +173,42 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
   change_watch watch{cluster, former == members.end()
                                 ? std::nullopt
                                 : std::optional{link_to(cluster, former->broker)}};
-  auto now = change_master(cluster, controller.handle, {name, member}, watch);
+  auto now = change_master(cluster, controller.handle, promote_member{name, member}, watch);
   const auto pause = watch.await(to);
   return {std::move(now), pause, false};
+}
+
+promotion force_promote(const cluster_questions& cluster, const broker_name& name,
+                        std::int64_t member) {
+  const auto members = members_of(cluster, name);
+  const auto successor = find_member(members, name, member);
+  const auto& addresses = successor->status.controllers;
+  const auto to = link_to(cluster, successor->broker);
+  const auto decider = addresses.empty()
+                         ? caf::actor_cast<overruling_handle>(to)
+                         : caf::actor_cast<overruling_handle>(leader_of(cluster, addresses).handle);
+  change_watch watch{cluster, std::nullopt};
+  auto now = change_master(cluster, decider, force_master{name, member}, watch);
+  const auto pause = watch.await(to);
+  return {std::move(now), pause, successor->status.replication.duty == broker_duty::leading};
+}
+
+done send_again(const cluster_questions& cluster, send_batch message, const broker_name& broker) {
+  const auto route = cluster.route(message.topic);
+  const auto queues = std::ranges::find_if(
+    route.queues, [&](const auto& one) { return broker.value.empty() || one.broker == broker; });
+  if (queues == route.queues.end())
+    refuse(errc::topic_not_exist, "broker " + broker.value + " does not have the topic");
+  if (broker.value.empty() && route.queues.size() > 1)
+    refuse(errc::invalid_parameter,
+           "several brokers have the topic; name the replica's with --broker");
+  const auto master = master_of(route, queues->broker);
+  if (!master) refuse(master.error());
+  message.queue.value %= std::max(queues->write_queues, 1);
+  const auto receipt = cluster.ask_broker<send_receipt>(*master, message);
+  if (receipt.status != send_status::send_ok)
+    refuse(errc::service_not_available, "the master stored it without a confirmed second copy");
+  return {};
 }
 
 } // namespace cafmq::administration

@@ -12,5 +12,8 @@ namespace cafmq::administration {
 std::vector<controller_report> controllers(const cluster_questions& cluster,
                                            const std::vector<std::string>& addresses);
 promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member);
+promotion force_promote(const cluster_questions& cluster, const broker_name& name,
+                        std::int64_t member);
+done send_again(const cluster_questions& cluster, send_batch message, const broker_name& broker);
 
 } // namespace cafmq::administration

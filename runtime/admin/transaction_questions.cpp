@@ -1,6 +1,7 @@
 #include "runtime/admin/transaction_questions.hpp"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -36,6 +37,8 @@ std::optional<waiting_transaction> read(const broker_name& broker, const record_
 struct found_half {
   broker_info broker;
   waiting_transaction transaction;
+  queue_offset offset;
+  std::optional<parked_decision> decision{}; ///< of an operator
 };
 
 /// The newest copy of a message with this id, among those that wait or that are parked.
@@ -48,7 +51,11 @@ std::optional<found_half> find(const cluster_questions& cluster, std::string_vie
       broker, cafmq::query_messages{{std::string{topic}}, id, same_hash_max});
     for_each_record(found.records.span(), [&](const record_view& record) {
       if (auto one = read(broker.name, record); one && one->facts.unique_key == id)
-        newest = found_half{broker, std::move(*one)};
+        newest = found_half{broker, std::move(*one), record.offset};
+      const auto decision = parked_decision_of(record);
+      if (decision && newest && newest->broker.name == broker.name
+          && newest->offset == decision->parked)
+        newest->decision = decision;
     });
   }
   return newest;
@@ -90,6 +97,14 @@ bool was_delivered(const cluster_questions& cluster, const found_half& parked) {
   return is_there;
 }
 
+/// A broker of an earlier release stores no decision, and answers `gone`.
+transaction_end record_decision(const cluster_questions& cluster, found_half parked,
+                                transaction_state state) {
+  parked.transaction.facts.producer_group.value = transaction_group;
+  parked.transaction.facts.half = parked.offset;
+  return end(cluster, parked, state);
+}
+
 /// A parked message is sent like a new one, but with its id.
 void deliver(const cluster_questions& cluster, const found_half& parked) {
   const auto found = cluster.ask_broker<found_messages>(
@@ -128,22 +143,27 @@ transaction_overview parked_transactions(const cluster_questions& cluster, std::
     question.group.value = tools_group;
     question.client.value = cluster.core().id();
     question.topic.value = parked_topic;
-    while (std::ssize(all.transactions) < count_max) {
-      question.count_max = count_max - static_cast<std::int32_t>(all.transactions.size());
+    question.count_max = pull_count_limit;
+    std::map<queue_offset, waiting_transaction> parked; // a decision may follow anywhere
+    for (;;) {
       const auto found = cluster.ask_broker<pulled_messages>(broker, question);
       if (found.next <= question.from) break;
       question.from = found.next;
       for_each_record(found.records.span(), [&](const record_view& record) {
-        if (auto one = read(broker.name, record)) all.transactions.push_back(std::move(*one));
+        if (const auto decision = parked_decision_of(record)) parked.erase(decision->parked);
+        if (auto one = read(broker.name, record)) parked.emplace(record.offset, std::move(*one));
       });
     }
+    for (auto& [offset, one] : parked)
+      if (std::ssize(all.transactions) < count_max) all.transactions.push_back(std::move(one));
   });
   all.open = std::ssize(all.transactions);
   return all;
 }
 
 waiting_transaction describe_transaction(const cluster_questions& cluster, const std::string& id) {
-  if (auto parked = find(cluster, parked_topic, id)) return std::move(parked->transaction);
+  if (auto parked = find(cluster, parked_topic, id); parked && !parked->decision)
+    return std::move(parked->transaction);
   if (auto half = find(cluster, half_topic, id))
     if (end(cluster, *half, transaction_state::unknown) == transaction_end::open)
       return std::move(half->transaction);
@@ -158,10 +178,16 @@ transaction_end resolve_transaction(const cluster_questions& cluster, const std:
   const auto parked = find(cluster, parked_topic, id);
   if (!parked)
     refuse(errc::message_not_found, "no open transaction has a message with the id " + id);
-  if (was_delivered(cluster, *parked)) return transaction_end::committed;
-  if (state != transaction_state::commit) return transaction_end::parked;
-  deliver(cluster, *parked);
-  return transaction_end::committed;
+  if (const auto& decision = parked->decision)
+    return decision->is_commit ? transaction_end::committed : transaction_end::rolled_back;
+  if (was_delivered(cluster, *parked))
+    state = transaction_state::commit;
+  else if (state == transaction_state::commit)
+    deliver(cluster, *parked);
+  if (state == transaction_state::unknown) return transaction_end::parked;
+  how = record_decision(cluster, *parked, state);
+  if (state == transaction_state::commit) return transaction_end::committed;
+  return how == transaction_end::rolled_back ? how : transaction_end::parked;
 }
 
 } // namespace cafmq::administration

@@ -219,12 +219,36 @@ void add_status(family_list& to, const broker_status& status, wall_time_ms now) 
   add_replication(to, status.replication);
 }
 
+/// Every kind begins with 0, so that Prometheus sees the first increase.
+void add_alerts(family_list& to, const store_status& store) {
+  constexpr std::array names{"overdue_timers",        "overdue_delays", "unread_retries",
+                             "expiring_dead_letters", "truncated",      "expired_unread",
+                             "expired_dead_letters",  "damaged",        "undeliverable"};
+  static_assert(names.size() == store_alert::undeliverable + 1);
+  for (std::size_t kind = 0; kind < names.size(); ++kind) {
+    const auto found =
+      std::ranges::find(store.alerts, static_cast<store_alert::type>(kind), &store_alert::kind);
+    const bool is_there = found != store.alerts.end();
+    if (kind < store_alert::expired_unread)
+      to.gauge("cafmq_stalled", "1: messages wait too long or are about to expire", is_there,
+               {{"kind", names[kind]}});
+    else
+      to.count("cafmq_dropped_messages_total", "Messages that were deleted without being consumed",
+               is_there ? static_cast<double>(found->messages) : 0, {{"reason", names[kind]}});
+  }
+  to.gauge("cafmq_retained_bytes", "Pending messages that were copied out of expired segments",
+           static_cast<double>(store.retained_bytes));
+}
+
 void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) {
   const auto& store = broker.store;
+  add_alerts(to, store);
+  const auto alert_sentences =
+    std::ranges::count_if(store.alerts, [](const auto& one) { return !one.sentence.empty(); });
   to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
   to.gauge("cafmq_disk_used_percent", "Used share of the store's disk", store.disk_used_percent);
   to.gauge("cafmq_store_problems", "Damaged places and others that need an operator",
-           static_cast<double>(store.problems.size()));
+           static_cast<double>(std::ssize(store.problems) - alert_sentences));
   to.gauge("rocketmq_storage_size_bytes", "Bytes of the log",
            static_cast<double>(store.log_max - store.log_min), store_labels());
   to.gauge("rocketmq_storage_flush_behind_bytes", "Bytes of the log that are not synced yet",

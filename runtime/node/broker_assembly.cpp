@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <caf/actor.hpp>
 #include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
@@ -17,10 +18,12 @@
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
 #include "actors/broker/replication/log_healer_actor.hpp"
 #include "actors/broker/replication/log_source_actor.hpp"
+#include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/support/log.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/storage/memory_directory.hpp"
@@ -45,11 +48,25 @@ caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& co
   return opened;
 }
 
-caf::expected<loaded_metadata> read_metadata(const metadata_files& files, const log_past& past) {
-  auto loaded = load_metadata(files);
+caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_store& store,
+                                             const log_past& past) {
+  auto loaded = load_metadata(ports.metadata);
   if (!loaded) return loaded;
   for (const auto& remark : loaded->remarks)
     log::warn("metadata-unreadable", remark);
+  const auto& roster = store.metadata_files();
+  for (const auto& name : roster->names())
+    if (!loaded->found.contains(name))
+      return incomplete_store(ports.store, "config/" + name,
+                              "is missing or unreadable, and so is its .bak");
+  for (const auto& name : loaded->found)
+    roster->add(name);
+  ports.metadata.replace = [roster, replace = ports.metadata.replace](const std::string& name,
+                                                                      const std::string& text) {
+    auto written = replace(name, text);
+    if (written) roster->add(name);
+    return written;
+  };
   if (const auto changed = loaded->tables.settle(past); changed > 0)
     log::warn(
       "offsets-set-back", changed,
@@ -116,16 +133,15 @@ auto delay_maker(const broker_config& config, const std::shared_ptr<const store_
 auto timer_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const broker_parts& of,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  constexpr std::size_t units_at_once = 100'000;
-  return [=, clock = of.clock, bytes_max = due_bytes_max(config.store)](
+  return [=, clock = of.clock, counters = of.counters, bytes_max = due_bytes_max(config.store)](
            caf::actor_system& in, const delay_host_handle& broker) {
     const local_queue waiting{{std::string{timer_topic}}, {0}};
     const local_queue marks{{std::string{timer_marks_topic}}, {0}};
     auto made = spawn_timer(
       in, {broker, clock, [view] { return view->deletions(); },
-           [=](queue_offset from) { return view->codes(waiting, from, units_at_once); },
+           [=](queue_offset from, const auto& visit) { return view->codes(waiting, from, visit); },
            [=] { return view->max(waiting); }, [=] { return view->max(marks); }, view->max(waiting),
-           view->newest_time(), bytes_max, [=] { return view->offsets(waiting).min; }});
+           view->newest_time(), bytes_max, [=](wall_time_ms due) { counters->next_timer = due; }});
     owned->push_back(made.address());
     return made;
   };
@@ -162,7 +178,10 @@ duty_keeper_maker(const broker_config& config, duty_keeper_parts parts) {
 
 /// The store may be new because its disk was lost.
 store_identity new_identity(const broker_ports& ports) {
-  return {.id = ports.new_store_id, .machine_run = ports.machine_run, .lacks_messages = true};
+  return {.id = ports.new_store_id,
+          .machine_run = ports.machine_run,
+          .lacks_messages = true,
+          .is_replaced = true};
 }
 
 void add_surroundings(const broker_ports& from, broker_parts& to) {
@@ -175,8 +194,18 @@ void add_surroundings(const broker_ports& from, broker_parts& to) {
   to.home = from.home;
 }
 
-store_past past_of(const recovered_store& recovered, const broker_config& config) {
+void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_parts& to) {
+  to.stored_queues = [view] { return view->queues(); };
+  to.last_stored = [view](const local_queue& queue) {
+    const auto end = view->max(queue);
+    return end.value == 0 ? 0 : view->store_time(queue, {end.value - 1});
+  };
+}
+
+store_past past_of(const message_store& store, const broker_config& config) {
+  const auto& recovered = store.recovered();
   store_past past;
+  past.is_restored = store.is_restored() && !planted(bug::elect_the_first_replica);
   past.has_crashed = recovered.exit == last_exit::crash;
   past.syncs_each_message = config.store.flush_disk == flush_disk_type::sync_flush;
   // An empty log may have lost all that it had, and nothing is left to tell.
@@ -194,12 +223,11 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   const std::shared_ptr<message_store> store = std::move(*opened);
   const auto view = store->view();
   const auto past = past_of(view);
-  auto loaded = read_metadata(ports.metadata, past);
+  auto loaded = read_metadata(ports, *store, past);
   if (!loaded) return loaded.error();
   const auto is_new = loaded->identity.id.empty();
   if (is_new) loaded->identity = new_identity(ports);
-  note_machine_run(ports.metadata, loaded->identity, ports.machine_run,
-                   past_of(store->recovered(), config));
+  note_machine_run(ports.metadata, loaded->identity, ports.machine_run, past_of(*store, config));
   // From here on nothing fails.
   broker_assembly made;
   const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
@@ -212,6 +240,9 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
                                               {loaded->tables, std::move(ports.metadata),
                                                ports.clock, config.flush_consumer_offset_interval,
                                                made.commit_log_, loaded->identity, is_new, past});
+  caf::anon_send(
+    caf::actor_cast<caf::actor>(made.commit_log_),
+    use_position_source{caf::actor_cast<position_source_handle>(made.metadata_store_)});
   made.cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request);
   made.log_source_ = spawn_log_source(system, config,
                                       {view, made.commit_log_, made.cold_reader_,
@@ -240,11 +271,7 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   parts.groups = loaded->tables.groups();
   parts.make_queue = queue_maker(config, view, parts);
   parts.make_consumer_group = group_maker(config, view, past, parts, made.owned_);
-  parts.stored_queues = [view] { return view->queues(); };
-  parts.last_stored = [view](const local_queue& queue) {
-    const auto end = view->max(queue);
-    return end.value == 0 ? 0 : view->store_time(queue, {end.value - 1});
-  };
+  add_stored_queues(view, parts);
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);
   };

@@ -307,6 +307,23 @@ caf::expected<void> file_directory::lock() {
                       + " is in use by another broker; stop it, or use another directory");
 }
 
+caf::expected<void> file_directory::duplicate(const std::string& from, const std::string& to) {
+  const auto folder = fs::path{full(to)}.parent_path();
+  if (auto made = make_folder(folder); !made) return made;
+  if (auto removed = remove(to); !removed) return removed;
+  if (::link(full(from).c_str(), full(to).c_str()) != 0) // another disk, or no hard links
+    return store_directory::duplicate(from, to);
+  return sync({to});
+}
+
+/// A copy gets another lock file. Its inode may be reused, but not with the same birth time.
+std::string file_directory::fingerprint() const {
+  struct statx status {};
+  if (::statx(lock_, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &status) != 0) return {};
+  if ((status.stx_mask & STATX_BTIME) == 0) return std::to_string(status.stx_ino);
+  return std::to_string(status.stx_btime.tv_sec) + "." + std::to_string(status.stx_btime.tv_nsec);
+}
+
 int file_directory::used_percent() const {
   // The commit log may be a link to another disk.
   return std::max(used_percent_at(root_), used_percent_at(full("commitlog")));

@@ -31,6 +31,8 @@ public:
   caf::expected<void> lock() override;
   int used_percent() const override;
   void keep_reserve() override { reserve_.keep(); }
+  caf::expected<void> duplicate(const std::string& from, const std::string& to) override;
+  std::string fingerprint() const override;
 
 private:
   std::string full(const std::string& path) const { return root_ + "/" + path; }

@@ -52,10 +52,10 @@ std::optional<popped_queue::wish> popped_queue::next_new() const {
 
 void popped_queue::begin_at(const pulled_messages& found) {
   // The queue begins later now, ends earlier, or belongs to another topic.
-  // What lies from `found.next` on is read again as new.
+  // What lies from `found.next` on is read again as new. Open messages before it are retained.
   std::vector<queue_offset> gone;
   for (const auto& [offset, one] : open_)
-    if (offset < found.min || offset >= found.next) gone.push_back(offset);
+    if (offset >= found.next) gone.push_back(offset);
   for (const auto offset : gone)
     finish(offset);
   unused_.clear();

@@ -5,12 +5,9 @@
 #include <vector>
 
 #include "messages/codec/delayed_records.hpp"
+#include "messages/delay.hpp"
 
 namespace cafmq {
-
-/// A broker that begins to lead does not know for certain what the former one has delivered last.
-/// It looks for messages first that were due before, or are until this long after: clocks differ.
-inline constexpr wall_time_ms looked_back_for = 60'000;
 
 /// Messages that go to one queue together.
 struct due_batch {

@@ -160,6 +160,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     },
     [=](const end_acting& request) { return pass_to_keeper(self, request); },
     [=](const return_groups& request) { return pass_to_keeper(self, request); },
+    [=](const force_master& request) { return pass_to_keeper(self, request); },
     [=](const change_duty& wanted) { return take_duty(self, wanted); },
     [=](const take_metadata& request) { return take_copy(self, request); },
     [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },

@@ -242,6 +242,13 @@ caf::result<groups_returned> pass_to_keeper(pointer self, const return_groups& r
   return to_keeper<groups_returned>(self, request);
 }
 
+caf::result<reign> pass_to_keeper(pointer self, const force_master& request) {
+  const auto& keeper = self->state.duty->keeper;
+  if (!keeper || !self->state.config.controller_addr.empty())
+    return make_error(errc::not_supported, "this broker does not choose its master");
+  return self->delegate(caf::actor_cast<overruling_handle>(keeper), request);
+}
+
 void tell_keeper(pointer self, const std::string& master) {
   if (const auto& keeper = self->state.duty->keeper) self->send(keeper, master_told{master});
 }

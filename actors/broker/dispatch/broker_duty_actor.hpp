@@ -35,6 +35,7 @@ caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request
 
 caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request);
 caf::result<groups_returned> pass_to_keeper(pointer self, const return_groups& request);
+caf::result<reign> pass_to_keeper(pointer self, const force_master& request);
 /// A name server says where the master of this name is; empty: nowhere.
 void tell_keeper(pointer self, const std::string& master);
 void ask_keeper(pointer self, std::function<void(replication_status)> then);

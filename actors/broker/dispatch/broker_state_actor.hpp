@@ -33,7 +33,8 @@ struct tick {};
 using inbox =
   extended_handle<broker_handle, duty_changed(change_duty), metadata_taken(take_metadata),
                   void(merge_progress), void(watch_topics), void(topic_route_changed),
-                  send_receipt(deliver_due), transactions_checked(check_transactions), void(tick)>;
+                  send_receipt(deliver_due), transactions_checked(check_transactions),
+                  reign(force_master), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

@@ -24,21 +24,12 @@ caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
     batch.drafts = byte_block{at_once(checked.record)};
     return level_index{};
   }
-  // The log keeps a message for as long as it waits.
-  const auto longest =
-    std::min<std::chrono::milliseconds>(store.timer_max_delay, store.file_reserved_time);
+  const std::chrono::milliseconds longest = store.timer_max_delay;
   if (wish.due - now > longest.count())
-    return make_error(errc::message_illegal, "a message for topic " + batch.topic.value
-                                               + " is to be delivered in "
-                                               + duration_text(wish.due - now) + "; the limit is "
-                                               + duration_text(longest.count())
-                                               + " (timerMaxDelaySec, and fileReservedTime)");
-  if (wish.level > 0 && levels.delay(wish.level) > store.file_reserved_time)
-    return make_error(
-      errc::message_illegal,
-      "delay level " + std::to_string(wish.level) + " waits "
-        + duration_text(levels.delay(wish.level).count())
-        + ", longer than the broker keeps messages; use a lower level, or raise fileReservedTime");
+    return make_error(errc::message_illegal,
+                      "a message for topic " + batch.topic.value + " is to be delivered in "
+                        + duration_text(wish.due - now) + "; the limit is "
+                        + duration_text(longest.count()) + " (timerMaxDelaySec)");
   auto waiting = put_off(checked.record, batch.queue, wish.due);
   if (!waiting) return std::move(waiting.error());
   const auto level = wish.level > 0 ? levels.capped(wish.level) - 1 : timer_level;

@@ -223,11 +223,7 @@ caf::result<metadata_taken> take(pointer self, const metadata_copy& copy) {
 
 caf::result<all_progress> list_progress(pointer self) {
   keep_epoch(self);
-  const auto& tables = self->state.parts.tables;
-  all_progress result;
-  for (const auto& group : tables.known_groups())
-    result.groups.push_back(tables.progress_of(group));
-  return result;
+  return all_progress{self->state.parts.tables.progress()};
 }
 
 caf::result<metadata_saved> merge(pointer self, const merge_progress& theirs) {
@@ -255,6 +251,7 @@ caf::result<metadata_saved> keep_members(pointer self, const save_members& reque
 
 void complete_log(pointer self) {
   auto& parts = self->state.parts;
+  parts.identity.is_replaced = false;
   if (std::exchange(parts.identity.lacks_messages, false))
     write_identity(parts.files, parts.identity);
 }

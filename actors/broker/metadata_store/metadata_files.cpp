@@ -11,13 +11,19 @@ namespace {
 template <class Document>
 caf::expected<Document> load_one(const metadata_files& files, const std::string& name,
                                  caf::expected<Document> (*parse)(std::string_view),
-                                 std::vector<std::string>& remarks) {
+                                 loaded_metadata& result) {
+  auto& remarks = result.remarks;
   for (const auto& generation : {name, name + ".bak"}) {
     auto text = files.read(generation);
     if (!text) return text.error();
     if (!*text) continue;
     auto document = parse(**text);
-    if (document) return document;
+    if (document) {
+      result.found.insert(name);
+      if (generation != name)
+        remarks.push_back("config/" + name + " is restored from " + generation);
+      return document;
+    }
     remarks.push_back("config/" + generation + " is set aside: " + sentence(document.error()));
     files.set_aside(generation);
   }
@@ -28,15 +34,15 @@ caf::expected<Document> load_one(const metadata_files& files, const std::string&
 
 caf::expected<loaded_metadata> load_metadata(const metadata_files& files) {
   loaded_metadata result;
-  auto topics = load_one(files, topics_file, read_topics_json, result.remarks);
+  auto topics = load_one(files, topics_file, read_topics_json, result);
   if (!topics) return topics.error();
-  auto offsets = load_one(files, offsets_file, read_offsets_json, result.remarks);
+  auto offsets = load_one(files, offsets_file, read_offsets_json, result);
   if (!offsets) return offsets.error();
-  auto groups = load_one(files, groups_file, read_groups_json, result.remarks);
+  auto groups = load_one(files, groups_file, read_groups_json, result);
   if (!groups) return groups.error();
-  auto delays = load_one(files, delays_file, read_delays_json, result.remarks);
+  auto delays = load_one(files, delays_file, read_delays_json, result);
   if (!delays) return delays.error();
-  auto identity = load_one(files, identity_file, read_identity_json, result.remarks);
+  auto identity = load_one(files, identity_file, read_identity_json, result);
   if (!identity) return identity.error();
   result.identity = std::move(*identity);
   result.tables = {std::move(*topics), std::move(*offsets), std::move(*groups)};
@@ -55,10 +61,11 @@ void note_machine_run(const metadata_files& files, store_identity& identity,
   const bool is_same_run = identity.machine_run == machine_run;
   const bool may_lack_end =
     past.has_crashed && (past.has_lost_bytes || (!is_same_run && !past.syncs_each_message));
-  if (is_same_run && !may_lack_end) return;
+  if (is_same_run && !may_lack_end && !past.is_restored) return;
+  identity.is_replaced |= past.is_restored;
   identity.machine_run = machine_run;
   if (may_lack_end) ++identity.lost_ends;
-  identity.lacks_messages |= may_lack_end;
+  identity.lacks_messages |= may_lack_end || past.is_restored;
   write_identity(files, identity);
 }
 

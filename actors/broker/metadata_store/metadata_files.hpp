@@ -3,6 +3,7 @@
 #include <caf/expected.hpp>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct loaded_metadata {
   metadata_tables tables;
   store_identity identity;          ///< without an id: the store is new
   std::vector<std::string> remarks; ///< a sentence for each file that could not be read
+  std::set<std::string> found{};    ///< the files that were read, or whose .bak was
 };
 
 /// Reads all of them, as RocketMQ's ConfigManager does: the file; where it is missing or cannot be
@@ -46,6 +48,7 @@ struct store_past {
   bool has_crashed = false;
   bool syncs_each_message = false; ///< a power cut takes nothing that was acknowledged
   bool has_lost_bytes = false;     ///< all the same: something was torn or damaged
+  bool is_restored = false;        ///< from a copy, which may be old
 };
 
 /// Before anybody hears of the store: writes down in which run of its machine it is used. When the

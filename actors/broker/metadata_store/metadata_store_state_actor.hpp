@@ -12,6 +12,7 @@
 
 #include "actors/broker/metadata_store/metadata_revisions.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "actors/broker/retention_messages.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -39,8 +40,9 @@ CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::end_topic_wait)
 
 namespace cafmq::metadata_store {
 
-using inbox = extended_handle<metadata_store_handle, void(write_offsets), void(write_groups),
-                              void(tell_news), void(end_waiting), void(end_topic_wait)>;
+using inbox =
+  extended_handle<metadata_store_handle, void(write_offsets), void(write_groups), void(tell_news),
+                  void(end_waiting), void(end_topic_wait), all_progress(get_consumer_positions)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;

@@ -28,6 +28,18 @@ bool is_other_topic(wall_time_ms created, wall_time_ms other) {
   return created != 0 && other != 0 && created != other;
 }
 
+/// A message is finished if it is finished on either replica.
+pop_progress merged_pops(const pop_progress& mine, pop_progress theirs) {
+  std::erase_if(theirs.open, [&](const open_message& one) {
+    return one.offset < mine.next
+           && !std::ranges::binary_search(mine.open, one.offset, {}, &open_message::offset);
+  });
+  for (const auto& one : mine.open)
+    if (one.offset >= theirs.next) theirs.open.push_back(one);
+  theirs.next = std::max(theirs.next, mine.next);
+  return theirs;
+}
+
 } // namespace
 
 metadata_tables::metadata_tables(topics_document topics, offsets_document offsets,
@@ -193,6 +205,13 @@ group_progress metadata_tables::progress_of(const group_name& group) const {
   return result;
 }
 
+std::vector<group_progress> metadata_tables::progress() const {
+  std::vector<group_progress> result;
+  for (const auto& group : known_groups())
+    result.push_back(progress_of(group));
+  return result;
+}
+
 std::vector<group_name> metadata_tables::known_groups() const {
   std::set<group_name> found;
   for (const auto& [group, settings] : groups_.groups)
@@ -245,17 +264,21 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
   };
   for (auto position : theirs.offsets) {
     position.offset = past.settle(position.queue, position.offset, position.history.log_epoch);
-    if (is_newer || position.offset > here(position.queue)) better.positions.push_back(position);
+    if (position.offset > here(position.queue)) better.positions.push_back(position);
   }
   const auto knows_owners = owners_.contains(theirs.group);
   const auto owners_changed =
     (is_newer || !knows_owners) && set_owners({theirs.group, theirs.owners});
-  if (is_newer || !popped_.contains(theirs.group)) { // else single messages come again
-    auto popped = theirs.popped;
-    for (auto& one : popped)
-      one.cut(past.settle(one.queue, {INT64_MAX}, epoch_of(theirs)));
-    set_popped({theirs.group, std::move(popped)});
+  auto popped = progress_of(theirs.group).popped;
+  for (auto one : theirs.popped) {
+    one.cut(past.settle(one.queue, {INT64_MAX}, epoch_of(theirs)));
+    const auto mine = std::ranges::lower_bound(popped, one.queue, {}, &pop_progress::queue);
+    if (mine == popped.end() || mine->queue != one.queue)
+      popped.insert(mine, std::move(one));
+    else if (is_newer && mine->since <= one.since)
+      *mine = merged_pops(*mine, std::move(one));
   }
+  set_popped({theirs.group, std::move(popped)});
   return set_offsets(better) || owners_changed;
 }
 

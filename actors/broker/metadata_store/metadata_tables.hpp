@@ -65,6 +65,8 @@ public:
   /// All offsets of a group, sorted by queue.
   std::vector<queue_position> offsets_of(const group_name& group) const;
   group_progress progress_of(const group_name& group) const;
+  /// Of all groups, sorted by name.
+  std::vector<group_progress> progress() const;
   /// All that have settings or progress, sorted.
   std::vector<group_name> known_groups() const;
 

@@ -82,6 +82,7 @@ void lead_log_now(pointer self) {
     .then(
       [=, epoch = state.now.epoch](const log_extent&) {
         if (self->state.now.epoch != epoch) return;
+        self->state.is_verified = true;
         require_members(self);
         change_to(self, broker_duty::leading, [=] { settle_members(self); });
       },
@@ -119,18 +120,28 @@ void remember_master(pointer self) {
           });
 }
 
+void order_following(pointer self) {
+  const auto& state = self->state;
+  self->send(state.follower, follow_member{state.now.address, state.now.epoch, follow_mode::follow,
+                                           state.may_discard});
+}
+
 void follow(pointer self) {
   auto& state = self->state;
   remember_master(self);
   stop_acknowledging(state);
   self->send(state.parts.source, require_copies{state.now.epoch, copy_rule::none, {}, false});
-  change_to(self, broker_duty::following, [=] {
-    const auto& now = self->state.now;
-    self->send(self->state.follower, follow_member{now.address, now.epoch, follow_mode::follow});
-  });
+  change_to(self, broker_duty::following, [=] { order_following(self); });
 }
 
 } // namespace
+
+void discard_and_follow(pointer self) {
+  auto& state = self->state;
+  // A follower that has refused belongs to this reign, so the broker has stopped leading.
+  state.may_discard = true;
+  if (state.followed.state == follow_state::refused) order_following(self);
+}
 
 void take_reign(pointer self, const reign& told) {
   auto& state = self->state;
@@ -147,6 +158,8 @@ void take_reign(pointer self, const reign& told) {
   state.now_since = self->clock().now();
   state.successor = 0;
   state.has_resigned = false;
+  state.may_discard = false;
+  state.followed = {};
   log::info("new-master", "member ", told.master, " is the master of ", told.broker, " in reign ",
             told.epoch);
   if (is_master(state))
@@ -342,6 +355,9 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
       self->state.followed = news;
       if (news.state == follow_state::following)
         self->send(self->state.parts.metadata_store, log_completed{});
+      if (news.state == follow_state::following && news.behind_bytes == 0
+          && !std::exchange(self->state.is_verified, true))
+        report(self);
       if (news.state == follow_state::refused)
         log::warn("slave-cannot-follow", "this slave does not copy the master at ",
                   log::as{"address", news.address}, ": ", news.problem);

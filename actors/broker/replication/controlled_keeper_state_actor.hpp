@@ -47,6 +47,8 @@ struct controlled_keeper_state {
   sync_members members; ///< while it leads
   std::string problem;  ///< why it cannot lead
   follow_news followed;
+  bool is_verified = false; ///< as in `replica_standing`
+  bool may_discard = false; ///< in this reign, as in `follow_member`
 
   std::int64_t successor = 0; ///< 0: no hand-over is under way
   time_point hand_over_end;
@@ -79,6 +81,9 @@ void take_reign(pointer self, const reign& told);
 /// Of those in sync by `told` these do not live, as the controllers know: a master does not wait
 /// for them any more as soon as the controllers have agreed.
 void miss_members(pointer self, const reign& told, const std::vector<std::int64_t>& gone);
+
+/// The operator has decided for the present master.
+void discard_and_follow(pointer self);
 
 /// All controllers hear that this broker lives, and the leading one answers.
 void report(pointer self);

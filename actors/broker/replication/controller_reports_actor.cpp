@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+#include "actors/rules/replica_standing.hpp"
 #include "actors/support/request_actor.hpp"
 
 namespace cafmq::controlled_keeper {
@@ -23,6 +24,7 @@ report_member make_report(const controlled_keeper_state& state, std::size_t to) 
   report.waits_for_copies = rule_of(config) == copy_rule::all_copies;
   report.life = state.life;
   report.log_seen = state.controllers[to].log_seen;
+  add_standing(report, {state.is_verified, is_master(state), state.parts.identity.members});
   return report;
 }
 
@@ -35,6 +37,8 @@ void take_answer(pointer self, std::size_t from, const member_told& told,
   if (told.lease.count() > 0) state.lease = told.lease;
   take_reign(self, told.reign);
   miss_members(self, told.reign, told.gone);
+  if (told.reign.epoch == state.now.epoch && allows_discarding(told, state.config.broker_id))
+    discard_and_follow(self);
   if (state.parts.counters && told.reign.epoch == state.now.epoch)
     state.parts.counters->is_in_sync =
       std::ranges::count(told.reign.in_sync, state.config.broker_id) > 0;

@@ -1,5 +1,9 @@
 #include "actors/broker/replication/copy_plan.hpp"
 
+#include <algorithm>
+
+#include "config/planted_bug.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -8,9 +12,10 @@ bool is_empty(const log_extent& log) { return log.end <= log.begin; }
 
 /// Whether the log is older than everything that the other one still has: it was away for longer
 /// than messages are kept.
-bool is_outlived(const log_extent& own, const log_extent& other) {
-  return own.end < other.begin && !own.epochs.empty() && !other.epochs.empty()
-         && own.epochs.back().number <= other.epochs.front().number;
+bool is_outlived(const log_extent& own, const followed_log& master) {
+  const auto& other = master.log;
+  if (own.end >= other.begin || own.epochs.empty() || other.epochs.empty()) return false;
+  return master.common_end == own.end || own.epochs.back().number <= other.epochs.front().number;
 }
 
 /// Whether nothing is lost when the end of the log is cut off and copied anew.
@@ -28,21 +33,34 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
   if (mode == follow_mode::catch_up) {
     if (is_empty(other.log)) return {nothing_more};
     if (is_empty(own)) return {begin_anew};
+    // This master began with an empty disk while the slave was away. Its own log is set aside.
+    if (other.common_end.value < 0 && other.log.end > own.end) return {begin_anew};
     const auto known_end = own.end + -own.doubtful_bytes;
     const bool has_more = other.common_end >= known_end && other.log.end > known_end;
-    return {have_common && has_more && (known_end == own.end || has_all(own, other.log))
-              ? go_on
-              : nothing_more};
+    if (have_common && has_more && (known_end == own.end || has_all(own, other.log)))
+      return {go_on, {}, true};
+    return {nothing_more};
   }
   // A log that was cleared in vain has no epochs: a crash cut its new beginning short.
   if (is_empty(own) || own.epochs.empty()) return {begin_anew};
-  if (have_common) return {go_on};
-  if (reigns || is_outlived(own, other.log)) return {begin_anew};
+  if (have_common) return {go_on, {}, has_all(own, other.log)};
+  if (is_outlived(own, other)) return {begin_anew, {}, true};
+  if (reigns || other.common_end.value > 0) return {begin_anew};
   return {
     refuse,
     "this slave's log and its master's have nothing in common: the master has begun with an "
-    "empty disk, or it is another one. If the slave's messages are wanted, stop both, start the "
-    "slave, then the master: it takes them over. If not, delete the slave's store"};
+    "empty disk, or it is another one. If the slave's messages are wanted and its log is longer, "
+    "restart the master: it takes them over and sets its own aside. If not, delete the slave's "
+    "store"};
+}
+
+bool loses_to_stale_master(const log_extent& own, const followed_log& other, bool is_synchronous) {
+  const auto kept = std::max(other.common_end, log_position{0});
+  if (is_empty(own) || kept >= own.acknowledged || is_outlived(own, other)
+      || planted(bug::elect_the_first_replica))
+    return false;
+  if (own.doubtful_bytes > 0 && kept >= own.end + -own.doubtful_bytes) return false;
+  return is_synchronous || (kept.value == 0 && own.end > other.log.end);
 }
 
 } // namespace cafmq

@@ -16,6 +16,7 @@ struct copy_plan {
   };
   how next = how::refuse;
   std::string problem{};
+  bool is_redundant = false; ///< as in `begin_copy`
 };
 
 /// `own` is this member's log, `other` the answer of the one that it wants to copy. `reigns`: there
@@ -23,5 +24,10 @@ struct copy_plan {
 /// the messages of its slaves with it.
 copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mode mode,
                     bool reigns);
+
+/// D24: whether following a master that controllers have chosen would remove messages for which it
+/// cannot have been chosen rightly. With synchronous replication that is any acknowledged message.
+/// Otherwise a failover may lose the newest ones, but a shorter log must not replace a whole one.
+bool loses_to_stale_master(const log_extent& own, const followed_log& other, bool is_synchronous);
 
 } // namespace cafmq

@@ -163,7 +163,7 @@ void look_around(pointer self) {
   const auto now = self->clock().now();
   const auto patience = state.parts.identity.lacks_messages ? recovery_patience : reunion_patience;
   if (state.duty == broker_duty::joining && state.slaves.contains(state.asked)
-      && now - state.heard > patience)
+      && !state.awaits_slave && now - state.heard > patience)
     make_request(self, state.follower, caf::infinite, get_follow_state{})
       .then(
         [=](const follow_news& news) {
@@ -263,6 +263,7 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
     [=](const get_replication_status&) { return describe(self); },
     [=](const keep_duty&) { look_around(self); },
     [=](look_for_name_server) { look_for_slaves(self, 0); },
+    [=](const force_master& request) { return stop_waiting(self, request); },
   };
 }
 

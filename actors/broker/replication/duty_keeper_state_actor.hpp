@@ -49,6 +49,7 @@ struct keeper_state {
   std::optional<time_point> search_end;       ///< of the search for a name server
   time_point heard{};                         ///< when it gave a sign of life
   std::string problem;                        ///< why it does not lead yet
+  bool awaits_slave = false;                  ///< until it comes, or an operator decides
   std::vector<acting_ended> returned;
   std::size_t open_answers = 0;
 
@@ -59,7 +60,8 @@ struct keeper_state {
   time_point may_act{}; ///< not before: the master is just coming back
 };
 
-using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(look_for_name_server)>;
+using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(look_for_name_server),
+                              reign(force_master)>;
 using pointer = inbox::stateful_pointer<keeper_state>;
 
 /// `then` when the broker does it.
@@ -75,5 +77,7 @@ void look_for_slaves(pointer self, std::size_t name_server);
 void hear_slave(pointer self, const follow_news& news);
 /// The next slave: does it have messages that this log has lost?
 void ask_next_slave(pointer self);
+/// The operator has decided that the slaves are not waited for.
+caf::result<reign> stop_waiting(pointer self, const force_master& request);
 
 } // namespace cafmq::duty_keeping

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "actors/broker/replication/copy_plan.hpp"
+#include "actors/broker/retention_messages.hpp"
+#include "actors/rules/replica_standing.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -53,6 +55,11 @@ struct log_follower_state {
   std::int64_t metadata_revision = 0;
   bool wants_metadata = false; ///< catching up: what is here must be taken first
   follow_news last;
+  /// Of this order: the master lacks what this log must keep, or the two logs differ where their
+  /// epochs say that they are equal.
+  bool is_master_stale = false;
+  bool logs_differ = false;
+  std::optional<log_position> catches_up_at; ///< where the master's log ended when copying began
 };
 
 using follower_pointer = follower_inbox::stateful_pointer<log_follower_state>;
@@ -97,6 +104,7 @@ void ask(follower_pointer self, const Target& target, Request request, Then then
         const bool is_misfit =
           code_of(why) == errc::store_corrupt || code_of(why) == errc::invalid_parameter;
         self->state.parts.lacks_messages |= is_misfit; // next time the damaged end is copied anew
+        if constexpr (std::is_same_v<Request, begin_copy>) self->state.logs_differ = is_misfit;
         give_up(self, is_misfit ? follow_state::refused : follow_state::lost, sentence(why));
       });
 }
@@ -120,7 +128,13 @@ void take_piece(follower_pointer self, const log_piece& piece) {
 }
 
 void copy_next(follower_pointer self, log_position from) {
-  const auto& state = self->state;
+  auto& state = self->state;
+  if (state.catches_up_at && from >= *state.catches_up_at) {
+    state.catches_up_at.reset();
+    auto news = state.last;
+    news.behind_bytes = 0;
+    if (state.keeper) self->send(state.keeper, std::move(news));
+  }
   const bool may_wait = state.order.mode == follow_mode::follow;
   ask<log_piece>(
     self, state.master,
@@ -146,9 +160,49 @@ void copy_next_metadata(follower_pointer self) {
                      });
 }
 
+/// D23: the pending records of segments that the master has deleted come before its log.
+void copy_retained(follower_pointer self, byte_block records, log_position log_begin,
+                   const std::function<void()>& then) {
+  if (log_begin.value == 0) return then();
+  const auto ask_master = [=](const copy_appended& copied) {
+    make_request(self, self->state.master, caf::infinite, retained_request(copied.end, log_begin))
+      .then(
+        [=, attempt = self->state.attempt](const log_piece& piece) {
+          if (attempt != self->state.attempt) return;
+          self->state.heard = self->clock().now();
+          copy_retained(self, piece.bytes, log_begin, then);
+        },
+        [=, attempt = self->state.attempt](const caf::error& why) {
+          if (attempt != self->state.attempt) return;
+          if (code_of(why) == errc::message_not_found) return then();
+          give_up(self, follow_state::lost, sentence(why));
+        });
+  };
+  ask<copy_appended>(self, caf::actor_cast<retained_copy_handle>(self->state.parts.commit_log),
+                     append_retained{std::move(records)}, ask_master);
+}
+
+std::string stale_master_problem(const broker_config& config) {
+  return "the master lacks acknowledged messages of this replica, which therefore does not follow "
+         "it. Decide whose log counts: "
+         + force_command(config.broker_name, "ID") + ", with " + std::to_string(config.broker_id)
+         + " for this replica, or with the master's id. The other log is set aside";
+}
+
+copy_plan choose_plan(log_follower_state& state, const log_extent& own, const followed_log& other) {
+  const auto& order = state.order;
+  if (order.reign > 0 && !order.may_discard) {
+    state.is_master_stale |=
+      loses_to_stale_master(own, other, state.config.broker_role == broker_role_type::sync_master);
+    if (state.is_master_stale) return {copy_plan::how::refuse, stale_master_problem(state.config)};
+  }
+  if (order.may_discard && state.logs_differ) return {copy_plan::how::begin_anew};
+  return plan_copy(own, other, order.mode, order.reign > 0);
+}
+
 void begin(follower_pointer self, const log_extent& own, const followed_log& other) {
   auto& state = self->state;
-  const auto plan = plan_copy(own, other, state.order.mode, state.order.reign > 0);
+  const auto plan = choose_plan(state, own, other);
   if (plan.next == copy_plan::how::refuse)
     return give_up(self, follow_state::refused, plan.problem);
   if (plan.next == copy_plan::how::nothing_more) return tell(self, follow_state::caught_up);
@@ -160,6 +214,7 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
   how.epochs = other.log.epochs;
   how.deletions = other.deletions;
   how.is_anew = is_anew;
+  how.is_redundant = plan.is_redundant;
   if (is_anew) {
     how.begin = other.log.begin;
     how.queue_starts = other.queue_starts;
@@ -167,12 +222,17 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
   state.wants_metadata = is_anew && state.order.mode == follow_mode::catch_up;
   ask<log_extent>(self, state.parts.commit_log, std::move(how), [=](const log_extent& kept) {
     self->state.parts.lacks_messages = false;
-    // The first piece may be long in coming: the master has no news.
-    self->state.last.behind_bytes = std::max<std::int64_t>(0, other.log.end - kept.end);
-    if (self->state.order.mode == follow_mode::follow) tell(self, follow_state::following);
-    copy_next(self, kept.end);
-    if (self->state.order.mode == follow_mode::follow || self->state.wants_metadata)
-      copy_next_metadata(self);
+    self->state.logs_differ = false;
+    copy_retained(self, {}, kept.begin, [=] {
+      const bool follows = self->state.order.mode == follow_mode::follow;
+      // The first piece may be long in coming: the master has no news.
+      self->state.last.behind_bytes = std::max<std::int64_t>(0, other.log.end - kept.end);
+      self->state.catches_up_at.reset();
+      if (follows) tell(self, follow_state::following);
+      if (follows && kept.end < other.log.end) self->state.catches_up_at = other.log.end;
+      copy_next(self, kept.end);
+      if (follows || self->state.wants_metadata) copy_next_metadata(self);
+    });
   });
 }
 
@@ -217,6 +277,7 @@ void obey(follower_pointer self, const follow_member& order) {
   const bool is_same = state.is_wanted && state.order.address == order.address
                        && state.order.reign == order.reign && state.order.mode == order.mode;
   if (is_same) { // said again, because the other one was heard of
+    state.order.may_discard = order.may_discard;
     state.retry = retry_first;
     if (!state.is_under_way) dial(self);
     return;
@@ -227,6 +288,7 @@ void obey(follower_pointer self, const follow_member& order) {
   state.is_wanted = true;
   state.retry = retry_first;
   state.last = {};
+  state.is_master_stale = false;
   dial(self);
 }
 

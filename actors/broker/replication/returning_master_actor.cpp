@@ -5,8 +5,10 @@
 
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
+#include "actors/rules/replica_standing.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 
 // A master without controllers that starts: it takes what its slaves have and it lacks.
 
@@ -88,11 +90,15 @@ void restore_end(pointer self) {
 void wait_for_slave(pointer self) {
   auto& state = self->state;
   if (!state.problem.empty()) return;
-  state.problem = "this master may have lost its last messages in a power cut or with its disk; it "
-                  "waits up to "
-                  + std::to_string(recovery_patience.count() / 1'000) + " s for slave "
-                  + std::to_string(state.asked) + " at " + state.slaves.at(state.asked)
-                  + ", which may have them";
+  const auto slave = "slave " + std::to_string(state.asked) + " at " + state.slaves.at(state.asked);
+  if (state.awaits_slave)
+    state.problem = "this master has an empty or restored store, and waits for " + slave
+                    + ", which may have more messages. Start it, or accept their loss with "
+                    + force_command(state.config.broker_name, "0");
+  else
+    state.problem = "this master may have lost its last messages in a power cut; it waits up to "
+                    + std::to_string(recovery_patience.count() / 1'000) + " s for " + slave
+                    + ", which may have them";
   log::warn("slave-awaited", state.problem);
 }
 
@@ -136,8 +142,24 @@ void ask_next_slave(pointer self) {
     return restore_end(self);
   }
   state.asked = next->first;
+  state.awaits_slave = state.parts.identity.is_replaced && !planted(bug::elect_the_first_replica);
   state.heard = self->clock().now();
   self->send(state.follower, follow_member{next->second, 0, follow_mode::catch_up});
+}
+
+caf::result<reign> stop_waiting(pointer self, const force_master& request) {
+  auto& state = self->state;
+  if (request.member != 0 || state.config.broker_id != 0)
+    return make_error(errc::invalid_parameter,
+                      "without controllers only the replica with brokerId 0 can be the master");
+  if (state.slaves.contains(state.asked)) {
+    log::warn("master-forced",
+              "an operator made this broker the master without the messages of slave ",
+              state.asked);
+    state.asked = state.slaves.rbegin()->first;
+    ask_next_slave(self);
+  }
+  return reign{{state.config.broker_name}, 0, 0, state.parts.address, {}, 0};
 }
 
 /// A slave that cannot be reached is left out: it will copy this log. Where the log may lack

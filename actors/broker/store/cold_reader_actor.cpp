@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/log_reader.hpp"
 #include "actors/broker/store/slow_requests.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -148,6 +149,8 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
     [=](const follow_log& request) { return view->compare(request.log); },
     [=](const copy_log& request) { return reply(view->read_log(request.from, request.bytes_max)); },
     [=](const get_records& request) {
+      if (is_retained_request(request))
+        return reply(view->read_retained(request.begin, request.end));
       const auto common = common_end(view->extent(), request.log);
       return reply(view->read_records(request.begin, std::min(request.end, common)));
     },

@@ -38,6 +38,8 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   auto receipt =
     store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, parts.clock());
   if (!receipt) {
+    if (batch.was_accepted && code_of(receipt.error()) == errc::message_illegal)
+      drop({{store_alert::undeliverable, batch.count, sentence(receipt.error())}});
     append_failed(receipt.error());
     return receipt.error();
   }
@@ -151,6 +153,11 @@ void commit_log_state::tell_recovery() {
     log::warn("log-cut-after-crash", "the broker died while it was writing; ", recovered.cut_bytes,
               " bytes behind log position ", recovered.end,
               " were an incomplete message and are removed");
+  for (const auto& remark : store().remarks())
+    log::warn("store-file-restored", remark);
+  if (!recovered.rebuilt_for.empty())
+    log::warn("store-file-restored", recovered.rebuilt_for,
+              " lacked entries; the consume queues and the index were rebuilt from the log");
   tell_damage();
 }
 
@@ -201,13 +208,18 @@ caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
 store_status commit_log_state::status() {
   auto reason = store().refusal();
   if (!reason) reason = replica_shortage();
-  return {!reason,
-          reason.value_or(""),
-          store().begin(),
-          store().end(),
-          store().synced_end(),
-          store().problems_of(store().damage().all()),
-          store().disk_used_percent()};
+  store_status result{!reason,
+                      reason.value_or(""),
+                      store().begin(),
+                      store().end(),
+                      store().synced_end(),
+                      store().problems_of(store().damage().all()),
+                      store().disk_used_percent(),
+                      alerts.all(now()),
+                      store().retained_bytes()};
+  for (const auto& alert : result.alerts)
+    if (!alert.sentence.empty()) result.problems.push_back(alert.sentence);
+  return result;
 }
 
 void commit_log_state::report() {
@@ -233,6 +245,7 @@ void commit_log_state::close() {
     log::error("store-not-closed", sentence(closed.error()));
   watchers.clear();
   source = nullptr;
+  position_source = nullptr;
   // With controllers another member becomes the master, perhaps without these messages.
   const auto verdict =
     copies.rule() == copy_rule::one_copy ? copy_verdict::late : copy_verdict::unknown;
@@ -243,25 +256,30 @@ void commit_log_state::close() {
 
 namespace {
 
-inbox::behavior_type commit_log_actor(pointer self, placement where, const store_config& config,
-                                      const std::shared_ptr<commit_log_parts>& parts) {
-  make_safe(self);
+void start(pointer self, placement where, const store_config& config, commit_log_parts& parts) {
   auto& state = self->state;
   state.self = self;
   state.config = config;
-  state.parts = std::move(*parts);
+  state.parts = std::move(parts);
   state.where = where;
   state.slow_sends = slow_requests{state.parts.slow_request};
   state.copies =
     copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit, state.parts.replicas_min};
   state.start_flusher();
   state.tell_recovery();
+  state.watch_clock();
   state.report();
   state.thorough_due = self->clock().now() + config.flush_consume_queue_thorough_interval;
   state.log_flush_due = self->clock().now();
   // What a crash has left waits no second time: the first flush syncs it.
   if (state.store().unsynced_bytes() == 0)
     state.log_flush_due += config.flush_commit_log_thorough_interval;
+}
+
+inbox::behavior_type commit_log_actor(pointer self, placement where, const store_config& config,
+                                      const std::shared_ptr<commit_log_parts>& parts) {
+  make_safe(self);
+  start(self, where, config, *parts);
   self->set_exit_handler(
     [self](caf::exit_msg& message) { self->state.stop(std::move(message.reason)); });
   self->set_down_handler([self](caf::down_msg& down) { self->state.flusher_ended(down.reason); });
@@ -292,8 +310,18 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->delayed_send(self, self->state.config.flush_interval_commit_log, reminder);
     },
     [=](const clean_store& reminder) {
-      self->state.clean();
+      self->state.retention_tick();
       self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
+    },
+    [=](continue_cleaning) { self->state.clean(); },
+    [=](const use_position_source& given) {
+      self->state.position_source = given.source;
+      self->state.fetch_positions(false);
+    },
+    [=](const append_retained& more) -> caf::result<copy_appended> {
+      const auto end = self->state.store().append_retained(more.records.span());
+      if (!end) return end.error();
+      return copy_appended{*end};
     },
   };
 }

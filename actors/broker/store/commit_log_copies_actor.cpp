@@ -96,6 +96,8 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
   return change_log([=, this]() -> caf::expected<void> {
     // The next number may have been given already, in a log that went with its disk.
     const auto epoch = order.epoch == 0 ? parts.clock() : order.epoch;
+    if (auto saved = store().set_acknowledges_all(order.rule != copy_rule::all_copies); !saved)
+      return saved;
     if (auto begun = store().lead(epoch); !begun) return begun;
     is_copy = false;
     copies.set_rule(order.rule);
@@ -112,7 +114,8 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
     if (auto begun = store().begin_copy(how); !begun) return begun;
     if (const auto cut = end - store().end(); cut > 0)
       log::warn("log-cut-to-master", "the last ", cut,
-                " bytes of this log are removed, because the master's log does not have them");
+                " bytes of this log are removed, because the master's log does not have them",
+                how.is_redundant ? "" : "; they are set aside in the store's folder truncated");
     is_copy = true;
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });

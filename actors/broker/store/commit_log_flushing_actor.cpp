@@ -6,7 +6,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
-// How the commit log gets to the disk, and what is deleted from it.
+// How the commit log gets to the disk.
 
 namespace cafmq::writing {
 
@@ -23,6 +23,7 @@ void commit_log_state::flush_tick() {
   if (store().needs_probe() && !under_way) store().probe();
   tell_change();
   tell_damage();
+  watch_clock();
   bool thorough = now() >= thorough_due || store().wants_thorough_flush();
   bool enough = store().unsynced_bytes() >= config.flush_commit_log_least_pages * page_bytes;
   if (thorough || enough || now() >= log_flush_due) flush(thorough);
@@ -70,29 +71,6 @@ void commit_log_state::flusher_ended(const caf::error& why) {
     finish(under_way, make_error(errc::io_error, "the flusher has died: " + sentence(why)));
   if (ending) return close();
   start_flusher();
-}
-
-void commit_log_state::tell_cleaned(const message_store::cleaned_log& cleaned) {
-  const auto begin = store().begin().value;
-  if (cleaned.unexpired > 0)
-    log::warn("messages-deleted-early", "the disk is nearly full: the oldest ", cleaned.segments,
-              " files of the log are deleted, ", cleaned.unexpired,
-              " of them before their time (cleanFileForciblyEnable); the log begins at position ",
-              log::as{"position", begin});
-  else if (cleaned.segments > 0)
-    log::info("messages-expired", cleaned.segments,
-              " files of the log are older than fileReservedTime and are deleted; the log begins "
-              "at position ",
-              log::as{"position", begin});
-}
-
-void commit_log_state::clean() {
-  close_burst(); // as above
-  auto time = parts.clock();
-  if (auto cleaned = store().clean(time, parts.local_hour(time)); !cleaned)
-    log::error("clean-failed", sentence(cleaned.error()));
-  tell_cleaned(store().cleaned());
-  tell_change();
 }
 
 caf::result<log_synced> commit_log_state::sync_now() {

@@ -9,6 +9,8 @@
 #include <optional>
 #include <vector>
 
+#include "actors/broker/retention_messages.hpp"
+#include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/copy_waiters.hpp"
 #include "actors/broker/store/message_store.hpp"
@@ -16,9 +18,17 @@
 #include "messages/type_ids.hpp"
 
 namespace cafmq::writing {
+/// To itself: retention has more to do. Sends that have arrived go first.
+struct continue_cleaning {};
+} // namespace cafmq::writing
+
+CAFMQ_LOCAL_MESSAGE(cafmq::writing::continue_cleaning)
+
+namespace cafmq::writing {
 
 using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
-                              void(clean_store), void(expire_copies)>;
+                              void(clean_store), void(expire_copies), void(continue_cleaning),
+                              void(use_position_source), copy_appended(append_retained)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -74,6 +84,14 @@ struct commit_log_state {
   bool refusing = false;            // what the log lines said last
   caf::actor_clock::time_point thorough_due{};
   caf::actor_clock::time_point log_flush_due{};
+
+  position_source_handle position_source; // null: nothing is known of consumers
+  consumer_positions consumers;
+  bool awaits_positions = false;
+  std::int64_t retention_rounds = 0;
+  bool is_search_due = false; // for stalls
+  alert_table alerts;
+
   message_store& store() { return *parts.store; }
   auto now() const { return self->clock().now(); }
 
@@ -103,8 +121,14 @@ struct commit_log_state {
   void start_flusher();
   void end_flusher();
   void flusher_ended(const caf::error& why);
-  void tell_cleaned(const message_store::cleaned_log& cleaned);
+
+  // Retention: commit_log_retention_actor.cpp.
+  void fetch_positions(bool then_clean);
+  void retention_tick();
+  void watch_clock();
   void clean();
+  void drop(const std::vector<store_alert>& dropped);
+  void search_stalls();
 
   // Others who count on the log.
   caf::result<log_synced> sync_now();

@@ -64,6 +64,8 @@ public:
   std::optional<log_position> fresh_position(queue_offset offset) const;
 
   // -- for the writer ----------------------------------------------------------------------------
+  /// Where the record of the first unit lies. Pre: the queue is not empty.
+  log_position min_position() const { return min_position_; }
   /// Adds units, at least one, from `offset` on. Pre: it is `max()`, or the queue is empty: then it
   /// begins there.
   void append(queue_offset offset, std::span<const queue_unit> units);

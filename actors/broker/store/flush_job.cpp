@@ -19,7 +19,10 @@ caf::expected<void> sync(const flush_job& job) {
     if (auto synced = file->sync(); !synced) return synced;
   for (const auto& file : job.derived.index)
     if (auto synced = file->sync(); !synced) return synced;
-  return job.directory->sync(job.derived.queues);
+  if (auto synced = job.directory->sync(job.derived.queues); !synced) return synced;
+  if (const auto& manifest = job.manifest) // if this fails, the former one still holds
+    static_cast<void>(manifest->file->save(manifest->contents, manifest->version));
+  return caf::unit;
 }
 
 } // namespace cafmq

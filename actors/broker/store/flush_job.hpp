@@ -7,6 +7,7 @@
 
 #include "actors/broker/store/store_checkpoint.hpp"
 #include "actors/broker/store/store_directory.hpp"
+#include "actors/broker/store/store_manifest.hpp"
 #include "messages/ids.hpp"
 
 namespace cafmq {
@@ -30,6 +31,13 @@ struct flush_job {
   bool thorough = false;                ///< queues and index are complete on the disk then, too
   store_checkpoint checkpoint;          ///< true when it is done
   std::int64_t checkpoint_series = 0;   ///< of the store when the job began
+
+  struct manifest_save {
+    std::shared_ptr<manifest_file> file;
+    store_manifest contents;
+    std::int64_t version = 0;
+  };
+  std::optional<manifest_save> manifest; ///< true when the rest is done
 };
 
 /// Brings the files of a flush to the disk; any thread may do it. Error: io_error.

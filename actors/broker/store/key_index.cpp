@@ -264,6 +264,14 @@ wall_time_ms key_index::end_time() const {
   return files_.empty() ? 0 : files_.back().index->end_time();
 }
 
+std::vector<std::pair<log_position, log_position>> key_index::ranges() const {
+  std::vector<std::pair<log_position, log_position>> result;
+  for (const auto& [name, index] : files_)
+    if (index->end_time() != 0)
+      result.push_back({{index->begin_position()}, {index->end_position()}});
+  return result;
+}
+
 caf::expected<void> key_index::add_file() {
   if (!files_.empty()) {
     if (auto written = files_.back().index->write_out(); !written) return written.error();

@@ -129,6 +129,8 @@ public:
   /// The newest record that is indexed ends or begins here; 0 when there is none.
   log_position end_position() const;
   wall_time_ms end_time() const;
+  /// The first and the last record of each file that has entries.
+  std::vector<std::pair<log_position, log_position>> ranges() const;
 
   /// Enters keys in this order. Error: io_error. What could not be entered, because a new file
   /// cannot be made, then waits in memory, with all that follows, for `write_out`.

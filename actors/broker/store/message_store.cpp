@@ -5,7 +5,6 @@
 #include <cassert>
 #include <utility>
 
-#include "actors/broker/store/retention_policy.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq {
@@ -29,7 +28,8 @@ message_store::message_store(store_directory& directory, const store_config& con
                              store_host host)
     : contents_(std::make_shared<store_contents>(directory, config)),
       view_(std::make_shared<store_view>(contents_)), host_(host), writer_(contents_->log),
-      burst_(*contents_), repair_(*contents_) {}
+      burst_(*contents_), repair_(*contents_),
+      manifest_file_(std::make_shared<manifest_file>(directory)) {}
 
 caf::expected<std::unique_ptr<message_store>>
 message_store::open(store_directory& directory, const store_config& config, store_host host,
@@ -51,6 +51,9 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   if (auto loaded = contents_->deletions.load(); !loaded) return loaded;
   if (auto loaded = contents_->epochs.load(); !loaded) return loaded;
   if (auto loaded = contents_->damage.load(); !loaded) return loaded;
+  if (auto loaded = contents_->retained.load(); !loaded) return loaded;
+  if (auto complete = check_manifest(now); !complete) return complete;
+  contents_->retained.set_deletions(contents_->deletions.all());
   const bool is_clean = !*abort_file && ends_soundly(*contents_);
   const auto exit = is_clean ? last_exit::clean : last_exit::crash;
   auto checkpoint = load_checkpoint(directory);
@@ -58,7 +61,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   checkpoint_ = *checkpoint;
   // A recovery changes files. If it is cut short, the next start may not take them for complete.
   if (auto written = directory.write_small(abort_path, abort_text); !written) return written;
-  auto recovered = recover(*contents_, exit, checkpoint_, now);
+  auto recovered = recover(*contents_, exit, checkpoint_, now, manifest_.synced);
   if (!recovered) return recovered.error();
   recovered_ = *recovered;
   recovered_.exit = exit;
@@ -79,6 +82,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   static_cast<void>(contents_->damage.save()); // on a full disk the next flush tries again
   directory.keep_reserve();
   look_at_disk();
+  begin_manifest();
   if (writer == store_writer::open) return caf::unit;
   // Before anything is written where the log may have lost its end.
   if (exit == last_exit::crash || contents_->epochs.newest() == 0)
@@ -206,6 +210,7 @@ flush_job message_store::start_flush(bool thorough) {
   job.derived = take_derived_files();
   job.thorough = all_written; // the checkpoint must not vouch for what is in memory only
   if (job.thorough) job.checkpoint.queue_time = job.checkpoint.index_time = clock_.newest();
+  if (job.thorough) add_manifest(job);
   return job;
 }
 
@@ -242,7 +247,9 @@ derived_files message_store::take_derived_files() {
 }
 
 void message_store::finish_flush(const flush_job& job, const caf::error& problem) {
+  is_manifest_due_ |= problem && job.manifest;
   if (problem) return repair_.fail_to_sync(problem, job.derived);
+  if (job.manifest && !is_manifest_due_) manifest_ = job.manifest->contents;
   synced_ = std::max(synced_, std::min(job.log_end, visible_));
   if (job.thorough) {
     checkpoint_end_ = job.log_end;
@@ -278,49 +285,6 @@ bool message_store::is_disk_filling() {
          && directory.used_percent() > config.disk_space_clean_forcibly_ratio;
 }
 
-caf::expected<void> message_store::clean(wall_time_ms now, int hour) {
-  auto& log = contents_->log;
-  cleaned_ = {};
-  std::vector<wall_time_ms> modified;
-  for (std::size_t i = 0; i < log.segment_count(); ++i)
-    modified.push_back(log.modified_at(i));
-  const bool keeps_messages = contents_->directory.keeps_messages();
-  auto config = contents_->config;
-  config.clean_file_forcibly_enable |= !keeps_messages;
-  auto decision =
-    decide_retention(modified, now, hour, contents_->directory.used_percent(), config);
-  repair_.set_disk_full(decision.refuse_sends);
-  // A queue must know on the disk how far it got before the last trace of that goes.
-  std::size_t removable = 0;
-  while (
-    removable < decision.segments_to_remove
-    && (!keeps_messages || log.first_of(removable) + log.segment_bytes() <= checkpoint_end_.value))
-    ++removable;
-  retention_waits_ = removable < decision.segments_to_remove;
-  caf::expected<void> removed = caf::unit;
-  const auto segments = log.segment_count();
-  if (removable > 0) removed = log.remove_oldest(removable);
-  cleaned_.segments = segments - log.segment_count();
-  const auto of_age = decision.segments_to_remove - decision.unexpired;
-  cleaned_.unexpired = cleaned_.segments - std::min(cleaned_.segments, of_age);
-  // Even when nothing went now: a former round may have failed here.
-  for (const auto& queue : contents_->queues.all())
-    if (auto expired = queue->units.expire(log.begin()); !expired) return expired;
-  if (auto expired = contents_->index.expire(log.begin()); !expired) return expired;
-  // A copy hears of deletions before it has the last of their messages.
-  const auto deleted_until = is_copy_ ? log_position{INT64_MAX} : visible_;
-  if (auto confined = contents_->deletions.confine(log.begin(), deleted_until); !confined)
-    return confined;
-  contents_->damage.confine(log.begin(), visible_);
-  // What went may have made room enough.
-  const bool is_full =
-    decision.refuse_sends
-    && contents_->directory.used_percent() > contents_->config.disk_space_warning_level_ratio;
-  repair_.set_disk_full(is_full);
-  if (!is_full) contents_->directory.keep_reserve();
-  return removed;
-}
-
 caf::expected<void> message_store::remove_topic(const topic_name& topic) {
   assert(!has_burst());
   // Some of its messages may wait in other topics.
@@ -334,6 +298,8 @@ caf::expected<void> message_store::remove_topic(const topic_name& topic) {
     if (auto synced = sync(); !synced) return synced;
   // First, so that no start enters again what the log still holds, wherever a crash comes.
   if (auto added = contents_->deletions.add(topic.value, visible_); !added) return added;
+  contents_->retained.set_deletions(contents_->deletions.all());
+  is_manifest_due_ = true;
   return contents_->queues.remove_topic(topic.value, visible_);
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/store/carry_forward.hpp"
 #include "actors/broker/store/dispatch.hpp"
 #include "actors/broker/store/earlier_send.hpp"
 #include "actors/broker/store/flush_job.hpp"
@@ -17,6 +18,7 @@
 #include "actors/broker/store/log_progress.hpp"
 #include "actors/broker/store/log_reader.hpp"
 #include "actors/broker/store/log_writer.hpp"
+#include "actors/broker/store/retention_policy.hpp"
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "actors/broker/store/store_recovery.hpp"
@@ -59,6 +61,12 @@ public:
 
   std::shared_ptr<const store_view> view() const { return view_; }
   const recovered_store& recovered() const { return recovered_; }
+  /// Whether the directory is a copy of the one that this store was last opened in.
+  bool is_restored() const { return is_restored_; }
+  /// What the start has restored or accepted, one sentence each.
+  const std::vector<std::string>& remarks() const { return remarks_; }
+  /// The metadata files that the store must have; its owner adds those that it writes.
+  const std::shared_ptr<metadata_roster>& metadata_files() const { return roster_; }
   /// The places of the log that cannot be read any more.
   damage_table& damage() const { return contents_->damage; }
   /// The same as sentences that say what to do.
@@ -123,14 +131,25 @@ public:
   /// Whether something waits for a thorough flush: segments that are due, or a start that had to
   /// make queues again and should not have to do so twice.
   bool wants_thorough_flush() const { return retention_waits_ || checkpoint_due_; }
-  /// Applies retention; `hour` is the local hour.
-  caf::expected<void> clean(wall_time_ms now, int hour);
+  /// Applies retention, and first copies pending records out of the segments that it deletes.
+  /// `hour` is the local hour. Pre: no burst is open.
+  caf::expected<void> clean(wall_time_ms now, int hour, const consumer_positions& consumers = {});
   struct cleaned_log {
     std::size_t segments = 0;  ///< that were deleted
     std::size_t unexpired = 0; ///< so many of them to make room
+    std::int64_t carried = 0;  ///< pending records
+    std::vector<store_alert> dropped;
+    bool has_more = false; ///< call `clean` again soon
   };
   /// What the last `clean` did, also when it ended in an error.
   const cleaned_log& cleaned() const { return cleaned_; }
+  /// Tells retention what both clocks show. Returns a jump of the wall clock since the last call.
+  std::optional<clock_jump> observe_clock(wall_time_ms wall,
+                                          std::chrono::steady_clock::time_point steady);
+  /// As `find_stalls`, and records that were set aside.
+  std::vector<store_alert> stalls(const consumer_positions& consumers, wall_time_ms now,
+                                  wall_time_ms next_timer) const;
+  std::int64_t retained_bytes() const { return contents_->retained.snapshot()->bytes(); }
   /// 0 in memory.
   std::int32_t disk_used_percent() const { return contents_->directory.used_percent(); }
   /// To be asked after each burst; looks at the disk now and then. Whether `clean` should run now,
@@ -152,13 +171,18 @@ public:
   /// store_corrupt, when a record does not fit there: what came before it is taken;
   /// service_not_available.
   caf::expected<void> append_copy(const log_piece& piece, wall_time_ms now);
+  /// Adds pending records of the master's expired segments. Returns the position from which more
+  /// are needed. Error: io_error.
+  caf::expected<log_position> append_retained(std::span<const std::uint8_t> records);
   /// Topics that were deleted in the copied log. Error: io_error.
   caf::expected<void> copy_deletions(const std::vector<topic_deletion>& deletions);
   /// Whether what is published is hidden from consumers until `confirm` shows it.
   void hold_back(bool on) { holds_back_ = on; }
+  /// Whether all that is stored from now on counts as acknowledged. Error: io_error.
+  caf::expected<void> set_acknowledges_all(bool all);
   /// Consumers may see what lies before `end`. Returns the queues that grew for them.
   std::vector<advanced_queue> confirm(log_position end);
-  log_extent extent() const { return extent_of(*contents_); }
+  log_extent extent() const;
 
   /// Writes and syncs everything, and marks the end as clean. Pre: as `probe`. Error: io_error; the
   /// next start then checks the store as after a crash.
@@ -178,7 +202,8 @@ private:
   wall_time_ms next_store_time(wall_time_ms now);
   bool forget_checkpoint();
   void doubt_end(const cafmq::begin_copy& how);
-  caf::expected<void> cut_back(log_position end);
+  caf::expected<void> prepare_truncation(log_position end);
+  caf::expected<void> cut_back(log_position end, bool is_redundant);
   caf::expected<void> begin_anew(const cafmq::begin_copy& how);
   void go_on_at(log_position end);
   void show_published(std::vector<advanced_queue>& advanced);
@@ -193,6 +218,26 @@ private:
   void undo_burst();
   bool write_out_derived(bool thorough);
   derived_files take_derived_files();
+
+  // message_store_retention.cpp
+  retention_decision expired_segments(wall_time_ms now, int hour);
+  caf::expected<void> expire(const retention_decision& decision,
+                             const consumer_positions& consumers, wall_time_ms now);
+  caf::expected<void> remove_segments(const retention_decision& decision, carry_forward& steps);
+  caf::expected<void> review_retained(carry_forward& steps);
+  caf::expected<void> expire_derived(const consumer_positions& consumers);
+  void note_expired_dead_letters(const consumer_positions& consumers, const local_queue& queue,
+                                 const carry_forward::offset_range& expired);
+  void remove_unacknowledged(wall_time_ms now);
+
+  // message_store_manifest.cpp
+  caf::expected<void> check_manifest(wall_time_ms now);
+  void begin_manifest();
+  store_manifest current_manifest() const;
+  /// Leaves out the retained files of a range, which are about to be replaced.
+  caf::expected<void> save_manifest(log_position unlisted_begin = {},
+                                    log_position unlisted_end = {});
+  void add_manifest(flush_job& job);
 
   std::shared_ptr<store_contents> contents_;
   std::shared_ptr<const store_view> view_;
@@ -220,6 +265,19 @@ private:
   bool retention_waits_ = false;
   cleaned_log cleaned_;
   log_position looked_at_disk_; ///< the log's end then
+  clock_jumps jumps_;
+  log_position carried_until_;              ///< pending records before this are retained
+  std::optional<log_position> review_from_; ///< the next retained file to look at
+  wall_time_ms next_review_ = 0;
+
+  store_manifest manifest_; ///< as it was saved last
+  std::shared_ptr<manifest_file> manifest_file_;
+  std::shared_ptr<metadata_roster> roster_ = std::make_shared<metadata_roster>();
+  bool is_manifest_due_ = true;
+  log_position listed_end_; ///< of the log when the queues were listed for it
+  log_position acknowledged_;
+  bool is_restored_ = false;
+  std::vector<std::string> remarks_;
 };
 
 } // namespace cafmq

@@ -4,6 +4,7 @@
 
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/redispatch.hpp"
+#include "actors/broker/store/truncated_records.hpp"
 #include "config/planted_bug.hpp"
 
 // A store whose log has copies on other members, or is one itself.
@@ -22,7 +23,9 @@ caf::error misfit(log_position at) {
 
 caf::expected<void> message_store::lead(std::int64_t epoch) {
   assert(!has_burst());
-  if (auto confined = contents_->deletions.confine(begin(), visible_); !confined) return confined;
+  if (auto confined = contents_->deletions.confine(contents_->oldest_position(), visible_);
+      !confined)
+    return confined;
   contents_->damage.confine(begin(), visible_); // a copy that ended early may have noted more
   if (auto begun = contents_->epochs.begin_next(begin(), visible_, epoch); !begun) return begun;
   is_copy_ = false;
@@ -41,11 +44,15 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
                                              + std::to_string(how.keep_until.value)
                                              + ", though they should be copies of one log");
   }
-  auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until);
+  if (auto saved = set_acknowledges_all(false); !saved) return saved;
+  auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
   if (!changed) return changed;
   is_copy_ = true;
   contents_->is_copy = true;
   if (auto adopted = contents_->epochs.adopt(how.epochs); !adopted) return adopted;
+  // A start would take newer epochs in the manifest for a sign that their own file is old.
+  if (!manifest_.epochs.empty() && manifest_.epochs.back().number > contents_->epochs.newest())
+    if (auto saved = save_manifest(); !saved) return saved;
   return copy_deletions(how.deletions);
 }
 
@@ -63,11 +70,24 @@ void message_store::doubt_end(const cafmq::begin_copy& how) {
   if (from >= recovered_.checked_from) contents_->doubtful_from = from.value;
 }
 
-/// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
-caf::expected<void> message_store::cut_back(log_position end) {
-  if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
+/// No file may vouch any more for what lies at or after `end`.
+caf::expected<void> message_store::prepare_truncation(log_position end) {
   if (!forget_checkpoint())
     return make_error(errc::io_error, "the checkpoint of the store cannot be written");
+  acknowledged_ = std::min(acknowledged_, end);
+  carried_until_ = {};
+  manifest_.synced = {};
+  if (auto saved = save_manifest(std::min(end, begin()), {INT64_MAX}); !saved) return saved;
+  return contents_->retained.remove_from(std::min(end, begin()));
+}
+
+/// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
+caf::expected<void> message_store::cut_back(log_position end, bool is_redundant) {
+  if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
+  if (!is_redundant)
+    if (auto kept = set_aside_end(*contents_, end, visible_, end < acknowledged_); !kept)
+      return kept;
+  if (auto prepared = prepare_truncation(end); !prepared) return prepared;
   for (const auto& queue : contents_->queues.all()) {
     if (auto cut = queue->units.truncate(end); !cut) return cut;
     queue->next = queue->units.max();
@@ -82,8 +102,16 @@ caf::expected<void> message_store::cut_back(log_position end) {
 
 /// Without epochs a log is no copy of anything: a start after a crash in here begins anew again.
 caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
-  if (!forget_checkpoint())
-    return make_error(errc::io_error, "the checkpoint of the store cannot be written");
+  // An empty copy of the same log keeps the retained records that it has fetched so far.
+  const auto own_epochs = contents_->epochs.all();
+  const bool is_resumed = visible_ == begin() && begin() <= how.begin && !own_epochs.empty()
+                          && std::ranges::count(how.epochs, own_epochs.back()) > 0;
+  if (!is_resumed && !how.is_redundant)
+    if (auto kept = set_aside_all(*contents_, visible_, acknowledged_.value > 0); !kept)
+      return kept;
+  manifest_.begin = std::max(begin(), how.begin);
+  if (auto prepared = prepare_truncation(is_resumed ? begin() : log_position{}); !prepared)
+    return prepared;
   if (auto adopted = contents_->epochs.adopt({}); !adopted) return adopted;
   if (auto cleared = contents_->queues.clear(); !cleared) return cleared;
   if (auto cleared = contents_->index.truncate({0}); !cleared) return cleared;
@@ -99,8 +127,9 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   }
   if (auto added = contents_->log.add_segment(how.begin); !added) return added;
   go_on_at(how.begin);
-  synced_ = checkpoint_end_ = how.begin;
-  return caf::unit;
+  synced_ = checkpoint_end_ = manifest_.begin = how.begin;
+  contents_->retained.set_deletions({});
+  return save_manifest();
 }
 
 void message_store::go_on_at(log_position end) {
@@ -115,11 +144,36 @@ void message_store::go_on_at(log_position end) {
   contents_->checked_from.store(std::min(contents_->checked_from.load(), end.value));
 }
 
+log_extent message_store::extent() const {
+  auto result = extent_of(*contents_);
+  result.acknowledged = acknowledged_;
+  return result;
+}
+
+caf::expected<log_position> message_store::append_retained(std::span<const std::uint8_t> records) {
+  auto& retained = contents_->retained;
+  const auto from = std::min(retained.end(), begin());
+  auto end = from;
+  retained_file_writer file{contents_->delays};
+  for (auto one = check_record(records); one.kind == record_kind::valid;
+       one = check_record(records)) {
+    const auto position = one.record.position;
+    if (position < end || position + one.size > begin()) return misfit(position);
+    if (!contents_->deletions.covers(one.record.topic, position)) file.add(position, records);
+    end = position + one.size;
+    records = records.subspan(static_cast<std::size_t>(one.size));
+  }
+  if (!file.empty())
+    if (auto written = retained.put(from, end, file); !written) return written.error();
+  return end;
+}
+
 caf::expected<void> message_store::copy_deletions(const std::vector<topic_deletion>& deletions) {
   assert(!has_burst());
   for (const auto& [topic, log_end] : deletions) {
     if (contents_->deletions.covers(topic.value, log_end + -1)) continue; // known
     if (auto added = contents_->deletions.add(topic.value, log_end); !added) return added;
+    contents_->retained.set_deletions(contents_->deletions.all());
     if (auto removed = contents_->queues.remove_topic(topic.value, log_end); !removed)
       return removed;
   }
@@ -223,10 +277,12 @@ std::optional<log_gap> message_store::damage_behind(log_position from, log_posit
 }
 
 void message_store::show_published(std::vector<advanced_queue>& advanced) {
-  if (holds_back_)
+  if (holds_back_) {
     hidden_.emplace_back(visible_, std::exchange(advanced, {}));
-  else
-    contents_->log_end.store(visible_.value, std::memory_order_release);
+    return;
+  }
+  contents_->log_end.store(visible_.value, std::memory_order_release);
+  acknowledged_ = visible_;
 }
 
 std::vector<advanced_queue> message_store::confirm(log_position end) {
@@ -238,6 +294,7 @@ std::vector<advanced_queue> message_store::confirm(log_position end) {
       shown.push_back({name, max});
     }
     contents_->log_end.store(hidden_.front().first.value, std::memory_order_release);
+    acknowledged_ = hidden_.front().first;
   }
   return shown;
 }

@@ -99,7 +99,7 @@ caf::expected<void> queue_table::remove_topic(std::string_view topic, log_positi
 store_contents::store_contents(store_directory& place, const store_config& settings)
     : directory(place), config(settings),
       delays(delay_levels::parse(settings.message_delay_level).value_or(delay_levels{})),
-      log(place, "commitlog", settings.mapped_file_size_commit_log),
+      log(place, "commitlog", settings.mapped_file_size_commit_log), retained(place),
       queues(place, settings.mapped_file_size_consume_queue),
       index(place, "index", {settings.max_hash_slot_num, settings.max_index_num}), deletions(place),
       epochs(place), damage(place) {}

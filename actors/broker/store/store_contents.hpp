@@ -15,6 +15,7 @@
 #include "actors/broker/store/deleted_topics.hpp"
 #include "actors/broker/store/key_index.hpp"
 #include "actors/broker/store/log_epochs.hpp"
+#include "actors/broker/store/retained_log.hpp"
 #include "actors/broker/store/segmented_log.hpp"
 #include "config/store_config.hpp"
 #include "messages/codec/record.hpp"
@@ -76,10 +77,16 @@ private:
 struct store_contents {
   store_contents(store_directory& place, const store_config& settings);
 
+  /// For the writer: no record before this can be read.
+  log_position oldest_position() const {
+    return retained.files().empty() ? log.begin() : std::min(retained.begin(), log.begin());
+  }
+
   store_directory& directory;
   store_config config;
   delay_levels delays;
   segmented_log log;
+  retained_log retained;
   queue_table queues;
   key_index index;
   deleted_topics deletions; ///< the writer's

@@ -89,6 +89,11 @@ public:
   /// There is room on the disk: some of it is kept for what must be written when there is none, so
   /// that old messages can be deleted then.
   virtual void keep_reserve() {}
+  /// Makes `to` a copy of `from`, on disk when it returns. They may share their bytes, so neither
+  /// may be changed afterwards. Error: io_error.
+  virtual caf::expected<void> duplicate(const std::string& from, const std::string& to);
+  /// Differs in a copy of this directory, so that a restored store is noticed. Empty: unknown.
+  virtual std::string fingerprint() const { return {}; }
 };
 
 /// The name of the file that begins at `offset`: 20 decimal digits.

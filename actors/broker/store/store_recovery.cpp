@@ -6,6 +6,7 @@
 #include "actors/broker/store/dispatch.hpp"
 #include "actors/broker/store/log_gaps.hpp"
 #include "actors/broker/store/redispatch.hpp"
+#include "actors/broker/store/store_inventory.hpp"
 #include "config/planted_bug.hpp"
 
 namespace cafmq {
@@ -330,8 +331,11 @@ bool ends_soundly(const store_contents& contents) {
 }
 
 caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
-                                       store_checkpoint& checkpoint, wall_time_ms now) {
+                                       store_checkpoint& checkpoint, wall_time_ms now,
+                                       const store_checkpoint_contents& expected) {
   if (auto completed = complete_deletions(contents); !completed) return completed.error();
+  if (auto restored = restore_expired_queues(contents, expected); !restored)
+    return restored.error();
   const auto former = former_queues(contents);
   auto start = contents.log.begin();
   const auto vouched_until =
@@ -353,13 +357,15 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
     walked = walk.run();
     if (walked && *walked) walk.restore_ends(former);
   }
-  if (walked && !*walked) {
+  const auto lacking = walked ? incomplete_folder(contents, expected) : std::string{};
+  if (walked && (!*walked || !lacking.empty())) {
     if (auto forgotten = forget_checkpoint(contents, checkpoint); !forgotten)
       return forgotten.error();
     walked = rebuild(contents, former, now);
   }
   if (!walked) return walked.error();
   auto result = *walked;
+  result->rebuilt_for = lacking;
   if (result->newest_time == 0) result->newest_time = store_time_before(contents, result->end);
   if (exit == last_exit::crash) result->cut_bytes = bytes_behind(contents.log, result->end);
   // What lies behind may look like records, and must not be found by a later recovery.
@@ -371,7 +377,8 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
       static_cast<void>(file->sync());
   contents.damage.confine(contents.log.begin(), result->end);
   // New messages may come to stand where a power cut took some that were deleted.
-  if (auto confined = contents.deletions.confine(contents.log.begin(), result->end); !confined)
+  if (auto confined = contents.deletions.confine(contents.oldest_position(), result->end);
+      !confined)
     return confined.error();
   for (const auto& queue : contents.queues.all()) {
     if (auto cut = queue->units.truncate(result->end); !cut) return cut.error();

@@ -5,8 +5,10 @@
 
 #include "actors/broker/store/log_gaps.hpp"
 #include "actors/broker/store/log_reader.hpp"
+#include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_contents.hpp"
+#include "actors/broker/store/store_stalls.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/filter/property_filter.hpp"
@@ -49,9 +51,9 @@ public:
     auto bytes = !run_.empty() && unit.position == run_end_ ? reading_.bytes.subspan(run_.size())
                                                             : std::span<const std::uint8_t>{};
     const bool follows = !bytes.empty();
-    segmented_log::reading other;
+    stored_bytes other;
     if (!follows) {
-      other = contents_.log.read(unit.position);
+      other = read_bytes(contents_, unit.position);
       bytes = other.bytes;
     }
     if (bytes.empty()) return unit_target::gone;
@@ -96,30 +98,103 @@ private:
   const store_contents& contents_;
   const property_filter* condition_; ///< null: none
   byte_block::bytes bytes_;
-  segmented_log::reading reading_;
+  stored_bytes reading_;
   std::span<const std::uint8_t> run_;
   log_position run_end_;
   std::int32_t count_ = 0;
 };
 
+/// Units that a pull examines. Retained ones have gaps between their offsets.
+struct examined_units {
+  std::vector<queue_unit> units;
+  std::vector<queue_offset> offsets; ///< of retained units; empty: the units follow each other
+  queue_offset end;                  ///< the pull goes on here after all of them
+};
+
+caf::expected<examined_units> units_for(const store_contents& contents, const stored_queue& queue,
+                                        queue_offset from, queue_offset log_min,
+                                        std::int64_t count) {
+  examined_units result;
+  if (from >= log_min) {
+    auto units = queue.units.read(from, static_cast<std::size_t>(count));
+    if (!units) return units.error();
+    result.end = from + std::ssize(*units);
+    result.units = std::move(*units);
+    return result;
+  }
+  result.end = log_min;
+  contents.retained.snapshot()->for_each(queue.name, from, [&](const retained_record& one) {
+    if (std::ssize(result.units) == count) result.end = std::min(one.offset, log_min);
+    if (one.offset >= result.end) return false;
+    result.units.push_back(one.unit);
+    result.offsets.push_back(one.offset);
+    return true;
+  });
+  return result;
+}
+
+/// Fills in the records, the status and the next offset of a pull's response.
+void collect(const store_contents& contents, const pull_messages& request,
+             const property_filter* condition, const examined_units& from, pulled_messages& reply) {
+  record_collector records{contents, condition};
+  std::int64_t bytes = 0;
+  for (const auto& unit : from.units)
+    if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
+  records.reserve(static_cast<std::size_t>(std::min<std::int64_t>(bytes, request.bytes_max)));
+  bytes = 0;
+  reply.next = from.end;
+  for (std::size_t i = 0; i < from.units.size(); ++i) {
+    const auto& unit = from.units[i];
+    const auto offset =
+      from.offsets.empty() ? request.from + static_cast<std::int64_t>(i) : from.offsets[i];
+    // A lost message has no tags code: it may have been any.
+    const bool wanted = unit.size != pre_blank_size
+                        && (request.filter.accepts(unit.tags_code)
+                            || (unit.tags_code == 0 && contents.damage.covers(unit.position)));
+    if (!wanted) continue;
+    if (records.count() > 0
+        && (records.count() >= request.count_max || bytes + unit.size > request.bytes_max)) {
+      reply.next = offset;
+      break;
+    }
+    switch (records.add(unit, offset)) {
+      case unit_target::sound: bytes += unit.size; break;
+      case unit_target::damaged: reply.damaged.push_back(offset); break;
+      case unit_target::gone:
+      case unit_target::refused: break;
+    }
+  }
+  reply.count = records.count();
+  // Damage is news to a consumer, too: it must not wait for the next message.
+  reply.status = reply.count > 0 || !reply.damaged.empty() ? pull_status::found
+                                                           : pull_status::no_matched_message;
+  reply.records = records.take();
+}
+
+/// The first offset that can be read, also from the retained records.
+queue_offset first_readable(const store_contents& contents, const stored_queue& queue,
+                            queue_offset log_min) {
+  if (log_min.value == 0) return log_min;
+  return std::min(log_min, contents.retained.snapshot()->first(queue.name).value_or(log_min));
+}
+
 } // namespace
 
 wall_time_ms store_view::store_time(log_position position) const {
-  auto checked = check_record(contents_->log.read(position).bytes);
-  return checked.kind == record_kind::valid ? checked.record.store_timestamp : 0;
+  const auto found = read_record(*contents_, position);
+  return found ? found->record.store_timestamp : 0;
 }
 
 wall_time_ms store_view::store_time(const local_queue& queue, queue_offset offset) const {
-  auto found = contents_->queues.find(queue.topic.value, queue.id);
-  if (!found || offset < found->units.min() || offset >= found->units.max()) return 0;
-  auto units = found->units.read(offset, 1);
-  return units && !units->empty() ? store_time(units->front().position) : 0;
+  const auto found = read_record(*contents_, queue, offset);
+  return found ? found->record.store_timestamp : 0;
 }
 
 queue_bounds store_view::offsets(const local_queue& queue) const {
   queue_bounds result;
   if (auto found = contents_->queues.find(queue.topic.value, queue.id)) {
     result.min = found->units.min();
+    if (outlives_segments(queue.topic)) result.min = first_readable(*contents_, *found, result.min);
     result.max = found->units.shown_max();
   }
   return result;
@@ -128,12 +203,8 @@ queue_bounds store_view::offsets(const local_queue& queue) const {
 queue_bounds store_view::bounds(const local_queue& queue) const {
   auto result = offsets(queue);
   if (result.min == result.max) return result;
-  auto found = contents_->queues.find(queue.topic.value, queue.id);
-  if (!found) return result;
-  if (auto first = found->units.read(result.min, 1); first && !first->empty())
-    result.min_timestamp = store_time(first->front().position);
-  if (auto last = found->units.read(result.max + -1, 1); last && !last->empty())
-    result.max_timestamp = store_time(last->front().position);
+  result.min_timestamp = store_time(queue, result.min);
+  result.max_timestamp = store_time(queue, result.max + -1);
   return result;
 }
 
@@ -146,8 +217,9 @@ bool store_view::is_cold(const pull_messages& request) const {
   const auto epoch = request.history.log_epoch;
   if (epoch != 0 && epoch != log_epoch()) return true; // old offsets are looked up in the units
   auto found = contents_->queues.find(request.topic.value, request.queue);
-  if (!found || request.from < found->units.min() || request.from >= found->units.shown_max())
-    return false;
+  if (!found || request.from >= found->units.shown_max()) return false;
+  if (const auto min = found->units.min(); request.from < min)
+    return request.from >= first_readable(*contents_, *found, min);
   if (!request.filter.properties.empty()) return true;
   const auto written_at = found->units.fresh_position(request.from);
   return !written_at
@@ -166,8 +238,9 @@ caf::expected<pulled_messages> store_view::read(const pull_messages& request,
                                                 const property_filter* condition) const {
   pulled_messages reply;
   auto found = contents_->queues.find(request.topic.value, request.queue);
+  const auto log_min = found ? found->units.min() : queue_offset{};
   if (found) {
-    reply.min = found->units.min();
+    reply.min = request.from < log_min ? first_readable(*contents_, *found, log_min) : log_min;
     reply.max = found->units.shown_max();
   }
   reply.next = request.from;
@@ -194,38 +267,13 @@ caf::expected<pulled_messages> store_view::read(const pull_messages& request,
     std::min(reply.max - request.from,
              std::max<std::int64_t>(contents_->config.max_filter_message_size / queue_unit_bytes,
                                     request.count_max));
-  auto units = found->units.read(request.from, static_cast<std::size_t>(examined_max));
-  if (!units) return units.error();
-  if (const auto far = contents_->old_reads_behind; far > 0 && !units->empty())
-    if (contents_->log_end.load(std::memory_order_relaxed) - units->front().position.value > far)
+  const auto examined = units_for(*contents_, *found, request.from, log_min, examined_max);
+  if (!examined) return examined.error();
+  if (const auto far = contents_->old_reads_behind; far > 0 && !examined->units.empty())
+    if (contents_->log_end.load(std::memory_order_relaxed) - examined->units.front().position.value
+        > far)
       reply.suggested_member = contents_->old_reads_member;
-  record_collector records{*contents_, condition};
-  std::int64_t bytes = 0;
-  for (const auto& unit : *units)
-    if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
-  records.reserve(static_cast<std::size_t>(std::min<std::int64_t>(bytes, request.bytes_max)));
-  bytes = 0;
-  for (const auto& unit : *units) {
-    // A lost message has no tags code: it may have been any.
-    bool wanted = unit.size != pre_blank_size
-                  && (request.filter.accepts(unit.tags_code)
-                      || (unit.tags_code == 0 && contents_->damage.covers(unit.position)));
-    bool full = records.count() > 0
-                && (records.count() >= request.count_max || bytes + unit.size > request.bytes_max);
-    if (wanted && full) break;
-    if (wanted) switch (records.add(unit, reply.next)) {
-        case unit_target::sound: bytes += unit.size; break;
-        case unit_target::damaged: reply.damaged.push_back(reply.next); break;
-        case unit_target::gone:
-        case unit_target::refused: break;
-      }
-    reply.next = reply.next + 1;
-  }
-  reply.count = records.count();
-  // Damage is news to a consumer, too: it must not wait for the next message.
-  reply.status = reply.count > 0 || !reply.damaged.empty() ? pull_status::found
-                                                           : pull_status::no_matched_message;
-  reply.records = records.take();
+  collect(*contents_, request, condition, *examined, reply);
   return reply;
 }
 
@@ -279,7 +327,7 @@ caf::expected<found_messages> store_view::view_message(log_position position) co
     make_error(errc::message_damaged, "the disk has damaged the message at log position "
                                         + std::to_string(position.value));
   if (contents_->damage.covers(position)) return damaged;
-  auto reading = contents_->log.read(position);
+  auto reading = read_bytes(*contents_, position);
   auto checked = check_record(reading.bytes, body_check::crc);
   if (checked.kind != record_kind::valid || checked.record.position != position) {
     const auto framed = check_record(reading.bytes);
@@ -298,6 +346,16 @@ caf::expected<found_messages> store_view::query(const query_messages& query) con
   auto positions =
     contents_->index.find(hash, query.begin, query.end, static_cast<std::size_t>(count_max));
   if (!positions) return positions.error();
+  auto retained = contents_->retained.snapshot()->find(hash);
+  std::ranges::reverse(retained); // the newest count
+  for (const auto position : retained) {
+    if (std::ssize(*positions) >= count_max) break;
+    const auto place = std::ranges::lower_bound(*positions, position);
+    const auto time = store_time(position);
+    if ((place == positions->end() || *place != position) && time >= query.begin
+        && time <= query.end)
+      positions->insert(place, position);
+  }
   found_messages result;
   byte_block::bytes bytes;
   for (auto position : *positions) {
@@ -313,15 +371,16 @@ caf::expected<found_messages> store_view::query(const query_messages& query) con
 
 bool store_view::is_copy() const { return contents_->is_copy.load(std::memory_order_relaxed); }
 
-std::vector<std::int64_t> store_view::codes(const local_queue& queue, queue_offset from,
-                                            std::size_t count) const {
-  std::vector<std::int64_t> result;
-  const auto found = contents_->queues.find(queue.topic.value, queue.id);
-  if (!found) return result;
-  if (const auto units = found->units.read(from, count))
-    for (const auto& unit : *units)
-      result.push_back(unit.tags_code);
-  return result;
+queue_offset store_view::codes(const local_queue& queue, queue_offset from,
+                               const std::function<void(queue_offset, std::int64_t)>& visit) const {
+  const auto end = max(queue);
+  const auto read =
+    for_each_unit(*contents_, queue, from, [&](queue_offset offset, const queue_unit& unit) {
+      visit(offset, unit.tags_code);
+      from = offset + 1;
+      return from < end;
+    });
+  return read ? std::max(from, end) : from;
 }
 
 topic_deletions store_view::deletions() const { return contents_->deletions.shared(); }
@@ -349,6 +408,12 @@ caf::expected<log_piece> store_view::read_log(log_position from, std::int32_t by
 
 caf::expected<log_piece> store_view::read_records(log_position begin, log_position end) const {
   return cafmq::read_records(*contents_, begin, end);
+}
+
+caf::expected<log_piece> store_view::read_retained(log_position begin, log_position end) const {
+  auto records = contents_->retained.snapshot()->between(begin, end, retained_file_bytes / 2);
+  if (records.empty()) return make_error(errc::message_not_found, "no record is retained there");
+  return log_piece{begin, byte_block{std::move(records)}, {}, {}, false, {}};
 }
 
 bool store_view::is_log_cold(log_position from) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,7 +26,8 @@ public:
   explicit store_view(std::shared_ptr<const store_contents> contents)
       : contents_(std::move(contents)) {}
 
-  /// Zeros for a queue that has never had a message.
+  /// Zeros for a queue that has never had a message. In an ordinary topic the minimum does not
+  /// count retained messages, which only the groups that popped them still need.
   queue_bounds bounds(const local_queue& queue) const;
   /// The same without the times, which needs no disk.
   queue_bounds offsets(const local_queue& queue) const;
@@ -54,10 +56,10 @@ public:
   /// Records whose key has the hash of `query.key`, ascending. Error: io_error.
   caf::expected<found_messages> query(const query_messages& query) const;
   std::vector<local_queue> queues() const;
-  /// The tags codes of a queue's units from `from` on, at most `count`. Without any: the end, or a
-  /// disk that does not answer.
-  std::vector<std::int64_t> codes(const local_queue& queue, queue_offset from,
-                                  std::size_t count) const;
+  /// Calls `visit` with the offsets and tags codes of a queue's units from `from` on. Returns the
+  /// offset to continue from: the end, unless the disk does not answer.
+  queue_offset codes(const local_queue& queue, queue_offset from,
+                     const std::function<void(queue_offset, std::int64_t)>& visit) const;
   /// Topics that were deleted, while the log still has messages of them.
   topic_deletions deletions() const;
 
@@ -81,6 +83,8 @@ public:
   followed_log compare(const log_extent& with) const;
   caf::expected<log_piece> read_log(log_position from, std::int32_t bytes_max) const;
   caf::expected<log_piece> read_records(log_position begin, log_position end) const;
+  /// Retained records of expired segments. Error: message_not_found, if there are none.
+  caf::expected<log_piece> read_retained(log_position begin, log_position end) const;
   /// Whether `read_log` may wait for the disk.
   bool is_log_cold(log_position from) const;
   /// The damaged places of the log: begin and end of each.

@@ -18,6 +18,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/names.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::receiving {
@@ -184,6 +185,7 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
   auto request = request_for(state, state.calls.at(number).wanted);
   request.topic = question.to.topic;
   request.suspend = question.suspend;
+  if (is_retry_topic(request.topic)) request.from = consume_from::first_offset;
   request.filter = state.expressions.at(question.to.topic).filter();
   make_request(self, state.links.at(question.to.broker),
                question.suspend + state.parts.request_limit, std::move(request))
@@ -215,7 +217,7 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
 /// Why there is nothing, when something is wrong.
 std::string problem_of(const state& state) {
   for (const auto& [topic, view] : state.views)
-    if (!view.problem_sentence.empty()) return view.problem_sentence;
+    if (!view.problem_sentence.empty() && !is_retry_topic(topic)) return view.problem_sentence;
   for (const auto& [broker, why] : state.refusals)
     return why;
   return {};
@@ -311,8 +313,10 @@ inbox::behavior_type simple_consumer_actor(pointer self, simple_consumer_parts p
   auto& state = self->state;
   state.parts = std::move(parts);
   state.expressions = std::move(all);
-  for (const auto& one : state.parts.subscriptions)
-    self->send(state.parts.client, watch_topic{one.topic, false});
+  // Resent dead letters arrive there, and so do retries from when the group used push consumers.
+  state.expressions.try_emplace(retry_topic_of({state.parts.config.consumer_group}));
+  for (const auto& [topic, expression] : state.expressions)
+    self->send(state.parts.client, watch_topic{topic, false});
   self->delayed_send(self, state.parts.heartbeat_interval, beat{});
   return {
     [=](const topic_view& view) { show(self, view); },

@@ -11,6 +11,7 @@ namespace {
 struct broker_options : client_options {
   std::string broker;
   std::int64_t member = 0; ///< the one to promote
+  bool force = false;
 };
 
 exit_code forget_broker(const broker_options& options) {
@@ -32,7 +33,10 @@ exit_code forget_broker(const broker_options& options) {
 }
 
 exit_code promote(const broker_options& options) {
-  const auto done = value_or_fail(open_admin(options).promote({options.broker}, options.member));
+  auto cluster = open_admin(options);
+  const auto done =
+    value_or_fail(options.force ? cluster.force_promote({options.broker}, options.member)
+                                : cluster.promote({options.broker}, options.member));
   if (options.json) {
     print(json_line{}
             .text("brokerName", done.now.broker.value)
@@ -72,10 +76,14 @@ void add_cluster_commands(CLI::App& app, action& chosen) {
   change->add_option("BROKER-NAME", options->broker, "The name of master and slaves")->required();
   change->add_option("ID", options->member, "The brokerId of the slave, as cluster show lists it")
     ->required();
+  change->add_flag(
+    "--force", options->force,
+    "Choose this replica although it may lack messages; the others set aside what it lacks");
   add_client_options(*change, *options);
   change->footer(
-    "Needs controllers (broker.controllerAddr), and a slave that is in step. Producers "
-    "and consumers go over by themselves.");
+    "Needs controllers (broker.controllerAddr), and a slave that is in sync. Producers "
+    "and consumers switch by themselves.\nUse --force only when cluster show or doctor asks for a "
+    "decision. Without controllers it lets the master (id 0) stop waiting for its slaves.");
   change->callback([&chosen, options] { chosen = [options] { return promote(*options); }; });
 
   add_local_cluster_commands(*cluster, chosen);

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/commands/store_truncated_command.hpp"
 #include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/cli/terminal/progress.hpp"
 #include "runtime/format/json_line.hpp"
@@ -169,6 +170,7 @@ void add_store_commands(CLI::App& app, action& chosen) {
       "lostBytes, copies.",
       repair)
     ->add_flag("--dry-run", options->dry_run, "Say what would be done, and change nothing");
+  add_truncated_command(*store, chosen);
 }
 
 } // namespace cafmq::program

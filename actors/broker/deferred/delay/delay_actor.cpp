@@ -116,7 +116,9 @@ void go_on(pointer self, std::size_t level) {
       go_on(self, level);
     });
   }
-  one.delivered = one.messages.taken(); // some are left out: their topic is gone
+  // Some are left out: their topic is gone.
+  if (std::exchange(one.delivered, one.messages.taken()) < one.messages.taken())
+    save_progress(self, level);
   if (one.messages.is_empty()) return pull(self, level);
   look_later(self, level, std::min(one.messages.wait(now), look_interval_max));
 }

@@ -98,10 +98,10 @@ void read(timer_pointer self, std::string_view topic, queue_offset from, std::in
 
 void add_new(timer_pointer self) {
   auto& index = *self->state.index;
-  for (auto codes = self->state.parts.codes(index.next()); !codes.empty();
-       codes = self->state.parts.codes(index.next()))
-    for (const auto code : codes)
-      index.add(code);
+  index.skip_to(self->state.parts.codes(index.next(), [&](queue_offset offset, std::int64_t code) {
+    index.skip_to(offset);
+    index.add(code);
+  }));
   look(self);
 }
 
@@ -111,10 +111,7 @@ void watch(timer_pointer self) {
        [=](const pulled_messages* found) {
          auto& index = *self->state.index;
          const auto before = index.next();
-         if (found != nullptr) {
-           index.skip_to(found->min);
-           add_new(self);
-         }
+         if (found != nullptr) add_new(self);
          const bool has_news = index.next() > before;
          self->delayed_send(self, has_news ? std::chrono::milliseconds{0} : rest_after_failure,
                             watch_timers{});
@@ -125,7 +122,6 @@ void begin_at(timer_pointer self, const timer_mark& known) {
   auto& state = self->state;
   // The clock may have been set back since the former master has delivered its last ones.
   state.index.emplace(known, std::max(state.parts.clock(), state.parts.newest_stored));
-  state.index->skip_to(state.parts.begin());
   state.found = due_batches{state.parts.batch_bytes_max};
   add_new(self);
   watch(self);
@@ -243,6 +239,7 @@ void read_due(timer_pointer self) {
 void look(timer_pointer self) {
   auto& state = self->state;
   if (!state.index || state.is_busy) return;
+  state.parts.report_due(state.index->next_due().value_or(0));
   if (const auto unread = state.index->unread()) return read_unread(self, *unread);
   const auto now = state.parts.clock();
   state.due = state.index->take_due(now, taken_max);
@@ -266,10 +263,14 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
   make_safe(self);
   self->state.parts = parts;
   self->set_exit_handler([=](caf::exit_msg& message) {
+    self->state.parts.report_due(0);
     self->state.parts = {};
     self->quit(std::move(message.reason));
   });
-  if (parts.end().value > 0) use(self);
+  if (parts.end().value > 0) {
+    parts.report_due(parts.clock()); // it is a stall, too, if it never learns what is due
+    use(self);
+  }
   return {
     [=](look_at_timers reminder) {
       if (self->state.woken != reminder.at) return;

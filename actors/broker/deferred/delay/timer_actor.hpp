@@ -3,7 +3,6 @@
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <functional>
-#include <vector>
 
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
@@ -19,14 +18,16 @@ struct timer_parts {
   delay_host_handle broker;
   wall_clock clock;
   std::function<topic_deletions()> deletions;
-  /// The codes of the waiting messages' units from an offset on, some at a time; none: the end.
-  std::function<std::vector<std::int64_t>(queue_offset from)> codes;
+  /// As `store_view::codes`, for the waiting messages.
+  using code_visitor = std::function<void(queue_offset, std::int64_t code)>;
+  std::function<queue_offset(queue_offset from, const code_visitor&)> codes;
   std::function<queue_offset()> end;             ///< behind the last message that waits here
   std::function<queue_offset()> newest_mark_end; ///< behind the last mark in the log
   queue_offset former_end; ///< where the queue of waiting messages ended before this broker led
-  wall_time_ms newest_stored = 0;      ///< when the last message was stored before this broker led
-  std::size_t batch_bytes_max = 0;     ///< what the log surely takes at once
-  std::function<queue_offset()> begin; ///< the first waiting message that has not expired
+  wall_time_ms newest_stored = 0;  ///< when the last message was stored before this broker led
+  std::size_t batch_bytes_max = 0; ///< what the log surely takes at once
+  /// Is told when the earliest undelivered message is due; 0: there is none.
+  std::function<void(wall_time_ms)> report_due;
 };
 
 /// Starts the actor that brings messages to their queues which have a delivery time of their own.

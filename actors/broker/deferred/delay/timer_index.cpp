@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <charconv>
 #include <cstdlib>
 #include <functional>
 
@@ -12,29 +11,9 @@ namespace cafmq {
 
 namespace {
 
-/// Times of delivery are later than this (in 2001). What other programs have written into a unit is
-/// the hash of a tag, which is smaller.
-constexpr std::int64_t due_min = 1'000'000'000'000;
+constexpr std::int64_t timers_per_block = 512;
 
 } // namespace
-
-std::string to_text(const timer_mark& mark) {
-  return std::to_string(mark.until) + " " + std::to_string(mark.seen.value) + " "
-         + std::to_string(mark.first.value);
-}
-
-std::optional<timer_mark> read_timer_mark(std::string_view text) {
-  timer_mark mark;
-  const auto* at = text.data();
-  const auto* end = text.data() + text.size();
-  for (auto* field : {&mark.until, &mark.seen.value, &mark.first.value}) {
-    if (field != &mark.until && (at == end || *at++ != ' ')) return std::nullopt;
-    const auto [rest, problem] = std::from_chars(at, end, *field);
-    if (problem != std::errc{} || *field < 0) return std::nullopt;
-    at = rest;
-  }
-  return at == end ? std::optional{mark} : std::nullopt;
-}
 
 timer_mark confined(timer_mark mark, queue_offset end) {
   mark.seen = std::min(mark.seen, end);
@@ -43,26 +22,33 @@ timer_mark confined(timer_mark mark, queue_offset end) {
 }
 
 timer_index::timer_index(const timer_mark& known, wall_time_ms now)
-    : known_(known), began_(now), next_(known.first), first_(known.first), until_(known.until) {}
+    : known_(known), began_(now), next_(known.first), until_(known.until) {}
 
 void timer_index::add(std::int64_t code) {
   const auto offset = next_.value;
   next_ = next_ + 1;
-  closed_.push_back(false);
-  if (code >= due_min)
+  if (code >= timer_due_min && known_.covers({offset}, code)) return;
+  const auto place = offset % timers_per_block;
+  open_.try_emplace(open_.end(), offset - place)->second.set(static_cast<std::size_t>(place));
+  if (code >= timer_due_min)
     put(offset, code);
   else
     unread_.insert(offset);
 }
 
-void timer_index::skip_to(queue_offset offset) {
-  if (closed_.empty()) first_ = next_ = std::max(next_, offset);
-  for (; next_ < offset; next_ = next_ + 1)
-    closed_.push_back(true);
+void timer_index::skip_to(queue_offset offset) { next_ = std::max(next_, offset); }
+
+timer_mark timer_index::mark() const {
+  if (open_.empty()) return {until_, next_, next_};
+  const auto& [first, bits] = *open_.begin();
+  std::size_t place = 0;
+  while (!bits[place])
+    ++place;
+  return {until_, next_, {first + static_cast<std::int64_t>(place)}};
 }
 
 void timer_index::put(std::int64_t offset, wall_time_ms due) {
-  if (offset < known_.seen.value && due <= known_.until) return close(offset);
+  if (known_.covers({offset}, due)) return close(offset);
   waiting_.push_back({due, offset});
   std::push_heap(waiting_.begin(), waiting_.end(), std::greater{});
 }
@@ -110,11 +96,9 @@ void timer_index::finish() {
 }
 
 void timer_index::close(std::int64_t offset) {
-  closed_[static_cast<std::size_t>(offset - first_.value)] = true;
-  while (!closed_.empty() && closed_.front()) {
-    closed_.pop_front();
-    first_ = first_ + 1;
-  }
+  const auto place = offset % timers_per_block;
+  const auto found = open_.find(offset - place);
+  if (found->second.reset(static_cast<std::size_t>(place)).none()) open_.erase(found);
 }
 
 } // namespace cafmq

@@ -1,31 +1,17 @@
 #pragma once
 
+#include <bitset>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "messages/codec/timer_mark.hpp"
 #include "messages/ids.hpp"
 
 namespace cafmq {
-
-/// How far a broker has delivered messages with a time of their own. It writes this into the log,
-/// behind them.
-struct timer_mark {
-  wall_time_ms until = 0; ///< what was due until then is delivered,
-  queue_offset seen;      ///< if it lies before here;
-  queue_offset first;     ///< everything before here is
-
-  bool operator==(const timer_mark&) const = default;
-};
-
-std::string to_text(const timer_mark& mark);
-/// nullopt: the text is no mark.
-std::optional<timer_mark> read_timer_mark(std::string_view text);
 
 /// What holds when the queue ended at `end` before this broker led. A power cut may have spared the
 /// mark, and taken messages that it speaks of: others come in their places.
@@ -36,7 +22,7 @@ struct due_timer {
   bool may_be_there = false; ///< delivered already, before this broker led
 };
 
-/// When each message is due that waits for a time of its own: 17 bytes a message. It is made from
+/// When each message is due that waits for a time of its own: 16 bytes a message. It is made from
 /// the units of their queue, which say it.
 class timer_index {
 public:
@@ -46,7 +32,7 @@ public:
   queue_offset next() const { return next_; }
   /// `code`: as `timer_code` says, or 0, or what another program has written there.
   void add(std::int64_t code);
-  /// The queue begins here: what lay before has expired.
+  /// What lies between `next` and this offset has expired.
   void skip_to(queue_offset offset);
 
   /// A message that has to be read before any other is delivered; nullopt: there is none.
@@ -62,7 +48,7 @@ public:
   /// What was taken is delivered.
   void finish();
   /// What holds when everything that was taken is delivered.
-  timer_mark mark() const { return {until_, next_, first_}; }
+  timer_mark mark() const;
   std::int64_t size() const {
     return std::ssize(waiting_) + std::ssize(unread_) + std::ssize(taken_);
   }
@@ -79,8 +65,10 @@ private:
   timer_mark known_;
   wall_time_ms began_;
   queue_offset next_;
-  queue_offset first_;
-  std::deque<bool> closed_;    ///< from `first_` on: delivered, or nothing to deliver
+  /// A bit for each undelivered message, in blocks by their first offsets. One long timer must not
+  /// cost memory for all that were delivered after it.
+  using block = std::bitset<512>;
+  std::map<std::int64_t, block> open_;
   std::vector<entry> waiting_; ///< a heap, the earliest on top
   std::set<std::int64_t> unread_;
   std::map<std::string, wall_time_ms> recalled_; ///< and when they would have been due

@@ -5,14 +5,6 @@
 
 namespace cafmq {
 
-namespace {
-
-/// How many messages are looked at again by a broker that begins to lead. What was copied may lack
-/// deliveries that the copied progress counts.
-constexpr std::int64_t looked_back_at = 1'000;
-
-} // namespace
-
 waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now)
     : delay_(delay), known_(next),
       began_(now), next_{std::max<std::int64_t>(0, next.value - looked_back_at)}, taken_(next) {}

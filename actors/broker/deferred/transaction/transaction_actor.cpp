@@ -205,6 +205,7 @@ caf::error too_early() {
 
 caf::result<transactions_ended> take(pointer self, end_transactions& request) {
   auto& state = self->state;
+  if (request.producer_group.value == transaction_group) return record_decision(self, request);
   if (!state.has_begun) return too_early();
   state.table.grow(state.parts.end(half_topic));
   look_later(self);

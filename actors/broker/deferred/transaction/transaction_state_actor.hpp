@@ -85,6 +85,9 @@ void decide_waiting(pointer self);
 /// What has ended is written down soon, together with what ends meanwhile.
 void note_soon(pointer self);
 
+/// Stores an operator's decision about a parked message, after which that may expire.
+caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request);
+
 /// Asks producers about what stays open. Only the earliest reminder counts.
 void look_later(pointer self, std::chrono::milliseconds after = std::chrono::seconds{1});
 void look(pointer self, const look_at_open& reminder);

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/broker/deferred/transaction/half_notes.hpp"
 #include "config/broker_config.hpp"
+#include "messages/codec/half_notes.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/transactions.hpp"
 

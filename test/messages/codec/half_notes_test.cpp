@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/deferred/transaction/half_notes.hpp"
+#include "messages/codec/half_notes.hpp"
 #include "messages/codec/properties.hpp"
 
 namespace half_notes_test {

@@ -1,4 +1,4 @@
-#include "actors/broker/deferred/transaction/half_notes.hpp"
+#include "messages/codec/half_notes.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,0 +1,38 @@
+#include <caf/actor_cast.hpp>
+#include <memory>
+#include <utility>
+
+#include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/errors.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::transactions {
+
+caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request) {
+  if (request.decisions.size() != 1 || request.decisions[0].state == transaction_state::unknown)
+    return make_error(errc::invalid_parameter, "a parked transaction needs one decision");
+  const auto decision = request.decisions[0];
+  const bool is_commit = decision.state == transaction_state::commit;
+  const auto batches = std::make_shared<std::vector<due_batch>>();
+  auto promise = self->make_response_promise<transactions_ended>();
+  const auto use = [=, is_permitted = request.is_permitted](const record_view& parked) {
+    const auto topic = own_topic_of(parked.properties);
+    if (topic.empty() || facts_of(parked).unique_key != decision.unique_key
+        || (is_permitted && !is_permitted({topic})))
+      return;
+    batches->push_back({{{std::string{parked_topic}}, {0}}, 1, decision_draft(parked, is_commit)});
+  };
+  const auto store = [=](bool) mutable {
+    auto end = is_commit ? transaction_end::committed : transaction_end::rolled_back;
+    if (batches->empty()) end = transaction_end::gone;
+    delivering::deliver(self, caf::actor_cast<delay_host_handle>(self->state.parts.broker),
+                        message_type::transaction, std::move(*batches),
+                        [promise, end]() mutable { promise.deliver(transactions_ended{{end}}); });
+  };
+  read(self, {parked_topic, {decision.half}, use, store});
+  return promise;
+}
+
+} // namespace cafmq::transactions

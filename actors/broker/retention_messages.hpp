@@ -1,0 +1,39 @@
+#pragma once
+
+#include <vector>
+
+#include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
+
+namespace cafmq {
+
+// What retention needs from the other actors of its broker. None of it leaves the process.
+
+/// The commit log to the metadata store. Response: `all_progress`, as it is stored.
+struct get_consumer_positions {};
+using position_source_handle = typed_handle<all_progress(get_consumer_positions)>;
+
+/// To the commit log: ask this actor before deleting segments.
+struct use_position_source {
+  position_source_handle source;
+};
+
+/// The follower to the commit log: these records of the master's expired segments are still
+/// pending. Response: `copy_appended` with the position from which it needs more. Error: io_error.
+struct append_retained {
+  byte_block records; ///< none: only the response is wanted
+};
+using retained_copy_handle = typed_handle<copy_appended(append_retained)>;
+
+/// A `get_records` with an empty log asks for retained records. Earlier releases answer it with
+/// message_not_found, which is correct for them.
+inline get_records retained_request(log_position begin, log_position end) {
+  return {begin, end, {}};
+}
+inline bool is_retained_request(const get_records& request) { return request.log == log_extent{}; }
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::get_consumer_positions)
+CAFMQ_LOCAL_MESSAGE(cafmq::use_position_source)
+CAFMQ_LOCAL_MESSAGE(cafmq::append_retained)

@@ -1,0 +1,93 @@
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
+
+// What the commit log deletes, and what it reports about messages that wait too long.
+
+namespace cafmq::writing {
+
+namespace {
+
+/// The search for stalls reads records, so it runs once in this many rounds of retention.
+constexpr std::int64_t rounds_per_search = 6;
+
+void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin) {
+  if (cleaned.carried > 0)
+    log::info("messages-retained", cleaned.carried,
+              " pending messages were copied out of expiring segments");
+  if (cleaned.unexpired > 0)
+    log::warn("messages-deleted-early", "the disk is nearly full: the oldest ", cleaned.segments,
+              " files of the log are deleted, ", cleaned.unexpired,
+              " of them before their time (cleanFileForciblyEnable); the log begins at position ",
+              log::as{"position", begin.value});
+  else if (cleaned.segments > 0)
+    log::info("messages-expired", cleaned.segments,
+              " files of the log are older than fileReservedTime and are deleted; the log begins "
+              "at position ",
+              log::as{"position", begin.value});
+}
+
+} // namespace
+
+void commit_log_state::fetch_positions(bool then_clean) {
+  make_request(self, position_source, caf::infinite, get_consumer_positions{})
+    .then(
+      [=, this](all_progress& progress) {
+        consumers = consumer_positions{std::move(progress.groups)};
+        if (!then_clean) return;
+        awaits_positions = false;
+        clean();
+      },
+      [](const caf::error&) {}); // the broker is stopping
+}
+
+void commit_log_state::retention_tick() {
+  is_search_due |= retention_rounds++ % rounds_per_search == 0;
+  if (!position_source)
+    clean();
+  else if (!std::exchange(awaits_positions, true))
+    fetch_positions(true);
+}
+
+void commit_log_state::watch_clock() {
+  if (const auto jump = store().observe_clock(parts.clock(), now()))
+    log::warn("clock-jumped", "the wall clock jumped forward by ", (jump->to - jump->from) / 1'000,
+              " s; retention does not count that time");
+}
+
+void commit_log_state::clean() {
+  close_burst(); // under load one is always open
+  watch_clock();
+  const auto time = parts.clock();
+  if (auto cleaned = store().clean(time, parts.local_hour(time), consumers); !cleaned)
+    log::error("clean-failed", sentence(cleaned.error()));
+  const auto& cleaned = store().cleaned();
+  tell_cleaned(cleaned, store().begin());
+  if (!is_copy) // the master reports them
+    drop(cleaned.dropped);
+  if (cleaned.has_more && !ending) self->send(self, continue_cleaning{});
+  if (std::exchange(is_search_due, false)) search_stalls();
+  tell_change();
+}
+
+/// One line of each kind: an expiring segment can concern thousands of queues.
+void commit_log_state::drop(const std::vector<store_alert>& dropped) {
+  std::map<store_alert::type, store_alert> sums;
+  for (const auto& one : dropped)
+    if (const auto [sum, is_new] = sums.emplace(one.kind, one); !is_new)
+      sum->second.messages += one.messages;
+  for (const auto& [kind, sum] : sums) {
+    log::warn("messages-dropped", sum.messages, " messages are dropped: ", sum.sentence);
+    alerts.add_drop(sum, now());
+  }
+}
+
+void commit_log_state::search_stalls() {
+  const auto next_timer = parts.counters ? parts.counters->next_timer.load() : 0;
+  for (const auto& begun : alerts.set_stalls(store().stalls(consumers, parts.clock(), next_timer)))
+    log::warn("messages-stalled", begun.sentence);
+}
+
+} // namespace cafmq::writing

@@ -1,0 +1,96 @@
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/store_inventory.hpp"
+
+// The manifest of a store. It is saved before the store comes to hold less than it says.
+
+namespace cafmq {
+
+caf::expected<void> message_store::check_manifest(wall_time_ms now) {
+  auto& directory = contents_->directory;
+  const auto text = directory.read_small(manifest_path);
+  if (!text) return text.error();
+  const auto found = *text ? read_manifest(**text) : std::nullopt;
+  if (*text && !found) remarks_.emplace_back("the file manifest was damaged, and is written again");
+  if (found) {
+    manifest_ = *found;
+    auto remarks = check_inventory(*contents_, manifest_, now);
+    if (!remarks) return remarks.error();
+    remarks_ = std::move(*remarks);
+    is_restored_ = manifest_.fingerprint != directory.fingerprint();
+    if (manifest_.synced != found->synced) // recovery may truncate the log
+      if (auto saved = manifest_file_->save_or_remove(manifest_); !saved) return saved;
+  } else {
+    manifest_.acknowledged = begin() + 1; // some of the log was, if there is one
+  }
+  jumps_ = clock_jumps{manifest_.clock_jumps};
+  for (const auto& name : manifest_.metadata_files)
+    roster_->add(name);
+  const bool was_beginning_anew = found && found->synced.end.value == 0 && contents_->log.empty();
+  if (contents_->retained.end() > contents_->log.capacity() && !was_beginning_anew)
+    return make_error(errc::store_corrupt,
+                      directory.description() + "/commitlog is missing or older than the folder "
+                        + retained_folder + ". Restore it, or empty the store");
+  // These were written for a segment that is still here.
+  return contents_->retained.remove_from(begin());
+}
+
+/// After recovery. What it has rebuilt is in memory only, so the manifest gains nothing.
+void message_store::begin_manifest() {
+  acknowledged_ = std::min(manifest_.acknowledged, visible_);
+  const bool is_current = manifest_.fingerprint == contents_->directory.fingerprint()
+                          && manifest_.begin == begin() && manifest_.oldest_modified != 0
+                          && recovered_.rebuilt_for.empty() && manifest_.synced.end <= visible_;
+  if (is_current) return;
+  manifest_.begin = begin();
+  if (manifest_.synced.end > visible_) manifest_.synced = {};
+  static_cast<void>(save_manifest()); // on a full disk a later flush does it
+}
+
+store_manifest message_store::current_manifest() const {
+  auto result = manifest_;
+  const auto& log = contents_->log;
+  const auto first = static_cast<std::size_t>((result.begin - begin()) / log.segment_bytes());
+  result.oldest_modified = first < log.segment_count() ? log.modified_at(first) : 0;
+  if (result.acknowledged != store_manifest::everything) result.acknowledged = acknowledged_;
+  result.fingerprint = contents_->directory.fingerprint();
+  result.retained.clear();
+  for (const auto& file : contents_->retained.files())
+    result.retained.push_back(file->begin());
+  result.metadata_files = roster_->names();
+  result.clock_jumps = jumps_.all();
+  result.epochs = contents_->epochs.all();
+  result.deletions.clear();
+  for (const auto& [topic, log_end] : contents_->deletions.all().log_ends)
+    result.deletions.push_back({{topic}, log_end});
+  return result;
+}
+
+caf::expected<void> message_store::save_manifest(log_position unlisted_begin,
+                                                 log_position unlisted_end) {
+  manifest_ = current_manifest();
+  std::erase_if(manifest_.retained,
+                [=](log_position one) { return unlisted_begin <= one && one < unlisted_end; });
+  is_manifest_due_ = true; // this overrides the manifest of a flush in progress
+  return manifest_file_->save_or_remove(manifest_);
+}
+
+/// An idle store writes none.
+void message_store::add_manifest(flush_job& job) {
+  auto next = current_manifest();
+  if (visible_ != listed_end_ || is_manifest_due_) next.synced = list_contents(*contents_);
+  if (next == manifest_ && !is_manifest_due_) return;
+  is_manifest_due_ = false;
+  listed_end_ = visible_;
+  job.manifest = {manifest_file_, std::move(next), manifest_file_->next_version()};
+}
+
+caf::expected<void> message_store::set_acknowledges_all(bool all) {
+  if (all == (manifest_.acknowledged == store_manifest::everything)) return caf::unit;
+  manifest_.acknowledged = all ? store_manifest::everything : acknowledged_;
+  return save_manifest();
+}
+
+} // namespace cafmq

@@ -1,0 +1,201 @@
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/store/carry_forward.hpp"
+#include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/retention_policy.hpp"
+#include "actors/broker/store/store_stalls.hpp"
+#include "actors/broker/store/truncated_records.hpp"
+#include "messages/names.hpp"
+
+// What a store deletes, and what it keeps beyond the age of its segment.
+
+namespace cafmq {
+
+namespace {
+
+/// How often finished records are removed from the retained files.
+constexpr wall_time_ms review_interval = 3'600'000;
+
+} // namespace
+
+std::optional<clock_jump>
+message_store::observe_clock(wall_time_ms wall, std::chrono::steady_clock::time_point steady) {
+  const auto jump = jumps_.observe(wall, steady);
+  if (jump) static_cast<void>(save_manifest());
+  return jump;
+}
+
+/// The oldest segments that may be deleted now.
+retention_decision message_store::expired_segments(wall_time_ms now, int hour) {
+  const auto& log = contents_->log;
+  std::vector<wall_time_ms> modified;
+  for (std::size_t i = 0; i < log.segment_count(); ++i)
+    modified.push_back(now - jumps_.age(log.modified_at(i), now));
+  const bool keeps_messages = contents_->directory.keeps_messages();
+  auto config = contents_->config;
+  config.clean_file_forcibly_enable |= !keeps_messages;
+  auto decision =
+    decide_retention(modified, now, hour, contents_->directory.used_percent(), config);
+  // A queue must know on the disk how far it got before the last trace of that goes.
+  std::size_t removable = 0;
+  while (
+    removable < decision.segments_to_remove
+    && (!keeps_messages || log.first_of(removable) + log.segment_bytes() <= checkpoint_end_.value))
+    ++removable;
+  retention_waits_ = removable < decision.segments_to_remove;
+  decision.unexpired -= std::min(decision.unexpired, decision.segments_to_remove - removable);
+  decision.segments_to_remove = removable;
+  return decision;
+}
+
+caf::expected<void> message_store::clean(wall_time_ms now, int hour,
+                                         const consumer_positions& consumers) {
+  cleaned_ = {};
+  const auto decision = expired_segments(now, hour);
+  repair_.set_disk_full(decision.refuse_sends);
+  if (!review_from_ && (now >= next_review_ || now < next_review_ - review_interval)) {
+    next_review_ = now + review_interval;
+    if (!contents_->retained.files().empty()) review_from_ = log_position{};
+    remove_unacknowledged(now);
+  }
+  caf::expected<void> removed = caf::unit;
+  if (decision.segments_to_remove > 0 || review_from_) removed = expire(decision, consumers, now);
+  // Even when nothing went now: a former round may have failed here.
+  if (auto expired = expire_derived(consumers); !expired) return expired;
+  // What went may have made room enough.
+  const bool is_full =
+    decision.refuse_sends
+    && contents_->directory.used_percent() > contents_->config.disk_space_warning_level_ratio;
+  repair_.set_disk_full(is_full);
+  if (!is_full) contents_->directory.keep_reserve();
+  return removed;
+}
+
+caf::expected<void> message_store::expire(const retention_decision& decision,
+                                          const consumer_positions& consumers, wall_time_ms now) {
+  // A record counts as finished only if a power failure cannot undo what finished it. A broken
+  // store cannot sync, and may need the room to recover.
+  if (!repair_.is_broken())
+    if (auto synced = sync(); !synced) return synced;
+  pending_rules rules{*contents_, consumers, jumps_, now};
+  carry_forward steps{*contents_, rules};
+  auto done = remove_segments(decision, steps);
+  if (done && !cleaned_.has_more) done = review_retained(steps);
+  cleaned_.carried = steps.done().carried;
+  if (const auto count = steps.done().damaged; count > 0)
+    cleaned_.dropped.push_back(
+      {store_alert::damaged, count, "pending messages were corrupt when their segment expired"});
+  for (const auto& [queue, offsets] : steps.done().dead_letters_expired)
+    note_expired_dead_letters(consumers, queue, offsets);
+  return done;
+}
+
+caf::expected<void> message_store::remove_segments(const retention_decision& decision,
+                                                   carry_forward& steps) {
+  auto& log = contents_->log;
+  const auto segment = log.segment_bytes();
+  const auto target =
+    log.begin() + segment * static_cast<std::int64_t>(decision.segments_to_remove);
+  carried_until_ = std::max(carried_until_, log.begin());
+  caf::expected<void> result = caf::unit;
+  while (result && carried_until_ < target && !steps.is_exhausted()) {
+    const auto reached = steps.carry(
+      carried_until_, carried_until_ + (segment - (carried_until_ - begin()) % segment));
+    if (reached)
+      carried_until_ = *reached;
+    else
+      result = reached.error();
+  }
+  cleaned_.has_more = result && carried_until_ < target;
+  const auto count =
+    static_cast<std::size_t>((std::min(carried_until_, target) - begin()) / segment);
+  if (count == 0) return result;
+  manifest_.begin = {log.first_of(count)};
+  if (auto saved = save_manifest(); !saved) return saved;
+  const auto segments = log.segment_count();
+  if (auto removed = log.remove_oldest(count); !removed) result = removed;
+  cleaned_.segments = segments - log.segment_count();
+  const auto of_age = decision.segments_to_remove - decision.unexpired;
+  cleaned_.unexpired = cleaned_.segments - std::min(cleaned_.segments, of_age);
+  if (!review_from_ && !contents_->retained.files().empty()) review_from_ = log_position{};
+  return result;
+}
+
+caf::expected<void> message_store::review_retained(carry_forward& steps) {
+  while (review_from_ && !steps.is_exhausted()) {
+    const auto files = steps.plan_merge(*review_from_);
+    review_from_.reset();
+    if (files.begin == files.end) break;
+    if (files.is_needed) {
+      if (auto saved = save_manifest(files.begin, files.end); !saved) return saved;
+      if (auto rewritten = steps.rewrite(files); !rewritten) return rewritten;
+      if (auto saved = save_manifest(); !saved) return saved;
+    }
+    review_from_ = files.end;
+  }
+  cleaned_.has_more = review_from_.has_value();
+  return caf::unit;
+}
+
+/// Those that were sent again are not lost.
+void message_store::note_expired_dead_letters(const consumer_positions& consumers,
+                                              const local_queue& queue,
+                                              const carry_forward::offset_range& expired) {
+  const auto group = queue.topic.value.substr(dead_letter_topic_prefix.size());
+  const auto resent = consumers.committed(group, queue).value_or(queue_offset{});
+  if (const auto count = expired.end - std::max(expired.begin, resent); count > 0)
+    cleaned_.dropped.push_back(
+      {store_alert::expired_dead_letters, count,
+       "dead letters of group " + group + " expired (deadLetterReservedTime)"});
+}
+
+caf::expected<void> message_store::expire_derived(const consumer_positions& consumers) {
+  const auto retained = contents_->retained.snapshot();
+  for (const auto& queue : contents_->queues.all()) {
+    const auto former = queue->units.min();
+    if (auto expired = queue->units.expire(begin()); !expired) return expired;
+    const auto min = queue->units.min();
+    if (min == former) continue;
+    is_manifest_due_ = true;
+    for (auto& unread : find_unread(consumers, queue->name, former, min))
+      cleaned_.dropped.push_back(std::move(unread));
+    if (is_dead_letter_topic(queue->name.topic))
+      note_expired_dead_letters(
+        consumers, queue->name,
+        {former, std::min(min, retained->first(queue->name).value_or(min))});
+  }
+  if (auto expired = contents_->index.expire(begin()); !expired) return expired;
+  // A copy hears of deletions before it has the last of their messages.
+  const auto deleted_until = is_copy_ ? log_position{INT64_MAX} : visible_;
+  if (auto confined = contents_->deletions.confine(contents_->oldest_position(), deleted_until);
+      !confined)
+    return confined;
+  contents_->damage.confine(begin(), visible_);
+  return caf::unit;
+}
+
+/// Each failover may leave such a file.
+void message_store::remove_unacknowledged(wall_time_ms now) {
+  const std::chrono::milliseconds kept = contents_->config.dead_letter_reserved_time;
+  if (const auto files = truncated_files(contents_->directory))
+    for (const auto& one : *files)
+      if (!one.was_acknowledged && jumps_.age(one.stored, now) >= kept.count())
+        static_cast<void>(contents_->directory.remove(one.path)); // or in the next hour
+}
+
+std::vector<store_alert> message_store::stalls(const consumer_positions& consumers,
+                                               wall_time_ms now, wall_time_ms next_timer) const {
+  auto found = is_copy_ ? std::vector<store_alert>{}
+                        : find_stalls(*contents_, consumers, jumps_, now, next_timer);
+  const auto& directory = contents_->directory;
+  const auto files = truncated_files(directory);
+  if (files && std::ranges::any_of(*files, &truncated_file::was_acknowledged))
+    found.push_back({store_alert::truncated, 1,
+                     "acknowledged messages that the master lacks were set aside; list them with "
+                     "cafmq store truncated "
+                       + directory.description() + ", and add --resend to send them again"});
+  return found;
+}
+
+} // namespace cafmq

@@ -1,0 +1,61 @@
+#include "actors/broker/store/queue_reading.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace cafmq {
+
+/// The log comes first: a record is retained before its segment is deleted.
+stored_bytes read_bytes(const store_contents& contents, log_position position) {
+  if (auto reading = contents.log.read(position); !reading.bytes.empty())
+    return {reading.bytes, std::move(reading.file)};
+  auto retained = contents.retained.snapshot();
+  const auto bytes = retained->at(position);
+  return {bytes, std::move(retained)};
+}
+
+std::optional<stored_record> read_record(const store_contents& contents, log_position position) {
+  auto found = read_bytes(contents, position);
+  const auto checked = check_record(found.bytes);
+  if (checked.kind != record_kind::valid) return std::nullopt;
+  return stored_record{checked.record, std::move(found.owner)};
+}
+
+std::optional<stored_record> read_record(const store_contents& contents, const local_queue& queue,
+                                         queue_offset offset) {
+  std::optional<stored_record> found;
+  static_cast<void>(
+    for_each_unit(contents, queue, offset, [&](queue_offset first, const queue_unit& unit) {
+      if (first == offset) found = read_record(contents, unit.position);
+      return false;
+    }));
+  return found;
+}
+
+caf::expected<void>
+for_each_unit(const store_contents& contents, const local_queue& queue, queue_offset from,
+              const std::function<bool(queue_offset, const queue_unit&)>& visit) {
+  constexpr std::size_t read_count_max = 16'384;
+  const auto stored = contents.queues.find(queue.topic.value, queue.id);
+  if (!stored) return caf::unit;
+  // Many callers want one unit.
+  for (std::size_t count = 1;; count = std::min(count * 16, read_count_max)) {
+    if (const auto min = stored->units.min(); from < min) {
+      bool goes_on = true;
+      contents.retained.snapshot()->for_each(queue, from, [&](const retained_record& one) {
+        return one.offset < min && (goes_on = visit(one.offset, one.unit));
+      });
+      if (!goes_on) return caf::unit;
+      from = min;
+    }
+    const auto units = stored->units.read(from, count);
+    if (!units) return units.error();
+    if (units->empty() && from >= stored->units.min()) return caf::unit;
+    for (const auto& unit : *units) {
+      if (unit.size != pre_blank_size && !visit(from, unit)) return caf::unit;
+      from = from + 1;
+    }
+  }
+}
+
+} // namespace cafmq

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "actors/broker/store/store_contents.hpp"
+
+namespace cafmq {
+
+// Reading that continues from the retained records into the log. Any thread may do it.
+
+/// The bytes at a log position, and the object that keeps them valid.
+struct stored_bytes {
+  std::span<const std::uint8_t> bytes; ///< empty: expired
+  std::shared_ptr<const void> owner;
+};
+stored_bytes read_bytes(const store_contents& contents, log_position position);
+
+struct stored_record {
+  record_view record;
+  std::shared_ptr<const void> owner;
+};
+/// nullopt: it is expired or damaged. The body is not checked.
+std::optional<stored_record> read_record(const store_contents& contents, log_position position);
+std::optional<stored_record> read_record(const store_contents& contents, const local_queue& queue,
+                                         queue_offset offset);
+
+/// Calls `visit` for each unit from `from` on that has not expired, until it returns false. Error:
+/// io_error.
+caf::expected<void>
+for_each_unit(const store_contents& contents, const local_queue& queue, queue_offset from,
+              const std::function<bool(queue_offset, const queue_unit&)>& visit);
+
+} // namespace cafmq

@@ -1,0 +1,166 @@
+#include "actors/broker/store/store_inventory.hpp"
+
+#include <algorithm>
+
+namespace cafmq {
+
+namespace {
+
+std::string segment_path(const segmented_log& log, log_position position) {
+  return "commitlog/" + segment_name(position.value / log.segment_bytes() * log.segment_bytes());
+}
+
+bool is_deleted(const store_contents& contents, const store_checkpoint_contents::queue_range& one) {
+  return contents.deletions.covers(one.queue.topic.value, one.end_position + -1);
+}
+
+caf::error check_log_end(const store_contents& contents, store_checkpoint_contents& expected) {
+  const auto& log = contents.log;
+  if (expected.end <= log.begin()) return {};
+  const auto path = segment_path(log, expected.last_record);
+  if (expected.end > log.capacity())
+    return incomplete_store(contents.directory, path, "is missing or empty");
+  auto bytes = log.written(expected.last_record);
+  bytes = bytes.first(
+    std::min(bytes.size(), static_cast<std::size_t>(expected.end - expected.last_record)));
+  if (std::ranges::all_of(bytes, [](std::uint8_t byte) { return byte == 0; }))
+    return incomplete_store(contents.directory, path,
+                            "is older than the rest of the store: it ends before position "
+                              + std::to_string(expected.end.value));
+  const auto last = check_record(bytes, body_check::crc);
+  if (last.kind != record_kind::valid || last.record.position != expected.last_record)
+    expected = {}; // recovery reports corruption
+  return {};
+}
+
+/// Whether a full segment ends in zeros where a queue has a record, as an older copy of it does.
+bool lacks_records(const store_contents& contents, log_position segment) {
+  const auto bytes = contents.log.written(segment);
+  const auto last = std::find_if(bytes.rbegin(), bytes.rend(), [](auto byte) { return byte != 0; });
+  const auto used = bytes.rend() - last;
+  const auto blank = segment + std::max<std::int64_t>(0, used - blank_bytes);
+  if (check_record(contents.log.read(blank).bytes).kind == record_kind::blank) return false;
+  return std::ranges::any_of(contents.queues.all(), [&](const auto& queue) {
+    const auto first = queue->units.first_at_or_behind(segment + used);
+    const auto units = queue->units.read(first ? *first : queue->units.max(), 1);
+    if (!units || units->empty()) return false;
+    const auto position = units->front().position;
+    return position >= segment + used && position < segment + contents.log.segment_bytes()
+           && !contents.damage.covers(position);
+  });
+}
+
+caf::error check_full_segments(const store_contents& contents, log_position synced_end) {
+  const auto& log = contents.log;
+  for (auto at = log.begin(); at + log.segment_bytes() <= synced_end; at = at + log.segment_bytes())
+    if (lacks_records(contents, at))
+      return incomplete_store(contents.directory, segment_path(log, at),
+                              "is older than the rest of the store: its last records are missing");
+  return {};
+}
+
+caf::error check_retained(const store_contents& contents, const store_manifest& manifest) {
+  const auto& files = contents.retained.files();
+  for (const auto position : manifest.retained) {
+    const auto is_there = std::ranges::any_of(
+      files, [=](const auto& file) { return file->begin() <= position && position < file->end(); });
+    if (!is_there && position < contents.log.begin())
+      return incomplete_store(contents.directory, retained_log::path_of(position), "is missing");
+  }
+  return {};
+}
+
+caf::expected<void> restore_tables(store_contents& contents, const store_manifest& manifest,
+                                   std::vector<std::string>& remarks) {
+  if (manifest.synced.end.value == 0) return caf::unit;
+  if (!manifest.epochs.empty() && contents.epochs.newest() < manifest.epochs.back().number) {
+    if (auto restored = contents.epochs.adopt(manifest.epochs); !restored) return restored;
+    remarks.emplace_back("epochFileCheckpoint was missing or old, and is restored");
+  }
+  for (const auto& [topic, log_end] : manifest.deletions) {
+    if (log_end <= contents.oldest_position() || log_end > manifest.synced.end
+        || contents.deletions.covers(topic.value, log_end + -1))
+      continue;
+    if (auto added = contents.deletions.add(topic.value, log_end); !added) return added;
+    remarks.push_back("config/deletedTopics.json lacked topic " + topic.value
+                      + ", and is restored");
+  }
+  return caf::unit;
+}
+
+} // namespace
+
+store_checkpoint_contents list_contents(const store_contents& contents) {
+  store_checkpoint_contents result;
+  std::shared_ptr<stored_queue> newest;
+  for (const auto& queue : contents.queues.all()) {
+    const auto& units = queue->units;
+    if (units.max().value == 0) continue;
+    const bool is_empty = units.min() == units.max();
+    result.queues.push_back({queue->name, units.min(),
+                             is_empty ? log_position{-1} : units.min_position(), units.max(),
+                             units.end_position()});
+    if (!newest || units.end_position() > newest->units.end_position()) newest = queue;
+  }
+  if (const auto last = newest ? newest->units.last() : std::nullopt) {
+    result.last_record = last->position;
+    result.end = last->position + last->size;
+  }
+  for (const auto& [begin, end] : contents.index.ranges())
+    result.index_ends.push_back(end);
+  return result;
+}
+
+caf::expected<std::vector<std::string>>
+check_inventory(store_contents& contents, store_manifest& manifest, wall_time_ms now) {
+  std::vector<std::string> remarks;
+  const auto& log = contents.log;
+  if (log.begin() > manifest.begin) {
+    const std::chrono::milliseconds reserved = contents.config.file_reserved_time;
+    const auto path = segment_path(log, manifest.begin);
+    if (now - manifest.oldest_modified < reserved.count())
+      return incomplete_store(contents.directory, path, "is missing");
+    remarks.push_back(path + " had expired and was deleted by another program; timers, retries and "
+                      + "dead letters in it are lost");
+  }
+  if (auto refused = check_log_end(contents, manifest.synced)) return refused;
+  if (auto refused = check_full_segments(contents, manifest.synced.end)) return refused;
+  if (auto refused = check_retained(contents, manifest)) return refused;
+  if (auto restored = restore_tables(contents, manifest, remarks); !restored)
+    return restored.error();
+  return remarks;
+}
+
+std::string incomplete_folder(const store_contents& contents,
+                              const store_checkpoint_contents& expected) {
+  for (const auto& one : expected.queues) {
+    if (one.end_position <= contents.log.begin() || is_deleted(contents, one)) continue;
+    const auto queue = contents.queues.find(one.queue.topic.value, one.queue.id);
+    const bool lacks_end = !queue || queue->units.max() < one.max;
+    if (lacks_end || (one.min_position >= contents.log.begin() && queue->units.min() > one.min))
+      return "consumequeue/" + one.queue.topic.value + "/" + std::to_string(one.queue.id.value);
+  }
+  if (!contents.config.message_index_enable) return {};
+  const auto ranges = contents.index.ranges();
+  for (const auto end : expected.index_ends)
+    if (end >= contents.log.begin() && end >= contents.deletions.newest()
+        && std::ranges::none_of(
+          ranges, [end](const auto& range) { return range.first <= end && end <= range.second; }))
+      return "index";
+  return {};
+}
+
+caf::expected<void> restore_expired_queues(store_contents& contents,
+                                           const store_checkpoint_contents& expected) {
+  for (const auto& one : expected.queues) {
+    if (one.end_position > contents.log.begin() || is_deleted(contents, one)) continue;
+    const auto queue = contents.queues.find_or_add(one.queue.topic.value, one.queue.id);
+    if (queue->units.max() >= one.max || queue->units.end_position() > contents.log.begin())
+      continue;
+    if (auto begun = queue->units.begin_at(one.max); !begun) return begun;
+    queue->dirty = true;
+  }
+  return caf::unit;
+}
+
+} // namespace cafmq

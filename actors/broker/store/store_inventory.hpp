@@ -1,0 +1,33 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <string>
+#include <vector>
+
+#include "actors/broker/store/store_contents.hpp"
+#include "actors/broker/store/store_manifest.hpp"
+
+namespace cafmq {
+
+// D25: compares a store with its manifest.
+
+/// What the log, the queues and the index hold now.
+store_checkpoint_contents list_contents(const store_contents& contents);
+
+/// Before recovery: refuses a store that lacks a file which cannot be rebuilt, and restores epochs
+/// and deletions. Clears `manifest.synced` if the log has changed since, for example under another
+/// release. Returns a sentence for each thing that it restored or accepted. Errors: store_corrupt,
+/// io_error.
+caf::expected<std::vector<std::string>> check_inventory(store_contents& contents,
+                                                        store_manifest& manifest, wall_time_ms now);
+
+/// After the log was read: the folder of a queue or of the index that lacks entries; empty if none
+/// does.
+std::string incomplete_folder(const store_contents& contents,
+                              const store_checkpoint_contents& expected);
+
+/// Queues whose messages have all expired continue at their former offsets. Error: io_error.
+caf::expected<void> restore_expired_queues(store_contents& contents,
+                                           const store_checkpoint_contents& expected);
+
+} // namespace cafmq

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "actors/broker/store/store_directory.hpp"
+#include "messages/codec/record.hpp"
+
+namespace cafmq {
+
+// D24: what a replica removes from its log to follow another one is first set aside in this folder.
+// A file is a run of log bytes or a retained file. Its name is `STORETIME-POSITION`, of its first
+// record, and ends in `.unacknowledged` if this replica did not know it to be acknowledged.
+
+struct store_contents;
+
+inline constexpr const char* truncated_folder = "truncated";
+
+/// Sets aside the log from `begin` to `end`. The segments after the first one must be deleted
+/// afterwards, not overwritten, because they may share their bytes with the copy. Error: io_error.
+caf::expected<void> set_aside_end(store_contents& contents, log_position begin, log_position end,
+                                  bool was_acknowledged);
+/// Sets aside all segments and retained files, which must be deleted afterwards. Error: io_error.
+caf::expected<void> set_aside_all(store_contents& contents, log_position end,
+                                  bool was_acknowledged);
+
+struct truncated_file {
+  std::string path; ///< in the store
+  wall_time_ms stored = 0;
+  bool was_acknowledged = true;
+};
+/// In the order of their first records. Error: io_error.
+caf::expected<std::vector<truncated_file>> truncated_files(const store_directory& directory);
+
+/// Calls `visit` for each intact record in such a file.
+void for_each_truncated(std::span<const std::uint8_t> bytes,
+                        const std::function<void(const record_view&)>& visit);
+
+} // namespace cafmq

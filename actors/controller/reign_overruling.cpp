@@ -1,0 +1,128 @@
+#include <algorithm>
+#include <utility>
+
+#include "actors/controller/reign_course.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/errors.hpp"
+
+// D24: when the controllers cannot know which replica has all messages, and what an operator's
+// decision does.
+
+namespace cafmq {
+
+namespace {
+
+bool has_messages(const report_member& one) { return one.log_end.value > 0; }
+
+std::string names_of(const std::vector<std::string>& replicas) {
+  std::string result;
+  for (const auto& one : replicas)
+    result += (result.empty() ? "" : ", ") + one;
+  return result;
+}
+
+} // namespace
+
+std::vector<std::string> reign_course::unheard_peers(const name_state& name, time_point now) const {
+  if (rules_.may_elect_unclean || planted(bug::elect_the_first_replica)) return {};
+  std::map<std::int64_t, std::string> peers;
+  for (const auto& [id, one] : name.members) {
+    if (one.standing.is_master && lives(one, now)) return {};
+    for (const auto& peer : one.standing.peers) {
+      // Ids change when a deployment gets controllers, and addresses when a replica moves.
+      const bool is_here = std::ranges::any_of(name.members, [&, own = id](const auto& other) {
+        return lives(other.second, now)
+               && (other.second.report.address == peer.second
+                   || (other.first == peer.first && other.first != own));
+      });
+      if (!is_here) peers.insert(peer);
+    }
+  }
+  std::vector<std::string> result;
+  result.reserve(peers.size());
+  for (const auto& [id, address] : peers)
+    result.push_back(std::to_string(id) + " at " + address);
+  return result;
+}
+
+std::vector<std::string> reign_course::unheard_in_sync(const registered_reign& former,
+                                                       const name_state& name,
+                                                       time_point now) const {
+  std::vector<std::string> result;
+  if (planted(bug::elect_the_first_replica)) return result;
+  for (const auto id : former.reign.in_sync) {
+    const auto found = name.members.find(id);
+    if (found == name.members.end() || !lives(found->second, now))
+      result.push_back(std::to_string(id));
+    else if (found->second.standing.is_verified)
+      return {};
+  }
+  return result;
+}
+
+std::string reign_course::waiting_problem(const broker_name& broker, const name_state& name,
+                                          time_point now) const {
+  const auto* agreed = agreed_.find(broker);
+  const auto unheard =
+    agreed == nullptr ? unheard_peers(name, now) : unheard_in_sync(*agreed, name, now);
+  const auto* candidate = best(agreed, name, now);
+  if (unheard.empty() || candidate == nullptr) return {};
+  return broker.value + " has no master: replica " + names_of(unheard)
+         + " may have messages that the running ones lack. Start it, or accept their loss with "
+         + force_command(broker.value, std::to_string(candidate->report.member));
+}
+
+const reign_course::member_state*
+reign_course::fuller_than_empty_master(const registered_reign& agreed, const name_state& name,
+                                       time_point now) const {
+  const auto master = name.members.find(agreed.reign.master);
+  if (master == name.members.end() || !lives(master->second, now)
+      || has_messages(master->second.report) || planted(bug::elect_the_first_replica))
+    return nullptr;
+  // A replica that was in sync under these controllers has only unacknowledged messages then.
+  const auto* fullest = best(nullptr, name, now);
+  const auto id = fullest->report.member;
+  const bool is_stranger = has_messages(fullest->report) && !fullest->standing.is_verified
+                           && !std::ranges::binary_search(agreed.reign.in_sync, id)
+                           && !std::ranges::binary_search(agreed.former_members, id);
+  return is_stranger ? fullest : nullptr;
+}
+
+caf::error reign_course::force(const broker_name& broker, std::int64_t member, time_point now) {
+  const auto name = names_.find(broker);
+  if (name == names_.end())
+    return make_error(errc::broker_not_exist, "the controllers know no broker " + broker.value);
+  auto& state = name->second;
+  const auto found = state.members.find(member);
+  if (found == state.members.end() || !lives(found->second, now))
+    return make_error(errc::invalid_parameter, "replica " + std::to_string(member) + " of "
+                                                 + broker.value + " is not running");
+  state.takeover = {member, now, true};
+  return {};
+}
+
+/// The master gets no lease from `since` on, so it acknowledges nothing when its successor begins.
+std::optional<begin_reign> reign_course::takeover_reign(const broker_name& broker, name_state& name,
+                                                        time_point now) {
+  const auto* former = agreed_.find(broker);
+  const auto* fuller = former == nullptr ? nullptr : fuller_than_empty_master(*former, name, now);
+  auto& takeover = name.takeover;
+  if (takeover && !takeover->is_forced && fuller == nullptr) takeover.reset();
+  if (!takeover && fuller != nullptr) takeover = {fuller->report.member, now, false};
+  if (!takeover) return std::nullopt;
+  const auto& successor = name.members.at(takeover->member);
+  const bool is_master = former != nullptr && former->reign.master == takeover->member
+                         && former->master_life == successor.report.life;
+  // The second lease lets the master report what it has acknowledged in the first.
+  const auto wait = (takeover->is_forced ? 1 : 2) * rules_.lease + lease_margin();
+  if (!is_master && now < takeover->since + wait) return std::nullopt;
+  const bool is_forced = std::exchange(takeover, std::nullopt)->is_forced;
+  if (!lives(successor, now)) return std::nullopt;
+  auto next = reign_of(successor, former, name);
+  next.next.reign.in_sync = {successor.report.member};
+  next.next.copy_ids = {successor.report.copy_id};
+  if (is_forced) name.forced_epoch = next.next.reign.epoch;
+  return next;
+}
+
+} // namespace cafmq

@@ -1,0 +1,126 @@
+#include "runtime/storage/truncated_store.hpp"
+
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "actors/broker/store/truncated_records.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/half_notes.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/delay.hpp"
+
+namespace cafmq {
+
+namespace {
+
+bool is_waiting(const record_view& record) {
+  return record.topic == timer_topic || record.topic == schedule_topic || record.topic == half_topic
+         || record.topic == parked_topic;
+}
+
+/// The same for a message where it waits and in its own topic.
+using write_identity = std::tuple<std::string, std::string, wall_time_ms, std::int32_t>;
+write_identity identity_of(const record_view& record) {
+  return {is_waiting(record) ? own_topic_of(record.properties) : std::string{record.topic},
+          std::string{find_property(record.properties, property::unique_key)},
+          record.born_timestamp, record.reconsume_times};
+}
+
+/// The waiting messages, and which of them have ended.
+class outcomes {
+public:
+  void learn(const record_view& record) {
+    if (record.topic == half_ends_topic) {
+      for (const auto& one : read_note(record).ended)
+        ended_halves_.insert(one.at);
+    } else if (record.topic == timer_topic && timer_code(record.properties) < 0) {
+      recalled_.insert(recall_name(record.properties));
+    } else if (const auto decision = parked_decision_of(record)) {
+      decided_.insert(decision->parked);
+    } else if (is_waiting(record)) {
+      waiting_.insert(identity_of(record));
+    } else if (!waiting_.empty()) {
+      waiting_.erase(identity_of(record));
+    }
+  }
+
+  bool still_waits(const record_view& record) const {
+    if (record.topic == half_topic && ended_halves_.contains(record.offset)) return false;
+    if (record.topic == parked_topic && decided_.contains(record.offset)) return false;
+    if (record.topic == timer_topic && recalled_.contains(recall_name(record.properties)))
+      return false;
+    return waiting_.contains(identity_of(record));
+  }
+
+private:
+  std::set<write_identity> waiting_;
+  std::set<queue_offset> ended_halves_, decided_;
+  std::set<std::string> recalled_;
+};
+
+std::optional<send_batch> resending(const record_view& record) {
+  due_message message{{{std::string{record.topic}}, record.queue}, at_once(record)};
+  send_batch batch;
+  batch.producer_group.value = tools_group;
+  if (is_waiting(record)) {
+    auto own = bring_back(record);
+    if (!own) return std::nullopt;
+    message.own = own->own;
+    const auto plain = check_record(own->draft).record;
+    std::string properties{plain.properties};
+    if (record.topic == timer_topic)
+      append_property(properties, property::deliver_at,
+                      std::to_string(timer_code(record.properties)));
+    else if (record.topic == schedule_topic)
+      append_property(properties, property::delay, std::to_string(record.queue.value + 1));
+    else
+      batch.producer_group.value = facts_of(record).group;
+    batch.half = record.topic == half_topic || record.topic == parked_topic;
+    message.draft.clear();
+    encode_copy(message.draft, plain, plain.topic, properties);
+  }
+  if (!is_open_to_clients(message.own.topic)) return std::nullopt;
+  batch.topic = message.own.topic;
+  batch.queue = message.own.id;
+  batch.drafts = byte_block{std::move(message.draft)};
+  batch.repeated = true; // the master may have it, also from an interrupted run
+  return batch;
+}
+
+caf::expected<void> for_each_in(store_directory& directory, const truncated_file& one,
+                                const std::function<void(const record_view&)>& visit) {
+  const auto file = directory.open(one.path);
+  if (!file) return file.error();
+  if (auto mapped = (*file)->map(); !mapped) return mapped;
+  for_each_truncated((*file)->view().first(static_cast<std::size_t>((*file)->written_end())),
+                     visit);
+  return caf::unit;
+}
+
+} // namespace
+
+caf::expected<std::vector<std::string>>
+read_truncated(store_directory& directory, const std::function<void(truncated_message)>& visit) {
+  const auto files = truncated_files(directory);
+  if (!files) return files.error();
+  outcomes known;
+  for (const auto& one : *files)
+    if (auto read = for_each_in(directory, one, [&](const auto& record) { known.learn(record); });
+        !read)
+      return read.error();
+  std::vector<std::string> paths;
+  for (const auto& one : *files) {
+    const auto read = for_each_in(directory, one, [&](const record_view& record) {
+      if (is_waiting(record) && !known.still_waits(record)) return;
+      if (auto again = resending(record)) visit({record, std::move(*again)});
+    });
+    if (!read) return read.error();
+    paths.push_back(one.path);
+  }
+  return paths;
+}
+
+} // namespace cafmq

@@ -1,0 +1,99 @@
+#include <doctest/doctest.h>
+
+#include "actors/rules/replica_standing.hpp"
+#include "support/course_stage.hpp"
+
+namespace reign_overruling_test {
+
+using namespace cafmq;
+using namespace cafmq::test::elections;
+using namespace std::chrono_literals;
+
+namespace {
+
+report_member restarted(std::int64_t id, std::int64_t log_end,
+                        std::map<std::int64_t, std::string> peers = {}) {
+  auto report = course_stage::member(id, log_end, log_end > 0 ? 1 : 0);
+  report.life = "restarted";
+  add_standing(report, {false, false, std::move(peers)});
+  return report;
+}
+
+/// These replicas report for a while. Returns the last master that was elected; 0: none was.
+std::int64_t run(course_stage& stage, const std::vector<report_member>& reports,
+                 std::chrono::milliseconds time = 60s) {
+  std::int64_t master = 0;
+  for (const auto end = stage.now + time; stage.now < end; stage.now += 500ms) {
+    for (const auto& one : reports)
+      stage.hear(one);
+    if (const auto elected = stage.settle()) master = elected;
+  }
+  return master;
+}
+
+bool asks_for(const course_stage& stage, const std::string& command) {
+  const auto problems = stage.course.problems(stage.now);
+  return problems.size() == 1 && problems[0].find(command) != std::string::npos;
+}
+
+} // namespace
+
+TEST_CASE("replica_standing: it survives a report, and earlier releases count as verified") {
+  report_member report;
+  report.cluster = {"DefaultCluster"};
+  CHECK(standing_of(report) == replica_standing{});
+  const replica_standing standing{false, true, {{0, "[::1]:10911"}, {2, "b:1"}}};
+  add_standing(report, standing);
+  CHECK(standing_of(report) == standing);
+}
+
+TEST_CASE("D24: restarted replicas wait for all that were in sync, and the longest log wins") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  CHECK(run(stage, {restarted(1, 100), restarted(3, 500)}) == 0);
+  CHECK(asks_for(stage, "cafmq cluster promote broker-a 3 --force"));
+  CHECK(run(stage, {restarted(1, 100), restarted(2, 900), restarted(3, 500)}) == 2);
+}
+
+TEST_CASE("D24: one replica that has kept running is enough for a failover") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  CHECK(run(stage, {stage.member(2, 900, 1), restarted(3, 500)}, 3s) == 2);
+}
+
+TEST_CASE("D24: new controllers wait for the replicas that a store knows") {
+  course_stage stage;
+  const auto stale = restarted(2, 100, {{1, "1:1"}});
+  CHECK(run(stage, {stale}) == 0);
+  CHECK(asks_for(stage, "cafmq cluster promote broker-a 2 --force"));
+  CHECK(run(stage, {stale, restarted(1, 900, {{2, "2:1"}})}) == 1);
+}
+
+TEST_CASE("D24: an empty master gives way to a full replica, unless it has taken a message") {
+  for (const std::int64_t taken : {0, 100}) {
+    course_stage stage;
+    REQUIRE(run(stage, {restarted(2, 0)}) == 2);
+    CHECK(run(stage, {restarted(2, 0), restarted(1, 900)}, 2s) == 0);
+    CHECK(stage.course.answer(restarted(2, 0), stage.now).lease == 0ms);
+    CHECK(run(stage, {restarted(2, taken), restarted(1, 900)}) == (taken == 0 ? 1 : 0));
+    const auto master = taken == 0 ? restarted(1, 900) : restarted(2, taken);
+    CHECK(stage.course.answer(master, stage.now).lease == 2s);
+  }
+}
+
+TEST_CASE("D24: a forced master begins after the lease, and only then may others discard") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  const std::vector all{stage.member(1, 900, 1), stage.member(2, 100, 1)};
+  REQUIRE(run(stage, all, 2s) == 0);
+  CHECK_FALSE(allows_discarding(stage.course.answer(all[1], stage.now), 2));
+  CHECK(stage.course.force(name, 3, stage.now));
+  REQUIRE_FALSE(stage.course.force(name, 2, stage.now));
+  CHECK(stage.course.answer(all[0], stage.now).lease == 0ms);
+  CHECK(run(stage, all, 2s) == 0);
+  CHECK(run(stage, all, 1s) == 2);
+  CHECK(stage.agreed.find(name)->reign.in_sync == std::vector<std::int64_t>{2});
+  CHECK(allows_discarding(stage.course.answer(all[0], stage.now), 1));
+}
+
+} // namespace reign_overruling_test

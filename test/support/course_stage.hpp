@@ -1,0 +1,78 @@
+#pragma once
+
+#include <doctest/doctest.h>
+#include <string>
+
+#include "actors/controller/reign_course.hpp"
+
+namespace cafmq::test::elections {
+
+inline const broker_name name{"broker-a"};
+
+/// One leading controller, and members that report to it.
+struct course_stage {
+  reign_register agreed;
+  reign_course course;
+  reign_course::time_point now{std::chrono::hours{1}};
+
+  explicit course_stage(bool may_elect_unclean = false)
+      : course{agreed, {std::chrono::seconds{2}, may_elect_unclean}} {
+    course.begin(now);
+  }
+
+  static report_member member(std::int64_t id, std::int64_t log_end = 0, std::int64_t epoch = 0) {
+    report_member report;
+    report.broker = name;
+    report.member = id;
+    report.address = std::to_string(id) + ":1";
+    report.copy_id = "disk " + std::to_string(id);
+    report.last_epoch.number = epoch;
+    report.log_end = {log_end};
+    report.waits_for_copies = true;
+    report.life = "life";
+    return report;
+  }
+  /// The log is as it is now.
+  void hear(report_member report) {
+    report.log_seen = now.time_since_epoch().count();
+    course.hear(report, now);
+  }
+  /// Its machine has restarted, and may have lost the end of the log.
+  void hear_after_power_cut(std::int64_t id, std::int64_t log_end) {
+    auto report = member(id, log_end, 1);
+    report.life = "another life";
+    report.copy_id += "/1";
+    hear(report);
+  }
+
+  /// Carries out what is due; 0: nothing is, else the new master.
+  std::int64_t settle() {
+    const auto due = course.due(now);
+    if (due.empty()) return 0;
+    REQUIRE(due.size() == 1);
+    REQUIRE(reign_register::was_done(agreed.apply(write_command(due.front()))));
+    course.settle(name, now);
+    return due.front().next.reign.master;
+  }
+  void set_in_sync(std::vector<std::int64_t> members) {
+    const auto& now_agreed = agreed.find(name)->reign;
+    std::vector<std::string> disks;
+    for (const auto one : members)
+      disks.push_back("disk " + std::to_string(one));
+    REQUIRE(reign_register::was_done(agreed.apply(write_command(
+      change_in_sync{name, now_agreed.epoch, now_agreed.revision, std::move(members), disks}))));
+  }
+  /// Member 1 is the master, 2 and 3 live, all are in sync.
+  void begin_reign_of_1(bool waits_for_copies = true) {
+    for (std::int64_t id = 1; id <= 3; ++id) {
+      auto report = member(id);
+      report.waits_for_copies = waits_for_copies;
+      hear(report);
+    }
+    now += std::chrono::milliseconds{500};
+    REQUIRE(settle() == 1);
+    set_in_sync({1, 2, 3});
+  }
+};
+
+} // namespace cafmq::test::elections
