@@ -113,6 +113,8 @@ std::string secured_text(const std::string& text, const settings& values,
     if (values.broker.init_authentication_user.empty())
       broker["initAuthenticationUser"] = choice.admin;
   }
+  if (values.has("console") && values.console.users_file.empty() && !choice.console_users.empty())
+    file["console"]["usersFile"] = choice.console_users;
   return file == before ? text : file.dump(2) + "\n";
 }
 

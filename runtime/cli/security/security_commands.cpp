@@ -119,6 +119,7 @@ void write_client_files(security_folder& folder, const std::vector<settings>& al
   admin.access_key = choice.admin.substr(0, colon);
   admin.secret_key = choice.admin.substr(colon + 1);
   folder.store_admin_password(admin.secret_key);
+  folder.ensure_console_users(admin.access_key, admin.secret_key);
   folder.write(folder.path() + "/admin.json", client_text(admin), security_folder::secrecy::secret);
 }
 
@@ -149,8 +150,11 @@ std::string advice_after_init(const security_folder& folder, const security_choi
 exit_code init_security(const security_options& options) {
   auto nodes = read_deployment(options);
   auto folder = options.open();
-  const auto choice = choice_of(options, nodes, folder);
+  auto choice = choice_of(options, nodes, folder);
   const auto installed = installed_folder(options, nodes, folder);
+  // A console acts with its node's certificate, so it must not trust loopback either.
+  if (choice.mode == cluster_tls_mode::required)
+    choice.console_users = installed + "/console-users";
   std::vector<settings> all;
   for (auto& node : nodes) {
     node.text = secured_text(node.text, node.values, node_paths(installed, node.name), choice);

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <crypt.h>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
+#include <memory>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -132,6 +134,17 @@ std::string security_folder::admin_password() const {
 
 void security_folder::store_admin_password(const std::string& password) {
   write(path_ + "/admin-password", password, secrecy::secret);
+}
+
+void security_folder::ensure_console_users(const std::string& name, const std::string& password) {
+  const auto file = path_ + "/console-users";
+  if (std::filesystem::exists(file)) return write(file, read_file(file), secrecy::secret);
+  constexpr std::size_t salt_bytes = 8;
+  const auto memory = std::make_unique<crypt_data>();
+  const auto* hash =
+    ::crypt_r(password.c_str(), ("$6$" + random_hex(salt_bytes)).c_str(), memory.get());
+  if (hash == nullptr || *hash != '$') cannot_write(file, errno);
+  write(file, name + ":operator:" + hash + "\n", secrecy::secret);
 }
 
 void security_folder::renew() {

@@ -44,6 +44,8 @@ public:
   /// The stored password, or else a new random one, which is not stored yet.
   std::string admin_password() const;
   void store_admin_password(const std::string& password);
+  /// Makes the admin the console's first operator, unless the file exists.
+  void ensure_console_users(const std::string& name, const std::string& password);
 
   /// New keys and certificates for all nodes and the operator, from the current authority.
   void renew();
