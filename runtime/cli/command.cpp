@@ -58,6 +58,8 @@ std::string zero_or_more(const std::string& text) {
 }
 
 void add_client_options(CLI::App& command, client_options& options) {
+  // Only for commands with these options: a scenario's own cluster must not get it.
+  if (const char* named = std::getenv("CAFMQ_CONFIG")) options.config_file = named;
   command
     .add_option("-n,--name-server", options.name_servers,
                 "Name servers; else the variable NAMESRV_ADDR, else 127.0.0.1:9876")
@@ -82,9 +84,7 @@ settings usable(read_settings_result read) {
 
 settings client_settings(const client_options& options) {
   read_settings_result read;
-  auto file = options.config_file;
-  if (const char* named = std::getenv("CAFMQ_CONFIG"); file.empty() && named != nullptr)
-    file = named;
+  const auto& file = options.config_file;
   if (!file.empty()) read = read_settings(read_file(file), file, {});
   if (read.faults.empty()) {
     read.values.sections = {"client"}; // whatever else the file holds
