@@ -1,15 +1,23 @@
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <future>
 #include <netinet/in.h>
 #include <string>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <utility>
 #include <vector>
 
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_port.hpp"
+#include "runtime/net/publish.hpp"
+#include "runtime/net/test_authority.hpp"
+#include "runtime/net/tls_dial.hpp"
 #include "runtime/node/node.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::test::client_port_test {
 namespace {
@@ -82,6 +90,81 @@ TEST_CASE("client_port: name servers and brokers answer each request, however it
     client.say({many.begin() + 5, many.end()});
     CHECK(client.codes(1'000) == std::vector<std::int32_t>(1'000, not_supported));
   }
+}
+
+TEST_CASE("client_port: where TLS or a certificate is required, clear text gets an error") {
+  const test_authority authority;
+  auto enforcing = embedded_node_config(""), verifying = enforcing;
+  enforcing.tls_server_mode = tls_mode::enforcing;
+  verifying.tls_server_trust_cert_path = authority.trust_file();
+  constexpr std::int32_t no_permission = 16;
+  for (const auto& config : {enforcing, verifying}) {
+    node running{config};
+    for (const auto port : {running.name_server_port(), running.broker_port()}) {
+      raw_client client{port};
+      client.say(request(9'999));
+      client.say(request(9'999));
+      CHECK(client.codes(2) == std::vector<std::int32_t>(2, no_permission));
+    }
+  }
+}
+
+TEST_CASE(
+  "client_port: where TLS is required, only an operator's certificate makes a client trusted") {
+  const test_authority authority, foreign;
+  authority.issue_node("node");
+  authority.issue("billing", {certificate_kind::client, "billing"});
+  for (const auto* one : {&authority, &foreign})
+    one->issue("operator", {certificate_kind::client, default_operator_name});
+  node_config config;
+  config.cluster_tls = authority.node_settings("node", cluster_tls_mode::required);
+  const auto terms = tls_terms::make(config);
+  REQUIRE(terms);
+  auto system = make_actor_system({.scheduler_threads = 1});
+  const visit here;
+  std::promise<bool> trust;
+  const auto session = system->spawn([] { return caf::behavior{[](gateway::client_input&) {}}; });
+  const auto port = make_client_port(*system, *terms, [&](const auto&, const auto& place) {
+    std::exchange(trust, {}).set_value(place.is_trusted);
+    return caf::actor_cast<gateway::client_session>(session);
+  });
+  const auto number = publish(*system, session, "127.0.0.1", 0, {port.take});
+  REQUIRE(number);
+  const auto is_trusted = [&](client_config client) {
+    auto answer = trust.get_future();
+    client.tls_trust_cert_path.clear();
+    const auto connection =
+      dial_server({"127.0.0.1", *number}, std::chrono::seconds{30}, **tls_dialing_of(client));
+    REQUIRE(connection);
+    const auto frame = request(9'999);
+    REQUIRE((*connection)->say({frame.data(), frame.size()}));
+    return answer.get();
+  };
+  CHECK(is_trusted(authority.client_settings("operator")));
+  CHECK_FALSE(is_trusted({.use_tls = true}));
+  CHECK_FALSE(is_trusted(authority.client_settings("billing")));
+  CHECK_FALSE(is_trusted(foreign.client_settings("operator")));
+  for (const auto& actor : {port.acceptor, session})
+    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+}
+
+TEST_CASE("client_port: a client needs one file, so the last free one serves it") {
+  node running{embedded_node_config("")};
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const int reserved = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+  raw_client client{running.broker_port()};
+  const rlimit lower{static_cast<rlim_t>(reserved) * 2, before.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &lower) == 0);
+  std::vector<int> others;
+  for (int next = 0; (next = ::dup(reserved)) >= 0;)
+    others.push_back(next);
+  ::close(reserved);
+  client.say(request(9'999)); // the node accepts a connection when it has spoken
+  CHECK(client.codes(1) == std::vector{not_supported});
+  for (const int file : others)
+    ::close(file);
+  ::setrlimit(RLIMIT_NOFILE, &before);
 }
 
 TEST_CASE("client_port: who sends something else is disconnected, and harms nobody") {

@@ -2,6 +2,7 @@
 #include <openssl/ssl.h>
 #include <string>
 
+#include "runtime/net/test_authority.hpp"
 #include "runtime/net/tls_session.hpp"
 
 namespace tls_session_test {
@@ -60,6 +61,30 @@ TEST_CASE("tls_session: both sides understand each other, byte by byte if need b
        > 0;)
     size += static_cast<std::size_t>(part);
   CHECK(heard == answer);
+}
+
+TEST_CASE("tls_session: a client with a certificate can resume its session") {
+  const test::test_authority authority;
+  authority.issue("billing", {certificate_kind::client, "billing"});
+  node_config config;
+  config.tls_server_trust_cert_path = authority.trust_file();
+  const auto identity = (*tls_terms::make(config))->identity();
+  tls_client first, second;
+  for (auto* client : {&first, &second}) {
+    SSL_set_max_proto_version(client->session, TLS1_2_VERSION);
+    SSL_use_certificate_file(client->session, authority.certificate_file("billing").c_str(),
+                             SSL_FILETYPE_PEM);
+    SSL_use_PrivateKey_file(client->session, authority.key_file("billing").c_str(),
+                            SSL_FILETYPE_PEM);
+    if (client == &second) SSL_set_session(second.session, SSL_get_session(first.session));
+    tls_session server{identity};
+    std::vector<char> plain, wire;
+    for (int turn = 0; turn < 4 && SSL_do_handshake(client->session) != 1; ++turn) {
+      REQUIRE(server.receive(client->said(), plain, wire));
+      client->hear(wire);
+    }
+  }
+  CHECK(SSL_session_reused(second.session) == 1);
 }
 
 TEST_CASE("tls_session: what is no handshake is refused") {
