@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/gateway/attribute_check.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "messages/admin.hpp"
 #include "messages/remoting/bodies.hpp"
@@ -25,6 +26,7 @@ void change_topic(session_pointer self, const command& request, const request_co
   config.order = fields.is_true("order");
   auto changes = remoting::read_attribute_changes(fields.text_or("attributes", {}));
   if (!changes) return refuse(self, to, changes.error());
+  if (const auto wrong = check_attributes(*changes)) return refuse(self, to, wrong);
   letter.changes = std::move(*changes);
   if (fields.problem()) return refuse(self, to, fields.problem());
   ask_broker(self, to, std::move(letter), [=](const topic_changed&) { answer(self, to, {}); });
@@ -85,6 +87,9 @@ void change_all(session_pointer self, const request_context& to,
 void change_topics(session_pointer self, const command& request, const request_context& to) {
   auto changes = remoting::read_topic_changes(request.body);
   if (!changes) return refuse(self, to, changes.error());
+  for (const auto& one : *changes)
+    if (const auto wrong = check_attributes(one.changes.value_or(attribute_changes{})))
+      return refuse(self, to, wrong);
   change_all<topic_changed>(self, to,
                             std::make_shared<const std::vector<update_topic>>(std::move(*changes)));
 }

@@ -57,15 +57,16 @@ void show_settings(session_pointer self, const command&, const request_context& 
   answer(self, to, {{}, {}, {{"version", version}}}, settings ? *settings : std::string{});
 }
 
-/// Who consumes a topic.
+/// Who consumes a topic, or has: tools find the lag of a stopped group this way.
 void show_groups_of_topic(session_pointer self, const command& request, const request_context& to) {
   const auto topic = topic_in(request);
   if (!topic) return refuse(self, to, topic.error());
   ask_broker(self, to, list_groups{}, [=, name = *topic](const group_list& all) {
     std::vector<group_name> groups;
+    const auto is_named = [&](const auto& one) { return one.topic == name; };
     for (const auto& group : all.groups)
-      if (std::ranges::any_of(group.subscriptions,
-                              [&](const subscription& one) { return one.topic == name; }))
+      if (std::ranges::any_of(group.subscriptions, is_named)
+          || std::ranges::any_of(group.topics, is_named))
         groups.push_back(group.group);
     answer(self, to, {}, remoting::groups_body(groups));
   });

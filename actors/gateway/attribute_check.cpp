@@ -1,0 +1,27 @@
+#include "actors/gateway/attribute_check.hpp"
+
+#include "messages/errors.hpp"
+#include "messages/message_type.hpp"
+
+namespace cafmq::gateway {
+
+caf::error check_attributes(const attribute_changes& changes) {
+  // RocketMQ's defaults (TopicAttributes.java) describe what every topic does here.
+  const std::map<std::string_view, std::string> fixed{
+    {"queue.type", "SimpleCQ"}, {"cleanup.policy", "DELETE"}, {"reserve.time", "-1"}};
+  for (const auto& [name, value] : changes) {
+    // Exported metadata holds the broker's own attributes, too.
+    if (!value || name == message_type_attribute || name.starts_with("cafmq.")) continue;
+    const auto known = fixed.find(name);
+    if (known == fixed.end())
+      return make_error(errc::invalid_parameter,
+                        "the topic attribute " + name + " is not supported; only message.type is");
+    if (*value != known->second)
+      return make_error(errc::invalid_parameter, "the topic attribute " + name + " must be "
+                                                   + known->second + "; " + *value
+                                                   + " is not supported");
+  }
+  return {};
+}
+
+} // namespace cafmq::gateway
