@@ -49,3 +49,21 @@ TEST_CASE("plain_acl: a file that is wrong names its line") {
   }
   CHECK(read_plain_acl(""));
 }
+
+TEST_CASE("plain_acl: what would be ignored or misread is refused") {
+  for (const std::string line :
+       {"topicPerms: wages=DENY", "topicperms: [wages=DENY]", "topicPerms: [wages=deny]",
+        "topicPerms: [wages=ANY]", "topicPerms: [wages=PUB|DENY]", "topicPerms: [wage*=DENY]",
+        "topicPerms: [wages: DENY]", "secretKey: again", "admin: perhaps", "<<: *self",
+        "whiteRemoteAddress: {a: b}"}) {
+    const auto rules = read_plain_acl(
+      "accounts:\n  - &self\n    accessKey: a\n    secretKey: b\n    " + line + "\n");
+    REQUIRE_MESSAGE(!rules, line);
+    CHECK_MESSAGE(sentence(rules.error()).starts_with(line == "<<: *self" ? "line 2" : "line 5"),
+                  line, ": ", sentence(rules.error()));
+  }
+  CHECK_FALSE(
+    read_plain_acl("accounts: [{accessKey: a, secretKey: b}, {accessKey: a, secretKey: c}]"));
+  CHECK_FALSE(read_plain_acl("accounts:\n---\naccounts:\n"));
+  CHECK(read_plain_acl("dataVersion: [{counter: 1}]\nglobalWhiteRemoteAddresses: ['fd00::*']\n"));
+}
