@@ -1,14 +1,29 @@
 #include "actors/gateway/broker_port_actor.hpp"
 
+#include <algorithm>
 #include <memory>
 
+#include "actors/rules/name_rules.hpp"
 #include "actors/rules/offset_reset.hpp"
+#include "actors/security/keeper_requests.hpp"
 #include "actors/support/countdown.hpp"
-#include "messages/codec/record.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/delay.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::gateway {
+
+broker_port::broker_port(caf::scheduled_actor* session, broker_handle broker,
+                         const session_facts& facts, controller_access controllers)
+    : session_(session), broker_(std::move(broker)), cluster_(facts.cluster), name_{facts.broker},
+      client_address_(address_of_client(facts.client_address, facts.client_host)),
+      client_port_(facts.client_port), controllers_(std::move(controllers)) {}
+
+void broker_port::log_refusal(std::string_view user, const caf::error& why) const {
+  audit::refusal(session_->clock().now(), origin_of(user), why);
+}
 
 void broker_port::restrict_to_own_topics(const principal& who, end_transactions& message) const {
   if (who.is_unrestricted()) return;
@@ -17,17 +32,102 @@ void broker_port::restrict_to_own_topics(const principal& who, end_transactions&
   };
 }
 
-void broker_port::view(const principal& who, view_message query,
+/// A message that waits in a topic of the broker belongs to the topic that it was sent to, too.
+bool broker_port::may_read(const principal& who, const record_view& record) const {
+  const topic_name topic{std::string{record.topic}};
+  if (!permits(who, read_message{topic})) return false;
+  if (is_open_to_clients(topic)) return true;
+  const topic_name own{own_topic_of(record.properties)};
+  return own.value.empty() || permits(who, read_message{own});
+}
+
+void broker_port::view(const principal& who, view_message wanted,
                        const on_reply<found_messages>& done, const on_error& failed) const {
-  forward(query).then(
+  forward(wanted).then(
     [=, this](const found_messages& found) {
-      const auto topic = check_record(found.records.span()).record.topic;
-      if (!authorize(who, read_message{{std::string{topic}}})) return done(found);
+      if (may_read(who, check_record(found.records.span()).record)) return done(found);
       // The usual refusal would reveal the name of the topic.
-      failed(make_error(errc::no_permission,
-                        "the user lacks the SUB or GET permission on the topic of this message"));
+      const auto why =
+        make_error(errc::no_permission,
+                   "the user lacks the SUB or GET permission on the topic of this message");
+      log_refusal(who.name(), why);
+      failed(why);
     },
     failed);
+}
+
+/// The index holds hashes, so even a query with a topic can find the messages of another.
+void broker_port::query(const principal& who, query_messages wanted,
+                        const on_reply<found_messages>& done, const on_error& failed) const {
+  forward(std::move(wanted))
+    .then(
+      [=, this](const found_messages& found) {
+        if (who.is_unrestricted()) return done(found);
+        byte_block::bytes readable;
+        std::int32_t count = 0;
+        const auto* next = found.records.data();
+        for_each_record(found.records.span(), [&](const record_view& record) {
+          const auto* const start = std::exchange(next, next + record.size);
+          if (!may_read(who, record)) return;
+          readable.insert(readable.end(), start, next);
+          ++count;
+        });
+        done({count, byte_block{std::move(readable)}});
+      },
+      failed);
+}
+
+void broker_port::ask_keeper(const principal& who, access_request message,
+                             const on_reply<access_answer>& done, const on_error& failed) const {
+  if (!is_for_clients(message)) {
+    const auto why = make_error(errc::no_permission, "only brokers may send this request");
+    log_refusal(who.name(), why);
+    return failed(why);
+  }
+  set_caller(message, {origin_of(who.name()), who.is_super()});
+  forward(std::move(message)).then(done, failed);
+}
+
+void broker_port::connect(const std::string& controller, const on_reply<controller_link>& done,
+                          const on_error& failed) const {
+  if (std::ranges::find(controllers_.addresses, controller) == controllers_.addresses.end())
+    return failed(make_error(errc::not_supported,
+                             "broker " + name_.value + " does not use controller " + controller));
+  make_request(session_, controllers_.connector, remote_limit, connect_controller{controller})
+    .then(done, failed);
+}
+
+void broker_port::read_or_update(const principal& who, const update_group& wanted,
+                                 const on_reply<group_updated>& done,
+                                 const on_error& failed) const {
+  if (wanted.retry_times_max >= 0 || wanted.consume_enable >= 0)
+    return request(who, wanted, done, failed);
+  const auto read = [=, this](const group_description& found) {
+    if (!found.summary.consumers) return request(who, wanted, done, failed);
+    forward(update_group{wanted.group}).then(done, failed);
+  };
+  const auto create = [=, this](const caf::error&) { request(who, wanted, done, failed); };
+  if (!permits(who, describe_group{wanted.group})) return create({});
+  forward(describe_group{wanted.group}).then(read, create);
+}
+
+void broker_port::recall_by_key(const principal& who, const std::string& unique_key,
+                                const on_reply<message_recalled>& done,
+                                const on_error& failed) const {
+  constexpr std::int32_t same_hash_max = 64;
+  const auto recall = [=, this](const found_messages& found) {
+    topic_name topic;
+    for_each_record(found.records.span(), [&](const record_view& record) {
+      if (topic.value.empty()
+          && find_property(record.properties, property::unique_key) == unique_key)
+        topic.value = own_topic_of(record.properties);
+    });
+    if (!topic.value.empty()) return request(who, recall_message{unique_key, topic}, done, failed);
+    failed(make_error(errc::message_not_found, "no message with the id " + unique_key
+                                                 + " waits for its delivery time here"));
+  };
+  forward(query_messages{{std::string{timer_topic}}, unique_key, same_hash_max})
+    .then(recall, failed);
 }
 
 void broker_port::read_settings(const principal& who, const group_name& group,
@@ -47,6 +147,24 @@ void broker_port::ensure_retry_topic(const principal& who, const group_name& gro
           [=](const caf::error& why) {
             done(code_of(why) == errc::topic_exist_already ? caf::error{} : why);
           });
+}
+
+void broker_port::create_for_send(const principal& who, const send_batch& batch,
+                                  std::int32_t queues, const std::function<void()>& done) const {
+  if (!permits(who, batch)) return done();
+  const auto go_on = [done](const auto&) { done(); };
+  const auto create = [=, this, topic = batch.topic](const topic_configs& found) {
+    const auto& key = found.topics.front();
+    if ((key.perm & permission::inherit) == 0) return done();
+    topic_config config;
+    config.topic = topic;
+    config.read_queues = config.write_queues = std::min(queues, key.write_queues);
+    config.perm = key.perm & ~permission::inherit;
+    forward(update_topic{std::move(config), true}).then(go_on, go_on);
+  };
+  forward(get_topic_configs{batch.topic}).then(go_on, [=, this](const caf::error&) {
+    forward(get_topic_configs{{auto_create_topic_key}}).then(create, go_on);
+  });
 }
 
 /// An error must not look like `no_offset`: the client would start at the end and skip messages.
@@ -73,7 +191,8 @@ void broker_port::send_back(const principal& who, return_messages options, log_p
   if (auto refused = authorize(who, options)) return failed(refused);
   auto store = [=, this, message = std::move(options)](const found_messages& found) mutable {
     message.records = found.records;
-    message.failures = check_record(found.records.span()).record.reconsume_times + 1;
+    if (message.failures != 0) // 0: an operator sends a dead letter again
+      message.failures = check_record(found.records.span()).record.reconsume_times + 1;
     forward(std::move(message)).then(done, failed);
   };
   view(who, {position}, std::move(store), failed);
@@ -85,21 +204,23 @@ void broker_port::reset(const principal& who, const reset_group& wanted,
   if (auto refused = authorize(who, wanted)) return failed(refused);
   const auto plan = [=, this](const group_description&) {
     forward(get_topic_stats{wanted.topic})
-      .then([=, this](const topic_stats& stats) { reset_queues(wanted, stats, done, failed); },
+      .then([=, this](const topic_stats& stats) { reset_queues(who, wanted, stats, done, failed); },
             failed);
   };
   forward(describe_group{required_group(wanted.group, wanted.target)}).then(plan, failed);
 }
 
-void broker_port::reset_queues(const reset_group& wanted, const topic_stats& stats,
+void broker_port::reset_queues(const principal& who, const reset_group& wanted,
+                               const topic_stats& stats,
                                const on_reply<std::vector<queue_position>>& done,
                                const on_error& failed) const {
   const auto positions = std::make_shared<std::vector<queue_position>>();
   const auto apply = [=, this](const caf::error& why) {
     if (why) return failed(why);
     if (positions->empty()) return failed(nothing_to_reset(wanted.topic, wanted.target));
-    forward(reset_offsets{wanted.group, *positions})
-      .then([=](const offsets_committed&) { done(*positions); }, failed);
+    change(
+      who, broker_, reset_offsets{wanted.group, *positions},
+      [=](const offsets_committed&) { done(*positions); }, failed);
   };
   const countdown open{stats.queues.size(), apply};
   for (const auto& one : stats.queues) {

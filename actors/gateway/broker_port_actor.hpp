@@ -1,14 +1,19 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/gateway/session_facts.hpp"
+#include "actors/rules/change_text.hpp"
 #include "actors/security/authorization.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/handles.hpp"
+#include "messages/client.hpp"
+#include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
@@ -24,20 +29,38 @@ inline constexpr bool is_inspection =
     Request,
     describe_group> || std::is_same_v<Request, get_topic_stats> || std::is_same_v<Request, search_offset>;
 
+/// How a broker reaches its controllers.
+struct controller_access {
+  connector_handle connector{};
+  std::vector<std::string> addresses{};
+};
+
 /// The only way from a protocol adapter to its broker. Every call names its principal and is
-/// authorized. It lives in the state of a session actor, in which the callbacks run; a refusal
-/// calls `failed` before the call returns.
+/// authorized; refusals and administrative changes go to the audit log. It lives in the state of a
+/// session actor, in which the callbacks run; a refusal calls `failed` before the call returns.
 class broker_port {
 public:
   broker_port() = default;
-  broker_port(caf::scheduled_actor* session, broker_handle broker, const session_facts& facts)
-      : session_(session), broker_(std::move(broker)),
-        cluster_(facts.cluster), name_{facts.broker} {}
+  broker_port(caf::scheduled_actor* session, broker_handle broker, const session_facts& facts,
+              controller_access controllers = {});
+
+  const ip_address& client_address() const { return client_address_; }
+
+  /// For a request that was refused before it had a principal. `user` is what it claims.
+  void log_refusal(std::string_view user, const caf::error& why) const;
+
+  /// Whether to show something that the client has not named. It logs nothing.
+  template <class Operation>
+  bool permits(const principal& who, const Operation& operation) const {
+    return !gateway::authorize(who, cluster_, operation);
+  }
 
   /// For what a session serves from memory, or must refuse as a whole before it begins.
   template <class Operation>
   [[nodiscard]] caf::error authorize(const principal& who, const Operation& operation) const {
-    return gateway::authorize(who, cluster_, operation);
+    auto refused = gateway::authorize(who, cluster_, operation);
+    if (refused) log_refusal(who.name(), refused);
+    return refused;
   }
 
   template <class Request, class OnReply, class OnError>
@@ -46,8 +69,28 @@ public:
     if constexpr (std::is_same_v<Request, end_transactions>) restrict_to_own_topics(who, message);
     if constexpr (std::is_same_v<Request, view_message>)
       view(who, message, std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, query_messages>)
+      query(who, std::move(message), std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, access_request>)
+      ask_keeper(who, std::move(message), std::move(done), std::move(failed));
+    else if constexpr (administrative_change<Request>)
+      change(who, broker_, message, std::move(done), std::move(failed));
     else
       forward(std::move(message)).then(std::move(done), std::move(failed));
+  }
+
+  /// Error: not_supported, if this broker does not use the controller at `address`.
+  template <class Request, class OnReply, class OnError>
+  void ask_controller(const principal& who, const std::string& address, Request message,
+                      OnReply done, OnError failed) const {
+    if (auto refused = authorize(who, message)) return failed(refused);
+    const auto ask = [=, this](const controller_link& link) {
+      if constexpr (administrative_change<Request>)
+        change(who, link.handle, message, done, failed);
+      else
+        make_request(session_, link.handle, remote_limit, message).then(done, failed);
+    };
+    connect(address, ask, failed);
   }
 
   /// For a message without a response.
@@ -73,10 +116,23 @@ public:
   void read_settings(const principal& who, const group_name& group, on_reply<group_updated> done,
                      on_error failed) const;
 
+  /// A change of nothing reads the settings of a group, which needs no more than to look at it.
+  void read_or_update(const principal& who, const update_group& wanted,
+                      const on_reply<group_updated>& done, const on_error& failed) const;
+
+  /// Needs the permission to send to the topic of the message that it finds.
+  void recall_by_key(const principal& who, const std::string& unique_key,
+                     const on_reply<message_recalled>& done, const on_error& failed) const;
+
   /// Clients look for the retry topic of their group before it has a message. An existing one is
   /// not an error.
   void ensure_retry_topic(const principal& who, const group_name& group,
                           const on_error& done) const;
+
+  /// Creates the topic of a send with the queues that its producer expects, as far as TBW102 has
+  /// that many. `done` is called in any case: the send itself reports what is wrong.
+  void create_for_send(const principal& who, const send_batch& batch, std::int32_t queues,
+                       const std::function<void()>& done) const;
 
   /// The committed offset. Without one it is 0 while the queue has lost nothing to retention, so
   /// that a new group gets what is sent while it starts; else `no_offset`.
@@ -92,15 +148,47 @@ public:
              const on_reply<std::vector<queue_position>>& done, const on_error& failed) const;
 
 private:
+  /// For changes and controllers, where another node may fall silent.
+  static constexpr std::chrono::seconds remote_limit{60};
+
+  audit::origin origin_of(std::string_view user) const {
+    return {std::string{user}, client_address_.text(), client_port_};
+  }
+
+  template <class Handle, class Request>
+  void change(const principal& who, const Handle& to, const Request& message,
+              const on_reply<reply_to<Handle, Request>>& done, const on_error& failed) const {
+    // The entry must be written even if the client, and so this session, goes away first.
+    const auto entry =
+      std::make_shared<audit::pending_change>(origin_of(who.name()), change_text(message));
+    make_request(session_, to, remote_limit, message)
+      .then(
+        [=](const reply_to<Handle, Request>& reply) {
+          entry->finish({});
+          done(reply);
+        },
+        [=](const caf::error& why) {
+          entry->finish(why);
+          failed(why);
+        });
+  }
+
   template <class Request>
   pending_response<reply_to<broker_handle, Request>> forward(Request message) const {
     return make_request(session_, broker_, caf::infinite, std::move(message));
   }
 
   void restrict_to_own_topics(const principal& who, end_transactions& message) const;
-  void view(const principal& who, view_message query, const on_reply<found_messages>& done,
+  void view(const principal& who, view_message wanted, const on_reply<found_messages>& done,
             const on_error& failed) const;
-  void reset_queues(const reset_group& wanted, const topic_stats& stats,
+  void query(const principal& who, query_messages wanted, const on_reply<found_messages>& done,
+             const on_error& failed) const;
+  bool may_read(const principal& who, const record_view& record) const;
+  void ask_keeper(const principal& who, access_request message, const on_reply<access_answer>& done,
+                  const on_error& failed) const;
+  void connect(const std::string& controller, const on_reply<controller_link>& done,
+               const on_error& failed) const;
+  void reset_queues(const principal& who, const reset_group& wanted, const topic_stats& stats,
                     const on_reply<std::vector<queue_position>>& done,
                     const on_error& failed) const;
 
@@ -108,6 +196,9 @@ private:
   broker_handle broker_;
   std::string cluster_;
   broker_name name_;
+  ip_address client_address_;
+  std::int32_t client_port_ = 0;
+  controller_access controllers_;
 };
 
 } // namespace cafmq::gateway

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/gathered_sends.hpp"
@@ -21,10 +23,13 @@ public:
   explicit send_pipeline(const broker_port& broker) : broker_(broker) {}
 
   void submit(const principal& who, translated_send&& send, const Ticket& to) {
+    if (!held_.empty()) return held_.push_back({who, std::move(send), to});
     if (!send.is_plain) flush(); // earlier sends stay ahead
     auto* batch = std::get_if<send_batch>(&send.letter);
     if (batch == nullptr) return send_back(who, std::move(send), to);
     if (const auto why = broker_.authorize(who, *batch)) return to.refused(why);
+    if (send.new_topic_queues > 0 && is_first_send_to(batch->topic))
+      return create_topic({who, std::move(send), to});
     if (send.sent.queue.value < 0) return choose_queue(std::move(send), to);
     waiting_.add(std::move(*batch), std::move(send.drafts), std::move(send.sent), to);
     if (!send.is_plain) flush();
@@ -38,6 +43,29 @@ public:
 
 private:
   using run = typename gathered_sends<Ticket>::run;
+
+  struct held_send {
+    principal who;
+    translated_send send;
+    Ticket to;
+  };
+
+  bool is_first_send_to(const topic_name& topic) {
+    constexpr std::size_t topics_max = 10'000;
+    if (known_topics_.size() == topics_max) known_topics_.clear();
+    return known_topics_.insert(topic).second;
+  }
+
+  /// Later sends wait meanwhile, so that they keep their order.
+  void create_topic(held_send first) {
+    const auto queues = std::exchange(first.send.new_topic_queues, 0);
+    const auto& held = held_.emplace_back(std::move(first));
+    broker_.create_for_send(held.who, std::get<send_batch>(held.send.letter), queues, [this] {
+      for (auto& one : std::exchange(held_, {}))
+        submit(one.who, std::move(one.send), one.to);
+      flush();
+    });
+  }
 
   void store(run sends) {
     sends.batch.drafts = byte_block{std::move(sends.drafts)};
@@ -87,6 +115,8 @@ private:
 
   const broker_port& broker_;
   gathered_sends<Ticket> waiting_;
+  std::set<topic_name> known_topics_;
+  std::vector<held_send> held_; ///< bounded by the connection's limit of open requests
   std::uint32_t next_queue_ = 0;
 };
 

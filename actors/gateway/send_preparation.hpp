@@ -33,6 +33,8 @@ struct translated_send {
   byte_block::bytes drafts;
   sent_messages sent;
   bool is_plain = false; ///< others for the same queue may be stored with it as one batch
+  /// If the send creates its topic; 0: as the broker is set.
+  std::int32_t new_topic_queues = 0;
 };
 
 struct decoded_message {

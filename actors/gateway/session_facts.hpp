@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <string>
 
+#include "messages/address_pattern.hpp"
+
 namespace cafmq::gateway {
 
 /// Where a client is, and who serves it.
@@ -13,6 +15,14 @@ struct session_facts {
   std::int32_t broker_port = 0;
   std::uint32_t client_address = 0;
   std::int32_t client_port = 0;
+  std::string client_host{};   ///< `client_address` as text, or an IPv6 address; may be empty
+  bool is_trusted = true;      ///< the client may administer a broker without users
+  bool creates_topics = false; ///< a send to an unknown topic creates it
 };
+
+/// Of a client whose address is known as IPv4, and maybe as text.
+inline ip_address address_of_client(std::uint32_t ipv4, const std::string& host) {
+  return ip_address::parse(host.substr(0, host.find('%'))).value_or(ipv4);
+}
 
 } // namespace cafmq::gateway

@@ -7,11 +7,15 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
+#include <set>
 
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
+#include "actors/rules/change_text.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/broker_lookup.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -30,7 +34,8 @@ namespace {
 
 using name_server::expire_silent;
 using inbox =
-  extended_handle<name_server_handle, void(expire_silent), writers_admitted(admit_writers)>;
+  extended_handle<name_server_handle, void(expire_silent), writers_admitted(admit_writers),
+                  responsible_brokers(find_responsible_brokers)>;
 
 /// How long a broker may take to show that it lives, when another one wants its name.
 constexpr std::chrono::seconds life_sign_limit{3};
@@ -196,6 +201,12 @@ void leave_routes(pointer self, const broker_key& member, const std::vector<topi
   publish(self, changed);
 }
 
+void log_forgotten(pointer self, const unregister_broker& broker) {
+  audit::native_change(self->system(), self->current_sender(), change_text(broker), "done");
+  log::info("broker-forgotten", "missing broker ", broker.broker, " (id ",
+            log::as{"brokerId", broker.broker_id}, ") is not expected back any more");
+}
+
 /// Only who has registered a member can take it out. A missing one can be forgotten by anybody: it
 /// may never come back.
 void unregister(pointer self, const unregister_broker& broker) {
@@ -207,8 +218,27 @@ void unregister(pointer self, const unregister_broker& broker) {
     leave_routes(self, member, state.routes.stop(member, self->clock().now()),
                  "it stopped cleanly");
   else if (state.routes.forget_missing(broker.broker, broker.broker_id))
-    log::info("broker-forgotten", "missing broker ", broker.broker, " (id ",
-              log::as{"brokerId", broker.broker_id}, ") is not expected back any more");
+    log_forgotten(self, broker);
+}
+
+responsible_brokers find_responsible(pointer self, const broker_name& name) {
+  const auto& state = self->state;
+  const auto live = state.routes.brokers();
+  cluster_name cluster;
+  for (const auto& one : state.routes.missing(self->clock().now()))
+    if (one.broker == name) cluster = one.cluster;
+  std::set<broker_name> names;
+  for (const auto& one : live)
+    if (one.broker == name) names.insert(name);
+  if (names.empty())
+    for (const auto& one : live)
+      if (cluster.value.empty() || one.cluster == cluster) names.insert(one.broker);
+  responsible_brokers result;
+  for (const auto& [member, registrant] : state.registrants)
+    if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(registrant);
+        handle && names.contains(member.broker))
+      result.brokers.push_back(caf::actor_cast<broker_handle>(handle));
+  return result;
 }
 
 void subscribe(pointer self, const subscribe_routes& wanted) {
@@ -287,9 +317,11 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       const auto topics = self->state.routes.admit_writers(wish.broker, wish.may_write);
       log::info("write-permission-changed", "an operator ", wish.may_write ? "sends" : "keeps",
                 " producers ", wish.may_write ? "to" : "away from", " broker ", wish.broker);
+      audit::native_change(self->system(), self->current_sender(), change_text(wish), "done");
       publish(self, topics);
       return writers_admitted{static_cast<std::int32_t>(topics.size())};
     },
+    [=](const find_responsible_brokers& query) { return find_responsible(self, query.broker); },
   };
 }
 

@@ -1,7 +1,9 @@
 #include "actors/security/access_admin.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include "actors/security/keeper_requests.hpp"
 #include "messages/errors.hpp"
 #include "messages/remoting/access_bodies.hpp"
 
@@ -16,60 +18,41 @@ access_answer refused(const std::string& why, response_code code = response_code
   return {static_cast<std::int32_t>(code), why, {}};
 }
 
-std::string field(const access_request& request, std::string_view name) {
-  const auto found = request.fields.find(name);
-  return found == request.fields.end() ? std::string{} : found->second;
+access_answer invalid(const caf::error& why) {
+  return refused(sentence(why), response_code::invalid_parameter);
 }
 
-/// "User:anna" is anna.
-std::string name_in(const access_request& request) {
-  constexpr std::string_view kind = "User:";
-  auto name = field(request, "username");
-  if (name.empty()) name = field(request, "subject");
-  return name.starts_with(kind) ? name.substr(kind.size()) : name;
-}
-
-access_answer change_user(access_list& made, const std::string& name,
-                          const access_request& request) {
-  auto changed = made.users[name];
-  if (const auto problem = remoting::read_user(request.body, changed)) {
-    if (made.users[name].secret.empty()) made.users.erase(name);
-    return refused(sentence(problem), response_code::invalid_parameter);
+access_answer create(access_list& made, const std::string& name, const access_request& request,
+                     bool may_exist) {
+  access_user fresh;
+  const auto problem = remoting::read_user(request.body, fresh);
+  if (const auto known = made.users.find(name); known != made.users.end()) {
+    fresh.entries = known->second.entries;
+    if (may_exist && !problem && fresh == known->second) return {};
+    return refused("user " + name + " exists already");
   }
-  made.users[name] = std::move(changed);
+  if (problem) return invalid(problem);
+  if (const auto wrong = remoting::check_user_name(name)) return invalid(wrong);
+  made.users[name] = std::move(fresh);
   return {};
 }
 
-access_answer delete_policies(access_user& user, const access_request& request) {
-  const auto resource = field(request, "resource");
-  const auto type = field(request, "policyType");
-  std::erase_if(user.entries, [&](const access_entry& entry) {
-    return (resource.empty() || entry.resource == resource)
-           && (type.empty() || entry.is_default == (type == "Default"));
-  });
-  return {};
-}
-
-access_answer change(access_list& made, const access_list& others, const std::string& name,
-                     const access_request& request) {
+access_answer change(access_list& made, const std::string& name, const access_request& request) {
   const auto code = static_cast<request_code>(request.code);
-  const auto known = made.users.find(name);
-  if (others.users.contains(name))
-    return refused("user " + name + " stands in plain_acl.yml; change that file");
-  if (code == request_code::create_user) {
-    if (known != made.users.end()) return refused("user " + name + " exists already");
-    return change_user(made, name, request);
-  }
   if (code == request_code::delete_user) {
     made.users.erase(name);
     return {};
   }
+  const auto known = made.users.find(name);
   if (known == made.users.end()) return refused("there is no user " + name);
-  if (code == request_code::update_user) return change_user(made, name, request);
-  if (code == request_code::delete_acl) return delete_policies(known->second, request);
   auto changed = known->second;
-  if (const auto problem = remoting::read_policies(request.body, changed))
-    return refused(sentence(problem), response_code::invalid_parameter);
+  const auto problem = code == request_code::update_user
+                         ? remoting::read_user(request.body, changed)
+                       : code == request_code::delete_acl
+                         ? remoting::delete_policies(field_of(request, "resource"),
+                                                     field_of(request, "policyType"), changed)
+                         : remoting::read_policies(request.body, changed);
+  if (problem) return invalid(problem);
   known->second = std::move(changed);
   return {};
 }
@@ -77,6 +60,13 @@ access_answer change(access_list& made, const access_list& others, const std::st
 /// Nothing found is an answer without a body.
 access_answer list(std::string body) {
   return {0, {}, body == "[]" ? std::string{} : std::move(body)};
+}
+
+/// Calls `visit` with each entry of `user` that `other` lacks.
+template <class Visit>
+void for_each_extra_entry(const access_user& user, const access_user& other, Visit visit) {
+  for (const auto& entry : user.entries)
+    if (std::ranges::find(other.entries, entry) == other.entries.end()) visit(entry);
 }
 
 } // namespace
@@ -88,21 +78,42 @@ access_request access_request_of(const remoting::command& request) {
   return result;
 }
 
+std::string user_named_in(const access_request& request) {
+  auto name = field_of(request, "username");
+  if (name.empty()) name = field_of(request, "subject");
+  return remoting::user_of_subject(name);
+}
+
+caf::error check_for_normal_user(const access_list& made, const access_request& request) {
+  if (!is_change(request)) return {};
+  const auto known = made.users.find(user_named_in(request));
+  access_user wanted{"-"};
+  static_cast<void>(remoting::read_user(request.body, wanted)); // `administer` reports its faults
+  if (!wanted.is_super && (known == made.users.end() || !known->second.is_super)) return {};
+  return make_error(errc::no_permission,
+                    "only a super user may create, change or delete a super user");
+}
+
 access_answer administer(access_list& made, const access_list& others,
-                         const access_request& request) {
-  const auto name = name_in(request);
-  switch (static_cast<request_code>(request.code)) {
-    case request_code::list_users:
-      return list(remoting::users_body(joined(made, others), field(request, "filter")));
-    case request_code::list_acls:
-      return list(remoting::all_policies_body(joined(made, others), field(request, "subjectFilter"),
-                                              field(request, "resourceFilter")));
-    default: break;
-  }
-  if (name.empty()) return refused("the request names no user", response_code::invalid_parameter);
+                         const access_request& request, bool may_exist) {
   const auto code = static_cast<request_code>(request.code);
-  if (code != request_code::get_user && code != request_code::get_acl)
-    return change(made, others, name, request);
+  if (!is_for_clients(request))
+    return refused("request type " + std::to_string(request.code) + " is not supported",
+                   response_code::request_code_not_supported);
+  if (code == request_code::list_users)
+    return list(remoting::users_body(joined(made, others), field_of(request, "filter")));
+  if (code == request_code::list_acls)
+    return list(remoting::all_policies_body(joined(made, others),
+                                            field_of(request, "subjectFilter"),
+                                            field_of(request, "resourceFilter")));
+  const auto name = user_named_in(request);
+  if (name.empty()) return refused("the request names no user", response_code::invalid_parameter);
+  if (is_change(request)) {
+    if (others.users.contains(name))
+      return refused("user " + name + " is defined in plain_acl.yml; change that file");
+    return code == request_code::create_user ? create(made, name, request, may_exist)
+                                             : change(made, name, request);
+  }
   const auto all = joined(made, others);
   const auto user = all.users.find(name);
   if (code == request_code::get_user)
@@ -110,6 +121,23 @@ access_answer administer(access_list& made, const access_list& others,
       0, {}, user == all.users.end() ? std::string{} : remoting::user_body(name, user->second)};
   if (user == all.users.end()) return refused("there is no user " + name);
   return {0, {}, remoting::policies_body(name, user->second)};
+}
+
+std::string user_change_text(const std::string& name, const access_user* before,
+                             const access_user* after) {
+  if (after == nullptr) return "delete user " + name;
+  if (before == nullptr)
+    return std::string{"create "} + (after->is_enabled ? "" : "disabled ")
+           + (after->is_super ? "super user " : "user ") + name;
+  std::string parts;
+  const auto add = [&](const std::string& part) { parts += (parts.empty() ? "" : ", ") + part; };
+  if (before->secret != after->secret) add("new password");
+  if (before->is_super != after->is_super) add(after->is_super ? "type Super" : "type Normal");
+  if (before->is_enabled != after->is_enabled) add(after->is_enabled ? "enabled" : "disabled");
+  for_each_extra_entry(*before, *after,
+                       [&](const auto& one) { add("without " + remoting::policy_text(one)); });
+  for_each_extra_entry(*after, *before, [&](const auto& one) { add(remoting::policy_text(one)); });
+  return "update user " + name + " (" + parts + ")";
 }
 
 access_list joined(const access_list& made, const access_list& others) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "messages/access.hpp"
 #include "messages/remoting/command.hpp"
 
@@ -7,10 +9,21 @@ namespace cafmq::gateway {
 
 access_request access_request_of(const remoting::command& request);
 
+/// The user that a request is about; empty: none.
+std::string user_named_in(const access_request& request);
+
+/// Only super users may create, change or delete super users. Error: no_permission.
+caf::error check_for_normal_user(const access_list& made, const access_request& request);
+
 /// Does what the request says. `made` are the users that tools have made; `others` are those of a
-/// file, which only its editor changes.
+/// file, which only its editor changes. With `may_exist`, creating a user succeeds if it exists
+/// with the same password, type and status.
 access_answer administer(access_list& made, const access_list& others,
-                         const access_request& request);
+                         const access_request& request, bool may_exist = false);
+
+/// The change of a user for the audit log, without its password. Null: it does not exist.
+std::string user_change_text(const std::string& name, const access_user* before,
+                             const access_user* after);
 
 /// All users together. Those of the file come first.
 access_list joined(const access_list& made, const access_list& others);

@@ -4,131 +4,255 @@
 #include <caf/spawn_options.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
 #include <chrono>
 #include <utility>
 
+#include "actors/security/authorization.hpp"
+#include "actors/security/keeper_requests.hpp"
+#include "actors/security/user_store.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "config/plain_acl.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/remoting/access_bodies.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 
-/// A reminder to itself: has plain_acl.yml changed?
-struct look_at_file {};
+// Reminders to itself.
+struct look_at_file {}; ///< has plain_acl.yml changed?
+struct exchange_users {};
 
 } // namespace cafmq::gateway
 
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::look_at_file)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::exchange_users)
 
 namespace cafmq::gateway {
 
 namespace {
 
+using remoting::response_code;
+
 constexpr std::chrono::seconds between_looks{1};
+/// Changes are pushed at once, so these exchanges only serve a broker that has missed one.
+constexpr std::chrono::milliseconds between_exchanges{5'000};
+constexpr std::chrono::milliseconds after_failed_exchange{250};
 
 struct keeper_state {
   static inline const char* name = "access_keeper";
 
-  access_files files;
-  std::shared_ptr<access_desk> desk;
-  std::string text;         ///< of plain_acl.yml, as it was read last
-  bool was_missing = false; ///< editors replace a file: for a moment there is none
-  access_list from_file;
-  access_list made;
-
-  void publish() const { desk->set(joined(made, from_file)); }
-  caf::error read_file();
-  caf::error load();
+  std::shared_ptr<user_store> store;
+  std::optional<user_exchange> exchange;
+  wall_clock clock;
+  /// It has compared its users with the cluster's since the start.
+  bool is_caught_up = false;
+  /// Users whose last change here some broker has not confirmed.
+  std::set<std::string> unconfirmed;
 };
 
-/// A file that cannot be read changes nothing.
-caf::error keeper_state::read_file() {
-  const auto file = files.read_plain_acl();
-  if (!std::exchange(was_missing, !file) && !file) return {};
-  auto found = file.value_or("");
-  if (found == text) return {};
-  auto read = read_plain_acl(found);
-  text = std::move(found);
-  if (!read) return read.error();
-  from_file = std::move(*read);
-  return {};
-}
-
-caf::error keeper_state::load() {
-  const auto found = files.load();
-  if (!found) return found.error();
-  if (!*found) return {};
-  auto read = remoting::read_access_file(**found);
-  if (!read) return read.error();
-  made = std::move(*read);
-  return {};
-}
-
-using keeper_inbox = extended_handle<access_keeper_handle, void(look_at_file)>;
+using keeper_inbox =
+  extended_handle<access_keeper_handle, void(look_at_file), void(exchange_users)>;
 using keeper_pointer = keeper_inbox::stateful_pointer<keeper_state>;
+using answer_promise = caf::typed_response_promise<access_answer>;
 
-void look(keeper_pointer self) {
-  auto& state = self->state;
-  const auto before = state.text;
-  const auto problem = state.read_file();
-  if (problem)
-    log::error("users-unreadable",
-               "plain_acl.yml was changed and cannot be used, so the users "
-               "stay as they were: ",
-               sentence(problem));
-  else if (state.text != before) {
-    log::info("users-changed", "plain_acl.yml was read again; it has ",
-              state.from_file.users.size(), " users");
-    state.publish();
-  }
-  self->delayed_send(self, between_looks, look_at_file{});
+access_answer failure(response_code code, std::string why) {
+  return {static_cast<std::int32_t>(code), std::move(why), {}};
 }
 
-access_answer serve(keeper_state& state, const access_request& request) {
-  auto changed = state.made;
-  auto result = administer(changed, state.from_file, request);
-  if (changed == state.made) return result;
-  if (const auto saved = state.files.save(remoting::access_file(changed)); !saved)
-    return {static_cast<std::int32_t>(remoting::response_code::system_error),
-            sentence(saved.error()),
-            {}};
-  state.made = std::move(changed);
-  state.publish();
+std::string listed(const std::vector<std::string>& parts) {
+  std::string result;
+  for (const auto& one : parts)
+    result += (result.empty() ? "" : "; ") + one;
   return result;
 }
 
-keeper_inbox::behavior_type keeper(keeper_pointer self, keeper_state start) {
+// -- replication ------------------------------------------------------------------------------
+
+/// Fetches what the other brokers know, and sends them the table while changes are unconfirmed.
+void run_exchange(keeper_pointer self, const user_exchange::on_result& done) {
+  auto& state = self->state;
+  access_request request{
+    static_cast<std::int32_t>(keeper_code::exchange_users),
+    {{"cluster", state.exchange->position().cluster}, {"digest", state.store->digest()}},
+    state.unconfirmed.empty() ? std::string{} : state.store->text()};
+  const auto changes = state.store->change_count();
+  state.exchange->run(std::move(request), [=](const exchange_result& result) {
+    auto& keeper = self->state;
+    if (result.has_name_server && (result.failures.empty() || !result.confirmed.empty()))
+      keeper.is_caught_up = true;
+    if (result.failures.empty() && changes == keeper.store->change_count())
+      keeper.unconfirmed.clear();
+    done(result);
+  });
+}
+
+void exchange_periodically(keeper_pointer self) {
+  run_exchange(self, [=](const exchange_result& result) {
+    const bool is_complete = result.is_registered && result.failures.empty();
+    self->delayed_send(self, is_complete ? between_exchanges : after_failed_exchange,
+                       exchange_users{});
+  });
+}
+
+access_answer answer_peer(keeper_state& state, const access_request& request) {
+  const auto& here = state.exchange->position();
+  if (field_of(request, "cluster") != here.cluster)
+    return failure(response_code::system_error, "it belongs to cluster " + here.cluster);
+  auto& store = *state.store;
+  if (const auto problem = request.body.empty() ? caf::error{} : store.merge(request.body))
+    return failure(response_code::system_error, sentence(problem));
+  return {0, replica_name(here.broker, here.member),
+          field_of(request, "digest") == store.digest() ? std::string{} : store.text()};
+}
+
+// -- requests of clients ----------------------------------------------------------------------
+
+struct user_change {
+  access_request request;
+  caf::strong_actor_ptr sender;
+  answer_promise promise;
+};
+
+void log_change(keeper_pointer self, const user_change& change, const std::string& action,
+                const std::string& outcome) {
+  if (action.empty()) return;
+  if (audit::is_from_other_node(self->system(), change.sender))
+    audit::native_change(self->system(), change.sender, action, outcome);
+  else
+    audit::change(caller_of(change.request).origin, action, outcome);
+}
+
+access_answer answer_of(const std::string& user, const exchange_result& result) {
+  if (!result.failures.empty()) {
+    const auto why = "the change of user " + user
+                     + " is not confirmed by all brokers, so a "
+                       "failover could undo it ("
+                     + listed(result.failures) + ")";
+    log::warn("users-not-replicated", why);
+    return failure(response_code::system_error,
+                   why + "; it is in effect here and is sent again. Repeat the command to confirm");
+  }
+  if (result.outdated.empty()) return {};
+  const auto warning = "change user " + user
+                       + " also at the brokers whose version does not "
+                         "replicate users: "
+                       + listed(result.outdated);
+  log::warn("users-not-replicated", warning);
+  return {0, warning, {}};
+}
+
+/// Also a change without effect is answered only after all brokers have confirmed the table.
+void apply_change(keeper_pointer self, user_change change) {
+  auto& state = self->state;
+  const auto user = user_named_in(change.request);
+  const auto done =
+    state.store->change(change.request, {state.clock(), state.exchange->position().address},
+                        state.unconfirmed.contains(user));
+  log_change(self, change, done.action,
+             done.answer.code == 0 ? "done" : "failed: " + done.answer.remark);
+  if (done.answer.code != 0) return static_cast<void>(change.promise.deliver(done.answer));
+  // Names of users that never existed would let the set grow without bound.
+  state.unconfirmed.insert(state.store->has_user(user) ? user : std::string{});
+  run_exchange(self, [user, promise = change.promise](const exchange_result& result) mutable {
+    promise.deliver(answer_of(user, result));
+  });
+}
+
+/// A broker that may have stale users must not change any: the request may be signed with a
+/// password that the cluster has replaced, and the change would spread to all brokers.
+void catch_up_and_apply(keeper_pointer self, user_change change) {
+  const auto before = self->state.store->digest();
+  run_exchange(self, [=](const exchange_result& result) mutable {
+    if (self->state.is_caught_up && self->state.store->digest() == before)
+      return apply_change(self, std::move(change));
+    change.promise.deliver(failure(
+      response_code::system_busy,
+      "nothing was changed: "
+        + (self->state.is_caught_up
+             ? "this broker has just received newer users; repeat the command"
+             : "this broker cannot compare its users with the cluster's yet ("
+                 + (result.has_name_server ? listed(result.failures) : "no name server answers")
+                 + ")")));
+  });
+}
+
+caf::result<access_answer> take_change(keeper_pointer self, access_request request) {
+  const auto sender = self->current_sender();
+  const auto caller = caller_of(request);
+  if (!caller.is_super && !audit::is_from_other_node(self->system(), sender))
+    if (const auto why = check_for_normal_user(self->state.store->stored_users(), request)) {
+      audit::refusal(self->clock().now(), caller.origin, why);
+      return failure(response_code::no_permission, sentence(why));
+    }
+  auto promise = self->make_response_promise<access_answer>();
+  user_change change{std::move(request), sender, promise};
+  if (self->state.is_caught_up)
+    apply_change(self, std::move(change));
+  else
+    catch_up_and_apply(self, std::move(change));
+  return promise;
+}
+
+access_answer check_signature(keeper_state& state, const access_request& check) {
+  const auto request = checked_request(check);
+  const auto from = ip_address::parse(caller_of(check).origin.host).value_or(ip_address{});
+  const auto who =
+    principal::authenticate(state.store->desk()->rules(), credentials_of(request, from));
+  if (!who) return failure(response_code::no_permission, sentence(who.error()));
+  const auto& cluster = state.exchange->position().cluster;
+  const topic_name topic{field_of(check, "topic")};
+  const auto why = topic.value.empty() ? authorize(*who, cluster, administer_broker{})
+                                       : authorize(*who, cluster, delete_topic{topic});
+  if (why) return failure(response_code::no_permission, sentence(why));
+  return {0, std::string{who->name()}, {}};
+}
+
+caf::result<access_answer> serve(keeper_pointer self, access_request& request) {
+  switch (static_cast<keeper_code>(request.code)) {
+    case keeper_code::exchange_users: return answer_peer(self->state, request);
+    case keeper_code::check_signature: return check_signature(self->state, request);
+    case keeper_code::catch_up: {
+      auto promise = self->make_response_promise<access_answer>();
+      run_exchange(self, [=](const exchange_result&) mutable { promise.deliver(access_answer{}); });
+      return promise;
+    }
+  }
+  if (is_change(request)) return take_change(self, std::move(request));
+  return self->state.store->query(request);
+}
+
+keeper_inbox::behavior_type keeper(keeper_pointer self, const std::shared_ptr<user_store>& store,
+                                   cluster_position position, wall_clock clock) {
   make_safe(self);
-  self->state = std::move(start);
+  self->state.store = store;
+  self->state.clock = std::move(clock);
+  self->state.exchange.emplace(self, std::move(position),
+                               [store](const std::string& text) { return store->merge(text); });
   self->delayed_send(self, between_looks, look_at_file{});
+  self->delayed_send(self, after_failed_exchange, exchange_users{});
   return {
-    [=](const access_request& request) { return serve(self->state, request); },
-    [=](look_at_file) { look(self); },
+    [=](access_request& request) { return serve(self, request); },
+    [=](look_at_file reminder) {
+      self->state.store->look_at_files();
+      audit::report_omitted(self->clock().now());
+      self->delayed_send(self, between_looks, reminder);
+    },
+    [=](exchange_users) { exchange_periodically(self); },
   };
 }
 
 } // namespace
 
-caf::expected<access_keeper> spawn_access_keeper(caf::actor_system& system, access_files files,
-                                                 const std::string& first_user) {
-  keeper_state start;
-  start.files = std::move(files);
-  start.desk = std::make_shared<access_desk>();
-  if (auto problem = start.read_file())
-    return make_error(errc::invalid_parameter, "plain_acl.yml: " + sentence(problem));
-  if (auto problem = start.load())
-    return make_error(errc::invalid_parameter, "the file of users: " + sentence(problem));
-  if (const auto colon = first_user.find(':');
-      colon != std::string::npos && start.made.users.empty())
-    start.made.users[first_user.substr(0, colon)] = {first_user.substr(colon + 1), true};
-  start.publish();
-  auto desk = start.desk;
-  return access_keeper{
-    caf::actor_cast<access_keeper_handle>(system.spawn<caf::detached>(keeper, std::move(start))),
-    std::move(desk)};
+caf::expected<access_keeper> spawn_access_keeper(caf::actor_system& system,
+                                                 access_keeper_parts parts) {
+  auto opened = user_store::open(std::move(parts.users));
+  if (!opened) return opened.error();
+  const auto store = std::make_shared<user_store>(std::move(*opened));
+  auto desk = store->desk();
+  const auto handle = parts.where == placement::own_thread
+                        ? system.spawn<caf::detached>(keeper, store, parts.position, parts.clock)
+                        : system.spawn(keeper, store, parts.position, parts.clock);
+  return access_keeper{caf::actor_cast<access_keeper_handle>(handle), std::move(desk)};
 }
 
 } // namespace cafmq::gateway

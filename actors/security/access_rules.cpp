@@ -1,52 +1,50 @@
 #include "actors/security/access_rules.hpp"
 
 #include <algorithm>
-#include <optional>
-#include <tuple>
-
-#include "messages/address_pattern.hpp"
+#include <limits>
+#include <utility>
 
 namespace cafmq::gateway {
 
 namespace {
 
-/// `words_before_colon:name`, with one * at its end, or everything.
-struct matched {
-  bool does = false;
-  std::size_t closeness = 0;
-};
+/// Custom entries come before default ones; then a whole name, a longer prefix, a shorter one.
+using entry_rank = std::pair<bool, std::size_t>;
 
-matched match(std::string_view pattern, std::string_view resource) {
-  constexpr std::size_t whole = 1'000;
-  if (pattern == "*") return {true, 0};
-  if (!pattern.ends_with('*')) return {pattern == resource, whole};
-  pattern.remove_suffix(1);
-  return {resource.starts_with(pattern), pattern.size()};
+std::optional<entry_rank> rank_of(const access_entry& entry, std::string_view resource) {
+  std::string_view pattern = entry.resource;
+  const bool is_prefix = pattern.ends_with('*');
+  if (is_prefix) pattern.remove_suffix(1);
+  if (is_prefix ? !resource.starts_with(pattern) : resource != pattern) return std::nullopt;
+  return entry_rank{!entry.is_default,
+                    is_prefix ? pattern.size() : std::numeric_limits<std::size_t>::max()};
 }
 
-/// Of the entries that say something, the last in this order counts.
-bool is_granted(const access_user& user, std::string_view resource, int action,
-                std::uint32_t client_address) {
-  using rank = std::tuple<bool, std::size_t, bool>;
-  std::optional<rank> best;
+bool is_granted(const access_user& user, std::string_view resource, std::uint8_t any_of,
+                const ip_address& client) {
+  entry_rank best{};
+  int allowed = 0, denied = 0;
   for (const auto& entry : user.entries) {
-    const auto [does, closeness] = match(entry.resource, resource);
-    if (!does || (entry.actions & action) == 0
-        || (!entry.sources.empty() && !names_address(entry.sources, client_address)))
+    if ((entry.actions & any_of) == 0) continue;
+    const auto rank = rank_of(entry, resource);
+    if (!rank || *rank < best || (!entry.sources.empty() && !names_address(entry.sources, client)))
       continue;
-    best = std::max(best, std::optional{rank{!entry.is_default, closeness, !entry.allows}});
+    if (std::exchange(best, *rank) < *rank) allowed = denied = 0;
+    (entry.allows ? allowed : denied) |= entry.actions & any_of;
   }
-  return best && !std::get<2>(*best);
+  return (allowed & ~denied) != 0;
 }
 
 } // namespace
 
-bool may(const access_user& user, const access_need& need, std::uint32_t client_address) {
+bool may(const access_user& user, const access_need& need, const ip_address& client) {
   if (user.is_super) return true;
-  for (int action = 1; action < may_all; action <<= 1)
-    if ((need.any_of & action) != 0 && is_granted(user, need.resource, action, client_address))
-      return true;
-  return false;
+  if (!is_granted(user, need.resource, need.any_of, client)) return false;
+  if (need.resource != all_topics) return true;
+  return std::ranges::all_of(user.entries, [&](const access_entry& entry) {
+    return !entry.resource.starts_with("Topic:")
+           || is_granted(user, entry.resource, need.any_of, client);
+  });
 }
 
 } // namespace cafmq::gateway

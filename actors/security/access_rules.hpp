@@ -1,9 +1,11 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "messages/access.hpp"
+#include "messages/address_pattern.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::gateway {
@@ -16,8 +18,12 @@ struct access_need {
   bool operator==(const access_need&) const = default;
 };
 
-/// Whether the user may do that from there. An entry that names the resource more closely counts
-/// before others, and a refusal before a permission.
-bool may(const access_user& user, const access_need& need, std::uint32_t client_address);
+/// As a need: no topic may be denied.
+inline constexpr std::string_view all_topics = "Topic:*";
+
+/// Whether the user may do that from there. Of the entries that mention one of the actions, those
+/// that name the resource most closely decide (RocketMQ: AclAuthorizationHandler.java). Among them,
+/// a denied action stays denied.
+bool may(const access_user& user, const access_need& need, const ip_address& client);
 
 } // namespace cafmq::gateway

@@ -24,7 +24,8 @@ access_need group_need(const group_name& group, std::uint8_t any_of) {
 
 /// A retry topic belongs to its group, whose consumers both send and read there.
 access_need topic_need(const topic_name& topic, std::uint8_t any_of) {
-  if (!is_retry_topic(topic)) return {"Topic:" + (topic.value.empty() ? "*" : topic.value), any_of};
+  if (topic.value.empty()) return {std::string{all_topics}, any_of};
+  if (!is_retry_topic(topic)) return {"Topic:" + topic.value, any_of};
   if ((any_of & may_publish) != 0) any_of = (any_of & ~may_publish) | may_subscribe;
   return group_need({topic.value.substr(retry_topic_prefix.size())}, any_of);
 }
@@ -96,7 +97,9 @@ access_needs needs_of(const leave_consumer_group& x) {
 }
 access_needs needs_of(const view_message&) { return {}; }
 access_needs needs_of(const read_message& x) { return {topic_need(x.topic, reads)}; }
-access_needs needs_of(const query_messages& x) { return {topic_need(x.topic, reads)}; }
+access_needs needs_of(const query_messages& x) {
+  return x.topic.value.empty() ? access_needs{} : access_needs{topic_need(x.topic, reads)};
+}
 access_needs needs_of(const get_queue_bounds& x) { return {topic_need(x.topic, uses)}; }
 access_needs needs_of(const search_offset& x) { return {topic_need(x.topic, uses)}; }
 access_needs needs_of(const get_topic_stats& x) { return {topic_need(x.topic, uses)}; }
@@ -106,6 +109,10 @@ access_needs needs_of(const get_topic_configs& x) {
 access_needs needs_of(const describe_group& x) { return {group_need(x.group, reads)}; }
 access_needs needs_of(const list_groups&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_broker_status&) { return {cluster_need(may_get)}; }
+access_needs needs_of(const get_traffic&) { return {cluster_need(may_get)}; }
+access_needs needs_of(const get_settings&) { return {cluster_need(may_get)}; }
+access_needs needs_of(const list_transactions&) { return {cluster_need(may_get)}; }
+access_needs needs_of(const get_controller_status&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const inspect_broker&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const update_topic& x) {
   return {topic_need(x.config.topic, may_create | may_update)};
@@ -118,6 +125,13 @@ access_needs needs_of(const delete_group& x) { return {group_need(x.group, may_d
 access_needs needs_of(const reset_group& x) {
   return {topic_need(x.topic, reads), group_need(x.group, may_update)};
 }
+access_needs needs_of(const reset_offsets& x) {
+  access_needs result{group_need(x.group, may_update)};
+  for (const auto& one : x.positions)
+    result.push_back(topic_need(one.queue.topic, reads));
+  return result;
+}
+access_needs needs_of(const promote_member&) { return {cluster_need(may_update)}; }
 access_needs needs_of(const access_request&) { return {cluster_need(may_update)}; }
 access_needs needs_of(const administer_broker&) { return {cluster_need(may_update)}; }
 

@@ -7,6 +7,7 @@
 #include "actors/security/principal.hpp"
 #include "messages/admin.hpp"
 #include "messages/consuming.hpp"
+#include "messages/controlling.hpp"
 #include "messages/group_target.hpp"
 #include "messages/groups.hpp"
 #include "messages/popping.hpp"
@@ -77,8 +78,9 @@ access_needs needs_of(const leave_consumer_group&);
 // Looking up.
 /// The message that it finds needs `read_message`.
 access_needs needs_of(const view_message&);
-access_needs needs_of(const read_message&);
+/// Likewise, each message that it finds. So it may leave out the topic.
 access_needs needs_of(const query_messages&);
+access_needs needs_of(const read_message&);
 access_needs needs_of(const get_queue_bounds&);
 access_needs needs_of(const search_offset&);
 access_needs needs_of(const get_topic_stats&);
@@ -86,6 +88,10 @@ access_needs needs_of(const get_topic_configs&);
 access_needs needs_of(const describe_group&);
 access_needs needs_of(const list_groups&);
 access_needs needs_of(const get_broker_status&);
+access_needs needs_of(const get_traffic&);
+access_needs needs_of(const get_settings&);
+access_needs needs_of(const list_transactions&);
+access_needs needs_of(const get_controller_status&);
 access_needs needs_of(const inspect_broker&);
 
 // Administering.
@@ -94,6 +100,9 @@ access_needs needs_of(const delete_topic&);
 access_needs needs_of(const update_group&);
 access_needs needs_of(const delete_group&);
 access_needs needs_of(const reset_group&);
+access_needs needs_of(const reset_offsets&);
+access_needs needs_of(const promote_member&);
+/// Also to look, which each user of plain_acl.yml could with Get. The keeper protects super users.
 access_needs needs_of(const access_request&);
 access_needs needs_of(const administer_broker&);
 

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "messages/address_pattern.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::gateway {
@@ -32,27 +31,49 @@ caf::expected<principal> principal::authenticate(std::shared_ptr<const access_li
   if (names_address(rules->trusted_sources, claimed.address)) return unrestricted();
   if (claimed.user.empty()) return anonymous();
   const auto user = rules->users.find(claimed.user);
-  const auto is_known = user != rules->users.end() && user->second.is_enabled;
-  if (is_known && names_address(user->second.trusted_sources, claimed.address))
-    return unrestricted();
-  if (!is_known || !claimed.is_signed_with(user->second.secret))
+  const bool is_known = user != rules->users.end();
+  const bool is_trusted = is_known && names_address(user->second.trusted_sources, claimed.address);
+  if (!is_trusted && (!is_known || !claimed.is_signed_with(user->second.secret)))
     return make_error(errc::no_permission, "authentication failed for access key "
                                              + std::string{claimed.user}
                                              + ": unknown key or wrong secret");
+  if (!user->second.is_enabled)
+    return make_error(errc::no_permission, "user " + user->first + " is disabled");
   principal result;
+  result.level_ = is_trusted || user->second.is_super ? level::super
+                  : rules->applies_policies           ? level::by_policies
+                                                      : level::without_policies;
   result.user_ = &*user;
   result.rules_ = std::move(rules);
   result.address_ = claimed.address;
   return result;
 }
 
+principal principal::renewed(std::shared_ptr<const access_list> rules) const {
+  if (user_ == nullptr || rules == rules_) return *this;
+  const auto has_same_secret = [&](std::string_view now) { return now == user_->second.secret; };
+  auto result = authenticate(std::move(rules), {user_->first, address_, has_same_secret});
+  return result ? std::move(*result) : principal{};
+}
+
 caf::error principal::check(const access_need& need) const {
-  if (is_unrestricted_) return {};
-  if (user_ == nullptr) return anonymous();
+  if (is_unrestricted()) return {};
+  if (level_ == level::none) return anonymous();
+  if (level_ == level::guest) {
+    if ((need.any_of & (may_publish | may_subscribe | may_get | may_list)) != 0) return {};
+    return untrusted_change();
+  }
   if (may(user_->second, need, address_)) return {};
   return make_error(errc::no_permission, "user " + user_->first + " lacks the "
                                            + action_names(need.any_of) + " permission on "
                                            + need.resource);
+}
+
+caf::error untrusted_change() {
+  return make_error(errc::no_permission,
+                    "without users, only trusted peers may administer this cluster; connect from "
+                    "one of node.trustedAddresses or with an operator certificate, or turn on "
+                    "broker.aclEnable");
 }
 
 } // namespace cafmq::gateway

@@ -1,6 +1,9 @@
 #include "messages/remoting/access_bodies.hpp"
 
+#include <algorithm>
 #include <array>
+#include <cctype>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "messages/address_pattern.hpp"
@@ -28,33 +31,85 @@ constexpr std::array<named_action, 8> actions{{{"All", may_all},
 
 caf::error wrong(const std::string& why) { return make_error(errc::invalid_parameter, why); }
 
-bool is_resource(std::string_view text) {
-  return text == "*" || text.starts_with("Topic:") || text.starts_with("Group:")
-         || text.starts_with("Cluster:");
+bool is_keyword(std::string_view text, std::string_view keyword) {
+  return std::ranges::equal(text, keyword, [](unsigned char one, unsigned char other) {
+    return std::tolower(one) == std::tolower(other);
+  });
 }
 
-caf::error read_entry(const json& data, bool is_default, access_entry& entry) {
-  entry.resource = text_at(data, "resource");
-  entry.is_default = is_default;
-  if (!is_resource(entry.resource))
-    return wrong("resource \"" + entry.resource
-                 + "\" is none; write Topic:name, Group:name, Cluster:name or *");
+bool has_blank_or_control(std::string_view text) {
+  return std::ranges::any_of(text, [](unsigned char c) { return c <= ' ' || c == '\x7F'; });
+}
+
+/// Reads one of two keywords; an empty text leaves `is_first` as it is.
+caf::error read_either(std::string_view text, const char* what, const char* first,
+                       const char* second, bool& is_first) {
+  if (text.empty()) return {};
+  if (!is_keyword(text, first) && !is_keyword(text, second))
+    return wrong(std::string{what} + " is \"" + std::string{text} + "\", but must be " + first
+                 + " or " + second);
+  is_first = is_keyword(text, first);
+  return {};
+}
+
+/// With the usual spelling of its type.
+caf::expected<std::string> resource_in(std::string_view text) {
+  if (text == "*") return std::string{text};
+  for (const std::string_view type : {"Topic:", "Group:", "Cluster:"})
+    if (is_keyword(text.substr(0, type.size()), type))
+      return std::string{type}.append(text.substr(type.size()));
+  return wrong("\"" + std::string{text}
+               + "\" is not a resource; write Topic:name, Group:name, Cluster:name or *");
+}
+
+/// An entry that can never apply would deny nothing, unnoticed. Stored ones are kept as they are.
+caf::error check_new_entry(const access_entry& entry) {
+  const auto& resource = entry.resource;
+  if (resource.ends_with(':') || has_blank_or_control(resource)
+      || resource.find('*') < resource.size() - 1 || resource.find(',') != std::string::npos)
+    return wrong("resource \"" + resource
+                 + "\" matches nothing; write one name without blanks, or a prefix and *");
+  if (entry.actions == 0) return wrong("the policy for " + resource + " has no actions");
+  return {};
+}
+
+caf::error read_entry(const json& data, access_entry& entry) {
+  const auto resource = resource_in(text_at(data, "resource"));
+  if (!resource) return resource.error();
+  entry.resource = *resource;
   for (const auto& one : list_at(data, "actions")) {
     const auto name = one.is_string() ? one.get<std::string>() : std::string{};
-    const auto* known = std::ranges::find(actions, name, &named_action::name);
-    if (known == actions.end()) return wrong("\"" + name + "\" is no action");
+    const auto* known =
+      std::ranges::find_if(actions, [&](const auto& each) { return is_keyword(name, each.name); });
+    if (known == actions.end())
+      return wrong(
+        "\"" + name
+        + "\" is not an action; write Pub, Sub, Create, Update, Delete, Get, List or All");
     entry.actions |= known->action;
   }
+  if (const auto sources = data.find("sourceIps");
+      sources != data.end() && !sources->is_array() && !sources->is_null())
+    return wrong("sourceIps of " + entry.resource + " must be a list");
   for (const auto& one : list_at(data, "sourceIps")) {
-    const auto source = one.is_string() ? one.get<std::string>() : std::string{};
-    if (!is_address_list(source)) return wrong("\"" + source + "\" is no address");
+    const auto source = one.is_string() ? one.get<std::string>() : one.dump();
+    if (!is_address_list(source)) return wrong("\"" + source + "\" is not an address or network");
+    if (source.find_first_not_of(" \t,;") == std::string::npos) continue;
     entry.sources += (entry.sources.empty() ? "" : ";") + source;
   }
   const auto decision = text_at(data, "decision");
-  if (decision != "Allow" && decision != "Deny")
+  if (decision.empty())
     return wrong("the decision for " + entry.resource + " must be Allow or Deny");
-  entry.allows = decision == "Allow";
-  return {};
+  return read_either(decision, "the decision", "Allow", "Deny", entry.allows);
+}
+
+json sources_of(std::string_view list) {
+  auto result = json::array();
+  for (std::size_t begin = 0; begin <= list.size();) {
+    const auto one = list.substr(begin, list.find(';', begin) - begin);
+    result.push_back(one);
+    begin += one.size() + 1;
+  }
+  return result;
 }
 
 json names_of(std::uint8_t set) {
@@ -69,7 +124,6 @@ json names_of(std::uint8_t set) {
 
 json user_data(const std::string& name, const access_user& user) {
   return {{"username", name},
-          {"password", user.secret},
           {"userType", user.is_super ? "Super" : "Normal"},
           {"userStatus", user.is_enabled ? "enable" : "disable"}};
 }
@@ -85,7 +139,7 @@ json policies_data(const std::string& name, const access_user& user,
       auto& data = entries.emplace_back(json{{"resource", entry.resource},
                                              {"actions", names_of(entry.actions)},
                                              {"decision", entry.allows ? "Allow" : "Deny"}});
-      if (!entry.sources.empty()) data["sourceIps"] = json::array({entry.sources});
+      if (!entry.sources.empty()) data["sourceIps"] = sources_of(entry.sources);
     }
     if (!entries.empty())
       policies.push_back(
@@ -95,38 +149,63 @@ json policies_data(const std::string& name, const access_user& user,
 }
 
 caf::error take_user(const json& data, access_user& user) {
-  if (data.contains("password")) user.secret = text_at(data, "password");
+  if (auto secret = text_at(data, "password"); !secret.empty()) user.secret = std::move(secret);
   if (user.secret.empty()) return wrong("the user has no password");
-  if (const auto type = text_at(data, "userType"); !type.empty()) user.is_super = type == "Super";
-  if (const auto status = text_at(data, "userStatus"); !status.empty())
-    user.is_enabled = status != "disable";
+  if (auto refused =
+        read_either(text_at(data, "userType"), "userType", "Super", "Normal", user.is_super))
+    return refused;
+  return read_either(text_at(data, "userStatus"), "userStatus", "enable", "disable",
+                     user.is_enabled);
+}
+
+caf::error take_policies(const json& data, bool are_new, access_user& user) {
+  std::map<std::pair<bool, std::string>, access_entry> fresh;
+  for (const auto& policy : list_at(data, "policies"))
+    for (const auto& one : list_at(policy, "entries")) {
+      access_entry entry;
+      auto refused = read_either(text_at(policy, "policyType"), "policyType", "Default", "Custom",
+                                 entry.is_default);
+      if (!refused) refused = read_entry(one, entry);
+      if (!refused && are_new) refused = check_new_entry(entry);
+      if (refused) return refused;
+      fresh[{entry.is_default, entry.resource}] = entry;
+    }
+  if (fresh.empty()) return wrong("the policy has no entries");
+  std::erase_if(user.entries, [&](const access_entry& known) {
+    return fresh.contains({known.is_default, known.resource});
+  });
+  for (auto& one : fresh)
+    user.entries.push_back(std::move(one.second));
   return {};
 }
 
-caf::error take_policies(const json& data, access_user& user) {
-  std::vector<access_entry> fresh;
-  for (const auto& policy : list_at(data, "policies"))
-    for (const auto& one : list_at(policy, "entries"))
-      if (auto refused =
-            read_entry(one, text_at(policy, "policyType") == "Default", fresh.emplace_back()))
-        return refused;
-  if (fresh.empty()) return wrong("the policy has no entries");
-  for (auto& entry : fresh) {
-    std::erase_if(user.entries, [&](const access_entry& known) {
-      return known.resource == entry.resource && known.is_default == entry.is_default;
-    });
-    user.entries.push_back(std::move(entry));
-  }
-  return {};
+/// Names from plain_acl.yml need not be UTF-8.
+std::string body_text(const json& data) {
+  return data.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
 caf::expected<json> read_object(std::string_view body) {
   auto data = parse_shallow_json(body);
   if (data.is_object()) return data;
-  return wrong("the body is no JSON object");
+  return wrong("the text is not a JSON object");
 }
 
 } // namespace
+
+std::string user_of_subject(std::string_view subject) {
+  constexpr std::string_view type = "User:";
+  if (is_keyword(subject.substr(0, type.size()), type)) subject.remove_prefix(type.size());
+  return std::string{subject};
+}
+
+caf::error check_user_name(const std::string& name) {
+  constexpr std::size_t bytes_max = 255;
+  if (name.size() <= bytes_max && !has_blank_or_control(name)
+      && json::parse(body_text(name)) == name && user_of_subject(name) == name)
+    return {};
+  return wrong("a user name must be UTF-8 of at most 255 bytes, without blanks or control "
+               "characters");
+}
 
 caf::error read_user(std::string_view body, access_user& user) {
   const auto data = read_object(body);
@@ -134,23 +213,45 @@ caf::error read_user(std::string_view body, access_user& user) {
 }
 
 std::string user_body(const std::string& name, const access_user& user) {
-  return user_data(name, user).dump();
+  return body_text(user_data(name, user));
 }
 
 std::string users_body(const access_list& rules, std::string_view part) {
   auto result = json::array();
   for (const auto& [name, user] : rules.users)
     if (name.find(part) != std::string::npos) result.push_back(user_data(name, user));
-  return result.dump();
+  return body_text(result);
 }
 
 caf::error read_policies(std::string_view body, access_user& user) {
   const auto data = read_object(body);
-  return data ? take_policies(*data, user) : data.error();
+  return data ? take_policies(*data, true, user) : data.error();
+}
+
+caf::error delete_policies(std::string_view resource, std::string_view type, access_user& user) {
+  bool is_default = false;
+  if (auto refused = read_either(type, "policyType", "Default", "Custom", is_default))
+    return refused;
+  const auto named = resource_in(resource.empty() ? "*" : resource);
+  if (!named) return named.error();
+  std::erase_if(user.entries, [&](const access_entry& entry) {
+    return (resource.empty() || entry.resource == *named)
+           && (type.empty() || entry.is_default == is_default);
+  });
+  return {};
+}
+
+std::string policy_text(const access_entry& entry) {
+  std::string names;
+  for (const auto& one : names_of(entry.actions))
+    names += (names.empty() ? "" : ",") + one.get<std::string>();
+  return (entry.allows ? "allow " : "deny ") + names + " on " + entry.resource
+         + (entry.sources.empty() ? "" : " from " + entry.sources)
+         + (entry.is_default ? " by default" : "");
 }
 
 std::string policies_body(const std::string& name, const access_user& user) {
-  return policies_data(name, user).dump();
+  return body_text(policies_data(name, user));
 }
 
 std::string all_policies_body(const access_list& rules, std::string_view name,
@@ -161,13 +262,13 @@ std::string all_policies_body(const access_list& rules, std::string_view name,
     auto data = policies_data(known, user, resource);
     if (!data["policies"].empty()) result.push_back(std::move(data));
   }
-  return result.dump();
+  return body_text(result);
 }
 
 std::string access_file(const access_list& rules) {
   auto users = json::array(), policies = json::array();
   for (const auto& [name, user] : rules.users) {
-    users.push_back(user_data(name, user));
+    users.emplace_back(user_data(name, user))["password"] = user.secret;
     if (!user.entries.empty()) policies.push_back(policies_data(name, user));
   }
   constexpr int indent = 2;
@@ -177,6 +278,7 @@ std::string access_file(const access_list& rules) {
 caf::expected<access_list> read_access_file(std::string_view text) {
   const auto data = read_object(text);
   if (!data) return data.error();
+  if (!data->contains("users")) return wrong("the list of users is missing");
   access_list result;
   for (const auto& one : list_at(*data, "users"))
     if (auto refused = take_user(one, result.users[text_at(one, "username")])) return refused;
@@ -184,7 +286,7 @@ caf::expected<access_list> read_access_file(std::string_view text) {
     const auto subject = text_at(one, "subject");
     const auto user = result.users.find(subject.substr(subject.find(':') + 1));
     if (user == result.users.end()) return wrong("a policy is for " + subject + ", who is no user");
-    if (auto refused = take_policies(one, user->second)) return refused;
+    if (auto refused = take_policies(one, false, user->second)) return refused;
   }
   return result;
 }

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
+#include <openssl/params.h>
 #include <vector>
 
 #include "messages/codec/base64.hpp"
@@ -15,17 +16,41 @@ namespace {
 
 using named_value = std::pair<std::string_view, std::string_view>;
 
+/// Looking up the algorithms takes longer than signing a small request, so each thread does it
+/// once.
+EVP_MAC_CTX* hmac_sha1() {
+  thread_local const auto context = [] {
+    const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> hmac{
+      EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free};
+    std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)> made{
+      hmac ? EVP_MAC_CTX_new(hmac.get()) : nullptr, EVP_MAC_CTX_free};
+    std::string digest = "SHA1";
+    const std::array settings{OSSL_PARAM_construct_utf8_string("digest", digest.data(), 0),
+                              OSSL_PARAM_construct_end()};
+    if (made && EVP_MAC_CTX_set_params(made.get(), settings.data()) != 1) made.reset();
+    return made;
+  }();
+  return context.get();
+}
+
+/// Empty if OpenSSL fails.
 std::string sign(std::vector<named_value> fields, std::string_view body, std::string_view secret) {
+  // A null key would mean the previous one.
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data());
+  };
   std::ranges::sort(fields);
-  std::string content;
+  std::string values;
   for (const auto& [name, value] : fields)
-    content += value;
-  content += body;
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest;
-  unsigned int size = 0;
-  HMAC(EVP_sha1(), secret.data(), static_cast<int>(secret.size()),
-       reinterpret_cast<const unsigned char*>(content.data()), content.size(), digest.data(),
-       &size);
+    values += value;
+  auto* const context = hmac_sha1();
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  std::size_t size = 0;
+  if (context == nullptr || EVP_MAC_init(context, bytes(secret), secret.size(), nullptr) != 1
+      || EVP_MAC_update(context, bytes(values), values.size()) != 1
+      || EVP_MAC_update(context, bytes(body), body.size()) != 1
+      || EVP_MAC_final(context, digest.data(), &size, digest.size()) != 1)
+    return {};
   return base64({reinterpret_cast<const char*>(digest.data()), size});
 }
 
@@ -43,10 +68,11 @@ std::string signature_of(const command_fields& fields, std::string_view body,
 
 bool is_signed_with(const command& request, std::string_view secret) {
   const auto* stated = request.find(signature_field);
-  if (stated == nullptr || secret.empty()) return false;
+  if (stated == nullptr || stated->empty() || secret.empty()) return false;
   for (const std::string_view left_out : {"", "_UNIQUE_KEY_QUERY", "SecurityToken"}) {
     if (!left_out.empty() && request.find(left_out) == nullptr) continue;
     std::vector<named_value> fields;
+    fields.reserve(request.fields.size());
     for (const auto& field : request.fields)
       if (field.first != signature_field && field.first != left_out) fields.push_back(field);
     if (is_equal(sign(std::move(fields), request.body, secret), *stated)) return true;

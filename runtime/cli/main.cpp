@@ -7,6 +7,7 @@
 #include "config/nearest_name.hpp"
 #include "config/version.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/commands/access_commands.hpp"
 #include "runtime/cli/next_word.hpp"
 
 namespace {
@@ -55,9 +56,9 @@ void add_commands(CLI::App& app, action& chosen, const std::string& wanted) {
   for (auto* add :
        {add_node_commands, add_produce_command, add_consume_command, add_request_command,
         add_topic_commands, add_group_commands, add_message_commands, add_dead_letter_commands,
-        add_transaction_commands, add_cluster_commands, add_scenario_commands, add_store_commands,
-        add_config_commands, add_doctor_command, add_explain_command, add_bench_commands,
-        add_scenario_client_command}) {
+        add_transaction_commands, add_user_commands, add_acl_commands, add_cluster_commands,
+        add_scenario_commands, add_store_commands, add_config_commands, add_doctor_command,
+        add_explain_command, add_bench_commands, add_scenario_client_command}) {
     add(app, chosen);
     if (!app.get_subcommands(is_wanted).empty()) return;
   }

@@ -11,7 +11,9 @@
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
+#include "actors/security/keeper_requests.hpp"
 #include "actors/support/log.hpp"
+#include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "config/settings.hpp"
 #include "messages/codec/message_id.hpp"
@@ -57,21 +59,56 @@ std::string machine_run() {
   return file >> result ? result : random_text();
 }
 
-/// The files with the users of a broker.
-gateway::access_files access_files_of(const broker_config& config, const metadata_files& metadata) {
-  constexpr const char* plain_acl = "plain_acl.yml";
-  constexpr const char* made_by_tools = "users.json";
-  const auto read_plain_acl = [=]() -> std::optional<std::string> {
-    if (config.plain_acl_file.empty()) {
-      const auto found = metadata.read(plain_acl);
-      return found ? *found : std::nullopt;
-    }
-    std::ifstream file{config.plain_acl_file};
-    if (!file) return std::nullopt;
-    return std::string{std::istreambuf_iterator<char>{file}, {}};
+/// Where the users of a broker are. Without a store directory they stay in memory.
+gateway::user_sources user_sources_of(const broker_config& config) {
+  const auto& root = config.store.store_path_root_dir;
+  const bool must_exist = !config.plain_acl_file.empty();
+  const auto plain_acl =
+    must_exist || root.empty() ? config.plain_acl_file : root + "/config/plain_acl.yml";
+  const auto users = root + "/config/users.json";
+  gateway::user_sources result;
+  result.plain_acl_path = plain_acl;
+  result.read_plain_acl = [=]() -> caf::expected<std::string> {
+    const auto found = read_whole_file(plain_acl);
+    if (!found) return found.error();
+    if (*found || !must_exist) return found->value_or("");
+    return make_error(errc::io_error, plain_acl + " (broker.plainAclFile) does not exist");
   };
-  return {read_plain_acl, [=] { return metadata.read(made_by_tools); },
-          [=](const std::string& text) { return metadata.replace(made_by_tools, text); }};
+  result.users_path = users;
+  result.load = [=]() -> caf::expected<std::optional<gateway::stored_text>> {
+    std::optional<gateway::stored_text> stored;
+    if (root.empty()) return stored;
+    const auto found = read_secret_file(users);
+    if (!found) return found.error();
+    if (const auto& file = *found) stored = {file->text, file->modified};
+    return stored;
+  };
+  result.save = [=](const std::string& text) {
+    return root.empty() ? caf::expected<void>{caf::unit} : replace_secret_file(users, text);
+  };
+  result.first_user = config.init_authentication_user;
+  result.applies_policies = config.authorizes();
+  return result;
+}
+
+/// Returns after one attempt to fetch the cluster's users, so that a broker that was away does not
+/// begin with stale ones.
+caf::expected<gateway::access_keeper> start_access_keeper(caf::actor_system& system,
+                                                          const broker_config& config,
+                                                          const connector_handle& connector,
+                                                          const std::string& address) {
+  auto keeper = gateway::spawn_access_keeper(
+    system, {user_sources_of(config),
+             {connector, config.namesrv_addr, config.controller_addr, config.broker_cluster_name,
+              config.broker_name, config.broker_id, address},
+             system_wall_clock()});
+  if (!keeper) return keeper;
+  caf::scoped_actor self{system};
+  const access_request catch_up{static_cast<std::int32_t>(gateway::keeper_code::catch_up)};
+  self
+    ->request(keeper->handle, caf::infinite, catch_up) // each of its steps has a timeout
+    .receive([](const access_answer&) {}, [](const caf::error&) {});
+  return keeper;
 }
 
 /// What tools see of the configuration. Secrets stay here.
@@ -80,8 +117,7 @@ broker_settings settings_of(const broker_config& config) {
   all.broker = config;
   broker_settings result;
   for (const auto& field : field_table())
-    if ((field.section == "broker" || field.section == "store")
-        && field.key != "initAuthenticationUser")
+    if ((field.section == "broker" || field.section == "store") && !is_secret_key(field.key))
       result.lines.push_back(field.path() + "=" + to_text(field.get(all)));
   return result;
 }
@@ -97,19 +133,25 @@ std::string properties_of(const broker_settings& settings) {
 /// Makes the sessions of RocketMQ's clients.
 gateway::session_maker sessions_of(caf::actor_system& system, const broker_handle& broker,
                                    const broker_config& config, std::uint16_t port,
-                                   const std::optional<gateway::access_keeper>& access) {
+                                   const std::optional<gateway::access_keeper>& access,
+                                   const connector_handle& connector) {
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
   facts.broker_port = port;
+  facts.creates_topics =
+    config.auto_create_topic_enable && (config.broker_permission & permission::write) != 0;
   parse_ipv4(config.broker_ip1, facts.broker_address);
   const auto clients = std::make_shared<gateway::client_registry>();
+  const gateway::controller_access controllers{connector, config.controller_addr};
   const auto shown = std::make_shared<const std::string>(properties_of(settings_of(config)));
   return [=, &system, sessions = std::uint32_t{0}](const gateway::client_connection& client,
                                                    const gateway::client_place& place) mutable {
     auto here = facts;
     here.client_address = place.address;
     here.client_port = place.port;
+    here.client_host = place.host;
+    here.is_trusted = place.is_trusted;
     return gateway::spawn_broker_session(
       system,
       {.client = client,
@@ -120,7 +162,8 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
        .settings = shown,
        .clients = clients,
        .access = access,
-       .home = home_at_sockets(system)});
+       .home = home_at_sockets(system),
+       .controllers = controllers});
   };
 }
 
@@ -165,12 +208,10 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   keep_until_end(system, inside.log);
   const auto metadata = root.empty() ? files_in_memory() : files_in_directory(root + "/config");
   if (config.authenticates()) {
-    auto keeper = gateway::spawn_access_keeper(system, access_files_of(config, metadata),
-                                               config.init_authentication_user);
+    auto keeper = start_access_keeper(system, config, connector, inside.address);
     if (!keeper) return keeper.error();
     inside.access = std::move(*keeper);
   }
-  const auto certificate_ends = terms.tls ? terms.tls->certificate_ends() : 0;
   auto made = broker_assembly::make(
     system, config,
     {.store = *inside.directory,
@@ -188,13 +229,13 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .machine_run = machine_run(),
      .new_store_id = random_text(),
      .counters = inside.counters,
-     .machine = [=] { return look_at_machine(certificate_ends); },
+     .machine = [tls = terms.tls] { return look_at_machine(tls ? tls->certificate_ends() : 0); },
      .settings = settings_of(config),
      .access = inside.access ? inside.access->handle : access_keeper_handle{}});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);
-    problem = role->open_port(config, terms);
+    problem = role->open_port(config, connector, terms);
   }
   if (!problem) return role;
   constexpr std::chrono::seconds limit{5};
@@ -202,12 +243,13 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   return problem;
 }
 
-caf::error broker_role::open_port(const broker_config& config, const port_terms& terms) {
+caf::error broker_role::open_port(const broker_config& config, const connector_handle& connector,
+                                  const port_terms& terms) {
   auto& inside = *parts_;
   auto& system = inside.system;
   const auto& broker = inside.broker.broker();
   inside.clients = make_client_port(
-    system, terms.tls, sessions_of(system, broker, config, inside.port, inside.access));
+    system, terms.tls, sessions_of(system, broker, config, inside.port, inside.access, connector));
   const auto opened =
     publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link});
   if (!opened) return opened.error();

@@ -41,7 +41,8 @@ public:
   std::shared_ptr<const broker_counters> counters() const;
 
 private:
-  caf::error open_port(const broker_config& config, const port_terms& terms);
+  caf::error open_port(const broker_config& config, const connector_handle& connector,
+                       const port_terms& terms);
 
   struct parts;
   explicit broker_role(std::unique_ptr<parts> inside);

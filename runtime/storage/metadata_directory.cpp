@@ -32,24 +32,9 @@ caf::error refused(const std::string& path, const char* what) {
   return make_error(errc::io_error, path + " cannot be " + what + ": " + std::strerror(errno));
 }
 
-caf::expected<std::optional<std::string>> read_whole(const std::string& path) {
-  const descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  if (file < 0 && errno == ENOENT) return std::optional<std::string>{};
-  if (file < 0) return refused(path, "opened");
-  std::string text;
-  char buffer[64 * 1024];
-  while (true) {
-    const auto got = ::read(file, buffer, sizeof buffer);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return refused(path, "read");
-    if (got == 0) return std::optional<std::string>{std::move(text)};
-    text.append(buffer, static_cast<std::size_t>(got));
-  }
-}
-
 /// Creates or overwrites; on disk when it returns.
-caf::expected<void> write_synced(const std::string& path, std::string_view text) {
-  const descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644)};
+caf::expected<void> write_synced(const std::string& path, std::string_view text, mode_t mode) {
+  const descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)};
   if (file < 0) return refused(path, "created");
   while (!text.empty()) {
     const auto written = ::write(file, text.data(), text.size());
@@ -68,19 +53,69 @@ caf::expected<void> sync_directory(const std::string& path) {
   return caf::unit;
 }
 
+caf::expected<void> create_folder(const std::string& path) {
+  std::error_code problem;
+  std::filesystem::create_directories(path, problem);
+  if (!problem) return caf::unit;
+  return make_error(errc::io_error, path + " cannot be created: " + problem.message());
+}
+
+constexpr mode_t owner_only = 0600;
+
 } // namespace
+
+caf::expected<std::optional<std::string>> read_whole_file(const std::string& path) {
+  const descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (file < 0 && errno == ENOENT) return std::optional<std::string>{};
+  if (file < 0) return refused(path, "opened");
+  std::string text;
+  char buffer[64 * 1024];
+  while (true) {
+    const auto got = ::read(file, buffer, sizeof buffer);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return refused(path, "read");
+    if (got == 0) return std::optional<std::string>{std::move(text)};
+    text.append(buffer, static_cast<std::size_t>(got));
+  }
+}
+
+caf::expected<std::optional<secret_file>> read_secret_file(const std::string& path) {
+  for (const auto* suffix : {"", ".bak", ".tmp"}) // it fails for a missing or a foreign file
+    static_cast<void>(::chmod((path + suffix).c_str(), owner_only));
+  for (const auto& name : {path, path + ".bak"}) {
+    auto found = read_whole_file(name);
+    if (!found) return found.error();
+    auto& text = *found;
+    if (!text) continue;
+    struct stat facts {};
+    if (::stat(name.c_str(), &facts) != 0) return refused(name, "examined");
+    return std::optional{secret_file{std::move(*text), wall_time_ms{facts.st_mtime} * 1'000}};
+  }
+  return std::optional<secret_file>{};
+}
+
+caf::expected<void> replace_secret_file(const std::string& path, const std::string& text) {
+  const auto directory = std::filesystem::path{path}.parent_path().string();
+  if (auto made = create_folder(directory); !made) return made;
+  const auto fresh = path + ".tmp";
+  static_cast<void>(::unlink(fresh.c_str())); // an old one would keep its mode
+  if (auto written = write_synced(fresh, text, owner_only); !written) return written;
+  if (::rename(fresh.c_str(), path.c_str()) != 0) return refused(path, "replaced");
+  auto synced = sync_directory(directory);
+  if (synced) static_cast<void>(::unlink((path + ".bak").c_str()));
+  return synced;
+}
 
 metadata_files files_in_directory(const std::string& directory) {
   metadata_files files;
-  files.read = [directory](const std::string& name) { return read_whole(directory + "/" + name); };
+  files.read = [directory](const std::string& name) {
+    return read_whole_file(directory + "/" + name);
+  };
   files.replace = [directory](const std::string& name,
                               const std::string& text) -> caf::expected<void> {
-    std::error_code problem;
-    std::filesystem::create_directories(directory, problem);
-    if (problem)
-      return make_error(errc::io_error, directory + " cannot be created: " + problem.message());
+    if (auto made = create_folder(directory); !made) return made;
     const std::string path = directory + "/" + name;
-    if (auto written = write_synced(path + ".tmp", text); !written) return written;
+    if (auto written = write_synced(path + ".tmp", text, 0644); !written) return written;
     // Between the renames only the former text is there, as .bak.
     if (::rename(path.c_str(), (path + ".bak").c_str()) != 0 && errno != ENOENT)
       return refused(path, "renamed");

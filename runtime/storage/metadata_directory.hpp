@@ -9,6 +9,22 @@ namespace cafmq {
 /// The files of `directory`, which is made when the first file is written.
 metadata_files files_in_directory(const std::string& directory);
 
+/// The whole file; nothing where there is none. Error: io_error.
+caf::expected<std::optional<std::string>> read_whole_file(const std::string& path);
+
+struct secret_file {
+  std::string text;
+  wall_time_ms modified = 0;
+};
+
+/// Reads a file that only its owner may read, and corrects its mode. Where it is missing, its .bak
+/// counts: older versions could crash between two renames. Error: io_error.
+caf::expected<std::optional<secret_file>> read_secret_file(const std::string& path);
+
+/// Replaces the file atomically and durably, with mode 600. It keeps no .bak, which would hold
+/// replaced passwords. Error: io_error.
+caf::expected<void> replace_secret_file(const std::string& path, const std::string& text);
+
 /// Files that are gone with the last copy of the functions.
 metadata_files files_in_memory();
 

@@ -1,5 +1,6 @@
 #include "actors/client/remoting/remote_broker_actor.hpp"
 
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <chrono>
 
@@ -8,6 +9,7 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/names.hpp"
 #include "messages/remoting/request_fields.hpp"
 
 namespace cafmq::remote {
@@ -136,26 +138,32 @@ caf::result<offsets_committed> commit(remote_pointer self, const commit_offsets&
 }
 
 caf::result<send_receipt> give_back(remote_pointer self, const return_messages& letter) {
+  if (letter.failures == 0) return ask_natively(self, letter); // RocketMQ's request cannot say so
   return ask_all<send_receipt>(
     self, calls_of(letter), {},
     [](std::size_t, const command& answer, send_receipt&) { return error_in(answer); });
 }
 
 caf::result<found_offset> find_time(remote_pointer self, const search_offset& letter) {
-  return ask_for<found_offset>(self,
-                               {request_code::search_offset_by_timestamp,
-                                {{"topic", letter.topic.value},
-                                 {"queueId", std::to_string(letter.queue.value)},
-                                 {"timestamp", std::to_string(letter.timestamp)}}},
-                               [](const command& answer) -> caf::expected<found_offset> {
-                                 const auto offset = offset_in(answer);
-                                 if (!offset) return offset.error();
-                                 return found_offset{*offset};
-                               });
+  return ask_for<found_offset>(
+    self,
+    {request_code::search_offset_by_timestamp,
+     {{"topic", letter.topic.value},
+      {"queueId", std::to_string(letter.queue.value)},
+      {"timestamp", std::to_string(letter.timestamp)},
+      {"boundaryType", letter.boundary == time_boundary::upper ? "UPPER" : "LOWER"}}},
+    [](const command& answer) -> caf::expected<found_offset> {
+      const auto offset = offset_in(answer);
+      if (!offset) return offset.error();
+      return found_offset{*offset};
+    });
 }
 
-/// Brokers never answer these.
+/// Brokers never answer RocketMQ's request, and it needs the log position of the half message. That
+/// is unknown if an operator decides, or the connection is new.
 caf::result<transactions_ended> end(remote_pointer self, const end_transactions& letter) {
+  const auto is_known = [&](const auto& one) { return self->state.halves.contains(one.half); };
+  if (std::ranges::none_of(letter.decisions, is_known)) return ask_natively(self, letter);
   constexpr const char* unknown = "0";
   constexpr const char* commits = "8";
   constexpr const char* rolls_back = "12";
@@ -199,22 +207,57 @@ void pass_check(remote_pointer self, const command& question) {
   self->send(member->second, check_transactions{group, self->state.broker, {half}, record});
 }
 
+/// The reply to a request of one of this client's producers, which knows it by its id.
+void pass_reply(remote_pointer self, const command& pushed) {
+  request_fields fields{pushed};
+  draft reply;
+  reply.topic = fields.text("topic");
+  reply.properties = fields.text("properties");
+  reply.flag = fields.small_number("flag");
+  reply.sys_flag =
+    fields.small_number("sysFlag") & (sys_flag::compressed | sys_flag::compression_mask);
+  reply.born_timestamp = fields.number("bornTimestamp");
+  reply.body = pushed.body;
+  if (fields.problem() || !check_name(topic_name{std::string{reply.topic}})
+      || reply.properties.size() > properties_bytes_max)
+    return;
+  byte_block::bytes bytes;
+  encode_draft(bytes, reply);
+  const take_reply letter{self->state.parts->client, self->state.broker,
+                          byte_block{std::move(bytes)}};
+  for (const auto& [group, producer] : self->state.producers)
+    self->send(producer, letter);
+}
+
+caf::result<relayed_reply> pass_on(remote_pointer self, const relay_call& relayed) {
+  return ask_for<relayed_reply>(self, relayed.what,
+                                [](const command& answer) -> caf::expected<relayed_reply> {
+                                  if (auto refused = remoting::error_in_native(answer))
+                                    return refused;
+                                  return relayed_reply{std::string{answer.body}};
+                                });
+}
+
 void serve(remote_pointer self, const command& question) {
   switch (static_cast<request_code>(question.code)) {
     case request_code::members_changed: return rebalance_all(self);
     case request_code::check_transaction_state: return pass_check(self, question);
+    case request_code::push_reply: return pass_reply(self, question);
     default: break; // tools ask, which then say that nobody answers
   }
 }
 
-/// What only the native link can.
-template <class Reply, class Request>
-auto refuses(const char* what) {
-  return [=](const Request&) -> caf::result<Reply> {
-    return make_error(errc::not_supported,
-                      std::string{what} + " needs the native link (client.protocol=CAFMQ)");
-  };
+template <class Request>
+auto natively(remote_pointer self) {
+  return [=](const Request& request) { return ask_natively(self, request); };
 }
+
+template <class Request>
+constexpr auto for_brokers_only =
+  [](const Request&) -> caf::result<reply_to<broker_handle, Request>> {
+  return make_error(errc::not_supported,
+                    "replication needs the native link (client.protocol=CAFMQ)");
+};
 
 broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
   make_safe(self);
@@ -230,7 +273,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     [=](const send_oneway& letter) { tell(self, call_of(letter.batch)); },
     [=](const pull_messages& letter) { return pull(self, letter); },
     [=](const return_messages& letter) { return give_back(self, letter); },
-    refuses<offsets_committed, reset_offsets>("moving a group"),
+    natively<reset_offsets>(self),
     [=](const get_queue_bounds& letter) { return find_bounds(self, letter); },
     [=](const search_offset& letter) { return find_time(self, letter); },
     [=](const join_consumer_group& letter) { return join(self, letter); },
@@ -242,31 +285,31 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     [=](const unlock_queues& letter) { unlock(self, letter); },
     [=](const join_producer_group& letter) { return join(self, letter); },
     [=](const leave_producer_group& letter) { return leave(self, letter); },
-    refuses<topic_changed, update_topic>("a change of topics"),
-    refuses<topic_deleted, delete_topic>("a change of topics"),
-    refuses<topic_configs, get_topic_configs>("a look at topics"),
-    refuses<topic_stats, get_topic_stats>("a look at topics"),
-    refuses<group_list, list_groups>("a look at groups"),
-    refuses<group_updated, update_group>("a change of groups"),
+    natively<update_topic>(self),
+    natively<delete_topic>(self),
+    natively<get_topic_configs>(self),
+    natively<get_topic_stats>(self),
+    natively<list_groups>(self),
+    natively<update_group>(self),
     [=](const end_transactions& letter) { return end(self, letter); },
-    refuses<open_transactions, list_transactions>("a look at transactions"),
-    refuses<group_description, describe_group>("a look at groups"),
-    refuses<group_deleted, delete_group>("a change of groups"),
-    refuses<found_messages, view_message>("a look at stored messages"),
-    refuses<found_messages, query_messages>("a look at stored messages"),
-    refuses<message_recalled, recall_message>("recalling a message"),
-    refuses<broker_status, get_broker_status>("a look at brokers"),
-    refuses<broker_traffic, get_traffic>("a look at brokers"),
-    refuses<broker_settings, get_settings>("a look at brokers"),
-    refuses<access_answer, access_request>("a look at users"),
-    refuses<followed_log, follow_log>("replication"),
-    refuses<log_piece, copy_log>("replication"),
-    refuses<log_piece, get_records>("replication"),
-    refuses<metadata_copy, copy_metadata>("replication"),
-    refuses<acting_ended, end_acting>("replication"),
-    refuses<groups_returned, return_groups>("replication"),
-    refuses<popped_messages, pop_messages>("popping"),
-    refuses<popped_settled, settle_popped>("popping"),
+    natively<list_transactions>(self),
+    natively<describe_group>(self),
+    natively<delete_group>(self),
+    natively<view_message>(self),
+    natively<query_messages>(self),
+    natively<recall_message>(self),
+    natively<get_broker_status>(self),
+    natively<get_traffic>(self),
+    natively<get_settings>(self),
+    natively<access_request>(self),
+    for_brokers_only<follow_log>,
+    for_brokers_only<copy_log>,
+    for_brokers_only<get_records>,
+    for_brokers_only<copy_metadata>,
+    for_brokers_only<end_acting>,
+    for_brokers_only<return_groups>,
+    natively<pop_messages>(self),
+    natively<settle_popped>(self),
     [=](const frames_received& news) {
       if (!self->state.calls->take(news, [=](const command& asked) { serve(self, asked); }))
         self->quit();
@@ -275,6 +318,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
       rebalance_all(self);
       self->delayed_send(self, between_looks, look);
     },
+    [=](const relay_call& relayed) { return pass_on(self, relayed); },
     [=](const route_polled& polled) { update_route(self, polled.route); },
   };
 }

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "actors/client/remoting/remote_broker_actor.hpp"
+#include "actors/client/remoting/remote_controller_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::remote {
@@ -25,8 +27,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::look_at_groups)
 
 namespace cafmq::remote {
 
-using broker_inbox =
-  extended_handle<broker_handle, void(frames_received), void(look_at_groups), void(route_polled)>;
+using broker_inbox = extended_handle<broker_handle, void(frames_received), void(look_at_groups),
+                                     void(route_polled), relayed_reply(relay_call)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.
@@ -51,6 +53,7 @@ struct remote_broker_state {
   std::map<topic_name, topic_route> routes;
   std::map<group_name, member> consumers;
   std::map<group_name, producer_member_handle> producers;
+  std::set<group_name> popping; ///< these have joined with a native request
   /// Half messages by their offsets: where they lie in the log.
   std::map<queue_offset, log_position> halves;
 };
@@ -70,6 +73,14 @@ caf::result<Reply> ask_for(remote_pointer self, call what, Read read) {
     found ? promise.deliver(std::move(*found)) : promise.deliver(std::move(found.error()));
   });
   return promise;
+}
+
+/// For what RocketMQ's protocol has no equivalent of.
+template <class Request>
+caf::result<reply_to<broker_handle, Request>> ask_natively(remote_pointer self,
+                                                           const Request& request) {
+  using reply = reply_to<broker_handle, Request>;
+  return ask_for<reply>(self, native_call(request), remoting::native_reply_in<reply>);
 }
 
 caf::result<group_joined> join(remote_pointer self, const join_consumer_group& letter);

@@ -7,6 +7,7 @@
 
 #include "actors/client/remoting/remote_line.hpp"
 #include "messages/remoting/command.hpp"
+#include "messages/remoting/native_request.hpp"
 
 namespace cafmq::remote {
 
@@ -16,6 +17,14 @@ struct call {
   remoting::command_fields fields{};
   std::string body{};
 };
+
+/// A message of the native protocol; only CafMQ's servers know this request.
+template <class Request>
+call native_call(const Request& request) {
+  return {remoting::request_code::native_request,
+          {{remoting::native_type_field, std::string{remoting::native_type<Request>}}},
+          remoting::encode_native(request)};
+}
 
 /// Requests to a server, and who waits for their answers.
 class remote_calls {

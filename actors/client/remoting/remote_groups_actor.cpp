@@ -45,6 +45,10 @@ caf::result<group_left> say_goodbye(remote_pointer self, const char* field,
 } // namespace
 
 caf::result<group_joined> join(remote_pointer self, const join_consumer_group& letter) {
+  if (letter.sharing.strategy == popping_strategy) {
+    self->state.popping.insert(letter.group);
+    return ask_natively(self, letter);
+  }
   auto& member = self->state.consumers[letter.group];
   const auto sender = caf::actor_cast<group_member_handle>(self->current_sender());
   if (member.handle && member.handle != sender)
@@ -64,6 +68,7 @@ caf::result<group_joined> join(remote_pointer self, const join_producer_group& l
 }
 
 caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& letter) {
+  if (self->state.popping.erase(letter.group) > 0) return ask_natively(self, letter);
   self->state.consumers.erase(letter.group);
   return say_goodbye(self, "consumerGroup", letter.group);
 }

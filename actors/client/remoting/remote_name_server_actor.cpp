@@ -3,14 +3,28 @@
 #include <caf/actor_cast.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <functional>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "actors/client/remoting/master_watch.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
 #include "messages/type_ids.hpp"
+
+namespace cafmq::remote {
+
+/// A reminder to itself.
+struct poll_again {
+  topic_name topic;
+};
+
+} // namespace cafmq::remote
+
+CAFMQ_LOCAL_MESSAGE(cafmq::remote::poll_again)
 
 namespace cafmq::remote {
 
@@ -24,28 +38,125 @@ struct name_server_state {
 
   std::optional<remote_calls> calls;
   line_handle line;
+  /// The native protocol has no response to forgetting a broker, so the tool asks for the cluster
+  /// behind it. That question waits here, and fails if the server has refused.
+  std::size_t open_changes = 0;
+  caf::error refusal;
+  std::vector<std::function<void()>> waiting;
+  route_listener routes;
+  master_watch masters;
+  caf::weak_actor_ptr subscriber;
 };
 
-using server_inbox = extended_handle<name_server_handle, void(frames_received)>;
+using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again)>;
 using server_pointer = server_inbox::stateful_pointer<name_server_state>;
+
+void send_call(server_pointer self, call what, remote_calls::reader then) {
+  self->send(self->state.line,
+             frames_to_send{self->state.calls->ask(std::move(what), std::move(then))});
+}
+
+template <class Reply>
+void fulfil(caf::typed_response_promise<Reply>& promise, caf::expected<Reply> found) {
+  found ? promise.deliver(std::move(*found)) : promise.deliver(std::move(found.error()));
+}
 
 /// `read` makes the reply of what the server has answered.
 template <class Reply, class Read>
-caf::result<Reply> ask_server(server_pointer self, call what, Read read) {
-  auto promise = self->make_response_promise<Reply>();
-  auto then = [=](const command& answer) mutable {
-    caf::expected<Reply> found = error_in(answer);
-    if (!error_in(answer)) found = read(answer);
-    found ? promise.deliver(std::move(*found)) : promise.deliver(std::move(found.error()));
-  };
-  self->send(self->state.line, frames_to_send{self->state.calls->ask(std::move(what), then)});
+void ask_server(server_pointer self, caf::typed_response_promise<Reply> promise, call what,
+                Read read) {
+  send_call(self, std::move(what), [=](const command& answer) mutable {
+    const auto refused = error_in(answer);
+    fulfil(promise, refused ? caf::expected<Reply>{refused} : read(answer));
+  });
+}
+
+/// CafMQ's name servers also tell what is missing. Others are asked with `otherwise`.
+template <class Reply, class Request, class Read>
+void ask_natively(server_pointer self, caf::typed_response_promise<Reply> promise,
+                  const Request& request, request_code otherwise, Read read) {
+  send_call(self, native_call(request), [=](const command& answer) mutable {
+    auto found = remoting::native_reply_in<Reply>(answer);
+    if (found || code_of(found.error()) != errc::not_supported)
+      return fulfil(promise, std::move(found));
+    ask_server(self, promise, {otherwise}, read);
+  });
+}
+
+void poll_route(server_pointer self, const topic_name& topic,
+                const std::function<void(caf::expected<topic_route>)>& then) {
+  const call what{request_code::get_topic_route,
+                  {{"topic", topic.value}, {"acceptStandardJsonOnly", "true"}}};
+  send_call(self, what, [=](const command& answer) {
+    const auto refused = error_in(answer);
+    auto route = refused ? refused : remoting::read_route(answer.body, topic);
+    if (route) self->send(self->state.routes, route_polled{*route});
+    if ((route || code_of(refused) == errc::topic_not_exist)
+        && self->state.masters.note(route ? *route : topic_route{topic, {}, {}}))
+      self->delayed_send(self, master_watch::interval, poll_again{topic});
+    then(std::move(route));
+  });
+}
+
+caf::result<topic_route> find_route(server_pointer self, const get_topic_route& query) {
+  auto promise = self->make_response_promise<topic_route>();
+  poll_route(self, query.topic,
+             [=](caf::expected<topic_route> route) mutable { fulfil(promise, std::move(route)); });
   return promise;
+}
+
+/// Takes the place of the route changes that the native protocol pushes.
+void poll_for_subscriber(server_pointer self, const topic_name& topic) {
+  self->state.masters.begin_poll(topic);
+  poll_route(self, topic, [=](const caf::expected<topic_route>& route) {
+    if (const auto subscriber = self->state.subscriber.lock(); subscriber && route)
+      self->send(caf::actor_cast<route_listener_handle>(subscriber), topic_route_changed{*route});
+  });
+}
+
+caf::result<topic_overview> find_topics(server_pointer self, const describe_topics& query) {
+  auto promise = self->make_response_promise<topic_overview>();
+  ask_natively(self, promise, query, request_code::get_all_topics,
+               [=](const command& answer) -> caf::expected<topic_overview> {
+                 topic_overview all;
+                 for (const auto& topic : remoting::read_topics(answer.body))
+                   if (matches(topic.value, query.pattern)) all.topics.push_back({topic});
+                 return all;
+               });
+  return promise;
+}
+
+caf::result<cluster_info> find_cluster(server_pointer self) {
+  auto promise = self->make_response_promise<cluster_info>();
+  auto ask = [=]() mutable {
+    if (auto refused = std::exchange(self->state.refusal, {}))
+      return static_cast<void>(promise.deliver(std::move(refused)));
+    ask_natively(self, promise, get_cluster_info{}, request_code::get_cluster_info,
+                 [](const command& answer) { return remoting::read_cluster(answer.body); });
+  };
+  if (self->state.open_changes == 0)
+    ask();
+  else
+    self->state.waiting.emplace_back(std::move(ask));
+  return promise;
+}
+
+void forget_broker(server_pointer self, const unregister_broker& broker) {
+  ++self->state.open_changes;
+  send_call(self, native_call(broker), [=](const command& answer) {
+    auto& state = self->state;
+    if (auto refused = remoting::error_in_native(answer)) state.refusal = std::move(refused);
+    if (--state.open_changes > 0) return;
+    for (const auto& ask : std::exchange(state.waiting, {}))
+      ask();
+  });
 }
 
 server_inbox::behavior_type remote_name_server(server_pointer self, const line_maker& line,
                                                credentials who, const route_listener& routes) {
   make_safe(self);
   self->state.calls.emplace(std::move(who));
+  self->state.routes = routes;
   self->state.line = line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
   self->monitor(self->state.line);
   self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
@@ -53,34 +164,15 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
     [](const register_broker&) -> caf::result<broker_registered> {
       return make_error(errc::not_supported, "brokers use the native link");
     },
-    [](const unregister_broker&) {},
-    [=](const get_topic_route& query) {
-      return ask_server<topic_route>(
-        self,
-        {request_code::get_topic_route,
-         {{"topic", query.topic.value}, {"acceptStandardJsonOnly", "true"}}},
-        [=](const command& answer) {
-          auto route = remoting::read_route(answer.body, query.topic);
-          if (route) self->send(routes, route_polled{*route});
-          return route;
-        });
+    [=](const unregister_broker& broker) { forget_broker(self, broker); },
+    [=](const get_topic_route& query) { return find_route(self, query); },
+    [=](const subscribe_routes& wanted) {
+      self->state.subscriber = caf::actor_cast<caf::weak_actor_ptr>(self->current_sender());
+      self->state.masters.keep_only(wanted.topics);
     },
-    [](const subscribe_routes&) {},
-    [=](const describe_topics& query) {
-      return ask_server<topic_overview>(
-        self, {request_code::get_all_topics},
-        [=](const command& answer) -> caf::expected<topic_overview> {
-          topic_overview all;
-          for (const auto& topic : remoting::read_topics(answer.body))
-            if (matches(topic.value, query.pattern)) all.topics.push_back({topic});
-          return all;
-        });
-    },
-    [=](const get_cluster_info&) {
-      return ask_server<cluster_info>(
-        self, {request_code::get_cluster_info},
-        [](const command& answer) { return remoting::read_cluster(answer.body); });
-    },
+    [=](const poll_again& reminder) { poll_for_subscriber(self, reminder.topic); },
+    [=](const describe_topics& query) { return find_topics(self, query); },
+    [=](const get_cluster_info&) { return find_cluster(self); },
     [=](const frames_received& news) {
       if (!self->state.calls->take(news, [](const command&) {})) self->quit();
     },

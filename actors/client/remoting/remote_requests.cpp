@@ -67,6 +67,7 @@ std::string half_properties(std::string_view own, const group_name& group) {
 caf::error error_in(const command& answer) {
   const auto code = static_cast<response_code>(answer.code);
   if (code == response_code::success) return {};
+  if (code == response_code::service_not_available) return remoting::error_in_native(answer);
   return make_error(remoting::errc_of(code), std::string{answer.remark});
 }
 

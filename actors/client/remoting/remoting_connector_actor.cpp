@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/client/remoting/remote_broker_actor.hpp"
+#include "actors/client/remoting/remote_controller_actor.hpp"
 #include "actors/client/remoting/remote_name_server_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -24,7 +25,8 @@ struct remoting_connector_state {
   std::map<caf::actor_id, route_listener> brokers;
 };
 
-using connector_inbox = extended_handle<connector_handle, void(route_polled)>;
+using connector_inbox =
+  extended_handle<connector_handle, void(route_polled), relay_list(list_relays)>;
 using connector_pointer = connector_inbox::stateful_pointer<remoting_connector_state>;
 
 name_server_link add_name_server(connector_pointer self, const line_maker& line) {
@@ -97,8 +99,15 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
         return add_broker(self, to.address, line);
       });
     },
-    [](const connect_controller&) -> caf::result<controller_link> {
-      return make_error(errc::not_supported, "controllers use the native link");
+    [=](const connect_controller& to) {
+      return controller_link{spawn_remote_controller(self->system(), to.address,
+                                                     caf::actor_cast<relay_directory>(self))};
+    },
+    [=](list_relays) {
+      relay_list result;
+      for (const auto& [id, broker] : self->state.brokers)
+        result.brokers.push_back(caf::actor_cast<relay_handle>(broker));
+      return result;
     },
     [=](const route_polled& polled) { share_route(self, polled); },
   };

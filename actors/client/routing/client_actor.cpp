@@ -54,6 +54,7 @@ struct client_state {
   bool dialling_server = false;
   std::size_t servers_failed = 0; // in a row; all of them: nobody answers
   std::chrono::steady_clock::time_point server_retry{};
+  caf::error server_refusal; // of this client, since a name server has served it last
   std::map<std::uint64_t, std::chrono::steady_clock::time_point>
     server_requests; // deadlines by number
   std::uint64_t requests_made = 0;
@@ -80,6 +81,7 @@ struct client_state {
       .then([=, this](const name_server_link& link) { server_linked(link.handle, address); },
             [=, this](const caf::error& why) {
               log::debug("name-server-unreachable", sentence(why));
+              note_refusal(why);
               server_lost();
             });
   }
@@ -87,6 +89,7 @@ struct client_state {
   void server_linked(const name_server_handle& handle, const std::string& address) {
     dialling_server = false;
     servers_failed = 0;
+    server_refusal = {};
     server = handle;
     self->monitor(server);
     log::debug("name-server-linked", "name server ", log::as{"address", address}, " is used");
@@ -113,6 +116,16 @@ struct client_state {
 
   bool nobody_answers() const { return servers_failed >= config.namesrv_addr.size(); }
 
+  bool note_refusal(const caf::error& why) {
+    if (code_of(why) == errc::no_permission) server_refusal = why;
+    return code_of(why) == errc::no_permission;
+  }
+
+  caf::error why_no_server(const char* advice) const {
+    if (server_refusal) return server_refusal;
+    return make_error(errc::no_name_server, "no name server answers at " + server_list() + advice);
+  }
+
   /// Asks the name server, with a deadline of our own: a dead remote never answers.
   template <class Reply, class Request, class Then, class Else>
   void ask_server(const Request& request, Then then, Else otherwise) {
@@ -122,6 +135,7 @@ struct client_state {
       .then(
         [=, this](const Reply& reply) mutable {
           server_requests.erase(number);
+          server_refusal = {};
           then(reply);
         },
         [=, this](const caf::error& why) mutable {
@@ -150,6 +164,7 @@ struct client_state {
       get_topic_route{topic}, [this](const topic_route& route) { learn(route); },
       [=, this](const caf::error& why) {
         if (code_of(why) == errc::topic_not_exist) learn(topic_route{topic, {}, {}});
+        if (note_refusal(why)) show(topic);
       });
   }
 
@@ -376,10 +391,11 @@ struct client_state {
     auto& last = shown[topic];
     auto view = routes.view(topic);
     add_links(view, last);
-    if (view.write_queues.empty() && view.read_queues.empty() && nobody_answers()) {
-      view.problem = static_cast<std::uint8_t>(errc::no_name_server);
-      view.problem_sentence =
-        "no name server answers at " + server_list() + "; start one, or name another";
+    if (view.write_queues.empty() && view.read_queues.empty()
+        && (nobody_answers() || server_refusal)) {
+      const auto why = why_no_server("; start one, or name another");
+      view.problem = static_cast<std::uint8_t>(code_of(why));
+      view.problem_sentence = sentence(why);
     }
     // A reconnected broker's handle may compare equal to its dead predecessor, which was shown as
     // missing in between.
@@ -406,9 +422,7 @@ struct client_state {
     auto promise = self->make_response_promise<Reply>();
     auto ask = [=, this](const name_server_handle& target) mutable {
       if (!target)
-        promise.deliver(
-          make_error(errc::no_name_server, "no name server answers at " + server_list()
-                                             + "; start one, or name another with -n"));
+        promise.deliver(why_no_server("; start one, or name another with -n"));
       else
         ask_server<Reply>(
           request, [=](const Reply& reply) mutable { promise.deliver(reply); },

@@ -11,12 +11,13 @@
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/rules/subscription_expression.hpp"
+#include "actors/security/keeper_requests.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/remoting/bodies.hpp"
+#include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/remoting/signature.hpp"
 
 namespace cafmq::gateway {
 
@@ -30,6 +31,8 @@ void answer(session_pointer self, const answer_slip& to, const remoting::answer&
 }
 
 void refuse(session_pointer self, const answer_slip& to, const caf::error& why) {
+  // RocketMQ has no code for it. CafMQ's clients wait for the new master then.
+  if (cafmq::code_of(why) == errc::is_slave) return answer(self, to, remoting::native_failure(why));
   answer(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
 }
 
@@ -146,7 +149,8 @@ void take_search(session_pointer self, const command& request, const request_con
   query.topic.value = fields.text("topic");
   query.queue.value = fields.small_number("queueId");
   query.timestamp = fields.number("timestamp");
-  if (fields.text_or("boundaryType", {}) == "upper") query.boundary = time_boundary::upper;
+  const auto boundary = fields.text_or("boundaryType", {}); // Java sends the name of its enum
+  if (boundary == "upper" || boundary == "UPPER") query.boundary = time_boundary::upper;
   if (fields.problem()) return refuse(self, to, fields.problem());
   ask_broker(self, to, std::move(query), [=](const found_offset& found) {
     answer(self, to,
@@ -164,7 +168,7 @@ void check_filter(session_pointer self, const command& request, const request_co
 
 // -- frames -----------------------------------------------------------------------------------
 
-/// Users and what they may do. Only who may do everything gets so far.
+/// Users and their policies.
 void pass_to_keeper(session_pointer self, const command& request, const request_context& to) {
   if (!self->state.parts->access)
     return answer(self, to,
@@ -261,23 +265,22 @@ constexpr handler handlers[] = {
   {request_code::delete_acl, pass_to_keeper},
   {request_code::get_acl, pass_to_keeper},
   {request_code::list_acls, pass_to_keeper},
+  {request_code::native_request, take_native},
   {request_code::pop_message, take_pop},
   {request_code::ack_message, take_ack},
   {request_code::change_invisible_time, take_ack},
   {request_code::batch_ack_message, take_batch_ack},
 };
 
-credentials credentials_of(const command& request, const session_facts& facts) {
-  const auto* user = request.find(remoting::access_key_field);
-  return {
-    user == nullptr ? std::string_view{} : *user, facts.client_address,
-    [&request](std::string_view secret) { return remoting::is_signed_with(request, secret); }};
-}
-
 void serve(session_pointer self, const command& request, const answer_slip& slip) {
   const auto& parts = *self->state.parts;
-  auto who = authenticate(parts.access, [&] { return credentials_of(request, parts.facts); });
-  if (!who) return refuse(self, slip, who.error());
+  const auto& broker = self->state.broker;
+  const auto claimed = [&] { return credentials_of(request, broker.client_address()); };
+  auto who = authenticate(parts.access, parts.facts.is_trusted, claimed);
+  if (!who) {
+    broker.log_refusal(claimed().user, who.error());
+    return refuse(self, slip, who.error());
+  }
   const request_context to{slip, std::move(*who)};
   const auto code = static_cast<request_code>(request.code);
   const auto* found = std::ranges::lower_bound(handlers, code, {}, &handler::code);
@@ -307,7 +310,8 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
     self->quit();
   });
   self->monitor(parts.client);
-  self->state.broker = {self, std::exchange(parts.broker, nullptr), parts.facts};
+  self->state.broker = {self, std::exchange(parts.broker, nullptr), parts.facts,
+                        std::move(parts.controllers)};
   self->state.parts.emplace(std::move(parts));
   return {
     [=](const client_input& input) { take_input(self, input); },
@@ -329,6 +333,12 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
 }
 
 } // namespace
+
+std::vector<request_code> served_request_codes() {
+  std::vector<request_code> result;
+  std::ranges::transform(handlers, std::back_inserter(result), &handler::code);
+  return result;
+}
 
 client_session spawn_broker_session(caf::actor_system& system, broker_session_parts parts) {
   auto* home = parts.home;

@@ -4,7 +4,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/client_registry.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/send_translation.hpp"
@@ -21,12 +23,16 @@ struct broker_session_parts {
   unique_key_source keys;                        ///< for messages without a key of their own
   std::shared_ptr<const std::string> settings{}; ///< for tools: lines of key=value
   std::shared_ptr<client_registry> clients = std::make_shared<client_registry>();
-  std::optional<access_keeper> access{}; ///< nothing: everybody may do everything
+  std::optional<access_keeper> access{}; ///< nothing: the broker has no users
   caf::execution_unit* home = nullptr;
+  controller_access controllers{};
 };
 
 /// Serves one RocketMQ client at a broker: it asks the broker in the client's place, and is the
 /// client's member of its groups. It ends with `client`.
 client_session spawn_broker_session(caf::actor_system& system, broker_session_parts parts);
+
+/// The requests that a session serves, ascending.
+std::vector<remoting::request_code> served_request_codes();
 
 } // namespace cafmq::gateway

@@ -225,6 +225,9 @@ void show_all_progress(session_pointer self, const command& request, const reque
 void show_counts(session_pointer self, const command& request, const request_context& to);
 void show_members(session_pointer self, const command& request, const request_context& to);
 
+/// A message of the native protocol, from a CafMQ client.
+void take_native(session_pointer self, const command& request, const request_context& to);
+
 // What they ask other clients.
 void ask_other_client(session_pointer self, const command& request, const request_context& to);
 void show_producers(session_pointer self, const command& request, const request_context& to);

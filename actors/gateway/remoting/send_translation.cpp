@@ -1,5 +1,6 @@
 #include "actors/gateway/remoting/send_translation.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/gateway/broker_properties.hpp"
@@ -16,12 +17,12 @@ using remoting::request_code;
 /// The header has long names in requests 10 and 324, and single letters in the others.
 struct field_names {
   std::string_view group, topic, queue, sys_flag, born, flag, properties, failures, failures_max,
-    batch;
+    batch, new_topic_queues;
 };
-constexpr field_names long_names{"producerGroup",     "topic", "queueId",    "sysFlag",
-                                 "bornTimestamp",     "flag",  "properties", "reconsumeTimes",
-                                 "maxReconsumeTimes", "batch"};
-constexpr field_names short_names{"a", "b", "e", "f", "g", "h", "i", "j", "l", "m"};
+constexpr field_names long_names{
+  "producerGroup", "topic",          "queueId",           "sysFlag", "bornTimestamp",        "flag",
+  "properties",    "reconsumeTimes", "maxReconsumeTimes", "batch",   "defaultTopicQueueNums"};
+constexpr field_names short_names{"a", "b", "e", "f", "g", "h", "i", "j", "l", "m", "d"};
 
 caf::error illegal_batch(const char* why) {
   return make_error(errc::message_illegal, std::string{"the batch cannot be read: "} + why);
@@ -75,10 +76,16 @@ caf::expected<translated_send> read_send(const remoting::command& request,
   send.any_type = true;
   send.message = {request.body, fields.text_or(names.properties, {}),
                   fields.small_number(names.flag)};
+  const auto queues = fields.number_or(names.new_topic_queues, 0);
   if (fields.problem()) return fields.problem();
   if (fields.is_true(names.batch))
     if (auto refused = read_batch(request.body, send.batch)) return refused;
-  return prepare_send(send, facts, keys, now);
+  auto prepared = prepare_send(send, facts, keys, now);
+  constexpr std::int64_t clients_default = 4; // it leaves the choice to the broker's settings
+  if (prepared && facts.creates_topics && queues > 0 && queues != clients_default)
+    prepared->new_topic_queues =
+      static_cast<std::int32_t>(std::min<std::int64_t>(queues, INT32_MAX));
+  return prepared;
 }
 
 remoting::answer answer_of(const send_receipt& receipt, sent_messages sent,

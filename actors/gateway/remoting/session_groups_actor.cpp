@@ -75,6 +75,12 @@ void join(session_pointer self, const countdown& heartbeat, join_consumer_group 
   tell_group(self, session.user, open, std::move(wanted));
 }
 
+/// The broker sends checks and replies long after the heartbeat that asked for them.
+void renew_user(broker_session_state& session) {
+  if (const auto& access = session.parts->access)
+    session.user = session.user.renewed(access->desk->rules());
+}
+
 queue_position position_in(request_fields& fields) {
   return {{{std::string{fields.text("topic")}}, {fields.small_number("queueId")}}, no_offset};
 }
@@ -190,8 +196,9 @@ void take_move(session_pointer self, const group_moved& news) {
 
 void pass_reply(session_pointer self, const take_reply& reply) {
   auto& session = self->state;
+  renew_user(session);
   const auto found = check_record(reply.record.span());
-  if (found.kind != record_kind::valid) return;
+  if (found.kind != record_kind::valid || !session.user.is_authenticated()) return;
   const auto& message = found.record;
   const auto& facts = session.parts->facts;
   const auto now = std::to_string(session.parts->clock());
@@ -265,6 +272,7 @@ void take_decision(session_pointer self, const command& request, const request_c
 void pass_check(session_pointer self, const check_transactions& check) {
   auto& session = self->state;
   const auto& facts = session.parts->facts;
+  renew_user(session);
   bool is_due = false;
   auto rest = check.records.view();
   for (const auto half : check.halves) {
@@ -274,7 +282,7 @@ void pass_check(session_pointer self, const check_transactions& check) {
     const auto& message = found.record;
     const auto record = rest.substr(0, static_cast<std::size_t>(found.size));
     rest.remove_prefix(record.size());
-    if (session.broker.authorize(session.user, decide_transaction{{std::string{message.topic}}}))
+    if (!session.broker.permits(session.user, decide_transaction{{std::string{message.topic}}}))
       continue;
     const std::string key{find_property(message.properties, property::unique_key)};
     const remoting::command_fields fields{

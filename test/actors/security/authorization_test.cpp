@@ -59,9 +59,22 @@ TEST_CASE("principal: a user must be known, enabled and sign, unless its address
   CHECK(log_in(rules, "")->is_unrestricted());
 }
 
+TEST_CASE("principal: what is decided later follows the user's changes") {
+  access_list rules;
+  rules.users["anna"] = {.secret = "s", .entries = {{"Topic:orders", may_publish}}};
+  const auto who = *log_in(rules);
+  const auto may_send = [&] {
+    return is_allowed(who.renewed(std::make_shared<access_list>(rules)), sending_to("orders"));
+  };
+  CHECK(may_send());
+  SUBCASE("password") { rules.users["anna"].secret = "other"; }
+  SUBCASE("status") { rules.users["anna"].is_enabled = false; }
+  SUBCASE("policy") { rules.users["anna"].entries.clear(); }
+  CHECK_FALSE(may_send());
+}
+
 TEST_CASE("authorization: an undeclared operation and an unset principal are refused") {
   CHECK_FALSE(is_allowed(principal::unrestricted(), copy_metadata{}));
-  CHECK_FALSE(is_allowed(principal::unrestricted(), reset_offsets{})); // it would skip the plan
   CHECK(is_allowed(granted({}), join_producer_group{}));
   CHECK_FALSE(is_allowed(principal{}, join_producer_group{}));
 }

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <type_traits>
+
+#include "messages/handles.hpp"
+
+namespace cafmq::gateway {
+
+template <class... Requests>
+struct operation_list {};
+
+/// What a broker serves in a `request_code::native_request`. Replication is not among it.
+using native_operations =
+  operation_list<pop_messages, settle_popped, join_consumer_group, leave_consumer_group,
+                 return_messages, end_transactions, recall_message, view_message, query_messages,
+                 get_topic_configs, get_topic_stats, update_topic, delete_topic, list_groups,
+                 describe_group, update_group, delete_group, reset_offsets, list_transactions,
+                 get_broker_status, get_traffic, get_settings, access_request,
+                 get_controller_status, promote_member>;
+
+template <class Request>
+inline constexpr bool is_for_controller =
+  std::is_same_v<Request, get_controller_status> || std::is_same_v<Request, promote_member>;
+
+} // namespace cafmq::gateway

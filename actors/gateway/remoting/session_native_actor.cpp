@@ -1,0 +1,68 @@
+#include <algorithm>
+#include <array>
+#include <caf/typed_event_based_actor.hpp>
+#include <utility>
+
+#include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/gateway/remoting/native_operations.hpp"
+#include "messages/remoting/native_request.hpp"
+#include "messages/remoting/request_fields.hpp"
+
+namespace cafmq::gateway {
+
+namespace {
+
+template <class Request>
+void serve_native(session_pointer self, const command& request, const request_context& to) {
+  const auto failed = [self, slip = answer_slip{to}](const caf::error& why) {
+    answer(self, slip, remoting::native_failure(why));
+  };
+  const auto done = [self, slip = answer_slip{to}](const auto& reply) {
+    answer(self, slip, {}, remoting::encode_native(reply));
+  };
+  auto message = remoting::decode_native<Request>(request.body);
+  if (!message) return failed(message.error());
+  const auto& broker = self->state.broker;
+  if constexpr (is_for_controller<Request>) {
+    const auto address =
+      remoting::request_fields{request}.text_or(remoting::native_controller_field, {});
+    broker.ask_controller(to.who, std::string{address}, std::move(*message), done, failed);
+  } else if constexpr (std::is_same_v<Request, update_group>) {
+    broker.read_or_update(to.who, *message, done, failed);
+  } else if constexpr (std::is_same_v<Request, recall_message>) {
+    broker.recall_by_key(to.who, message->unique_key, done, failed);
+  } else if constexpr (std::is_same_v<Request, return_messages>) {
+    // The stored message is returned, not the client's copy, which nothing has validated.
+    const auto found = check_record(message->records.span());
+    if (found.kind != record_kind::valid
+        || static_cast<std::size_t>(found.size) != message->records.size())
+      return failed(make_error(errc::message_illegal, "the request must hold exactly one message"));
+    broker.send_back(to.who, *message, found.record.position, done, failed);
+  } else {
+    broker.request(to.who, std::move(*message), done, failed);
+  }
+}
+
+struct native_handler {
+  std::string_view type;
+  void (*serve)(session_pointer, const command&, const request_context&);
+};
+
+template <class... Requests>
+constexpr auto handlers_of(operation_list<Requests...>) {
+  return std::array{native_handler{remoting::native_type<Requests>, serve_native<Requests>}...};
+}
+
+} // namespace
+
+void take_native(session_pointer self, const command& request, const request_context& to) {
+  static constexpr auto all = handlers_of(native_operations{});
+  const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
+  const auto* found = std::ranges::find(all, type, &native_handler::type);
+  if (found != all.end()) return found->serve(self, request, to);
+  answer(self, to,
+         remoting::native_failure(make_error(
+           errc::not_supported, "this broker serves that operation only over the native link")));
+}
+
+} // namespace cafmq::gateway

@@ -1,0 +1,62 @@
+#include "actors/rules/change_text.hpp"
+
+namespace cafmq {
+
+std::string change_text(const update_topic& request) {
+  const auto& topic = request.config;
+  auto text = (request.must_be_new ? "create topic " : "create or update topic ")
+              + topic.topic.value + " with readQueueNums=" + std::to_string(topic.read_queues)
+              + " writeQueueNums=" + std::to_string(topic.write_queues)
+              + " perm=" + std::to_string(topic.perm);
+  for (const auto& [name, value] : request.changes.value_or(
+         attribute_changes{topic.attributes.begin(), topic.attributes.end()}))
+    text += value ? " +" + name + "=" + *value : " -" + name;
+  return text;
+}
+
+std::string change_text(const delete_topic& request) {
+  return "delete topic " + request.topic.value;
+}
+
+std::string change_text(const update_group& request) {
+  std::string settings;
+  if (request.retry_times_max >= 0)
+    settings += " retryMaxTimes=" + std::to_string(request.retry_times_max);
+  if (request.consume_enable >= 0)
+    settings += request.consume_enable > 0 ? " consumeEnable=true" : " consumeEnable=false";
+  return "create or update group " + request.group.value + (settings.empty() ? "" : " with")
+         + settings;
+}
+
+std::string change_text(const delete_group& request) {
+  return "delete group " + request.group.value;
+}
+
+std::string change_text(const reset_offsets& request) {
+  constexpr std::size_t shown_max = 16;
+  auto text = "reset group " + request.group.value + " to";
+  for (std::size_t i = 0; i < request.positions.size(); ++i) {
+    if (i == shown_max)
+      return text + " and " + std::to_string(request.positions.size() - i) + " more offsets";
+    const auto& one = request.positions[i];
+    text += " " + one.queue.topic.value + "/" + std::to_string(one.queue.id.value) + "="
+            + std::to_string(one.offset.value);
+  }
+  return text;
+}
+
+std::string change_text(const promote_member& request) {
+  return "promote replica " + std::to_string(request.member) + " of broker " + request.broker.value;
+}
+
+std::string change_text(const admit_writers& request) {
+  return (request.may_write ? "restore" : "revoke")
+         + (" the write permission of broker " + request.broker.value);
+}
+
+std::string change_text(const unregister_broker& request) {
+  return "forget replica " + std::to_string(request.broker_id) + " of broker "
+         + request.broker.value;
+}
+
+} // namespace cafmq

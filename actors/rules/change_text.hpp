@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+
+#include "messages/admin.hpp"
+#include "messages/controlling.hpp"
+#include "messages/name_server.hpp"
+
+namespace cafmq {
+
+// The administrative changes, as the audit log names them.
+
+std::string change_text(const update_topic& request);
+std::string change_text(const delete_topic& request);
+std::string change_text(const update_group& request);
+std::string change_text(const delete_group& request);
+std::string change_text(const reset_offsets& request);
+std::string change_text(const promote_member& request);
+std::string change_text(const admit_writers& request);
+std::string change_text(const unregister_broker& request);
+
+template <class Request>
+concept administrative_change = requires(const Request& request) {
+  change_text(request);
+};
+
+} // namespace cafmq

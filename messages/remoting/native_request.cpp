@@ -1,0 +1,106 @@
+#include "messages/remoting/native_request.hpp"
+
+#include <caf/binary_deserializer.hpp>
+#include <caf/binary_serializer.hpp>
+#include <caf/sec.hpp>
+#include <vector>
+
+#include "messages/remoting/request_fields.hpp"
+
+namespace cafmq::remoting {
+
+namespace {
+
+constexpr caf::execution_unit* no_context = nullptr;
+
+/// CAF's deserializer allocates whatever a length says. This one also refuses what no request has:
+/// dynamically typed values and wide strings.
+class bounded_deserializer final : public caf::deserializer {
+public:
+  bounded_deserializer(std::string_view body, std::size_t sequences_max)
+      : source_(no_context, body.data(), body.size()), sequences_left_(sequences_max) {}
+
+  bool is_at_end() const { return source_.remaining() == 0; }
+
+  caf::error begin_object(std::uint16_t&, std::string&) override { return unsupported(); }
+  caf::error end_object() override { return {}; }
+  caf::error begin_sequence(std::size_t& size) override {
+    // CAF would shift beyond the width of its integer for a longer length.
+    constexpr int length_bits = 35, bits_per_byte = 7;
+    size = 0;
+    std::uint8_t byte = 0x80;
+    for (int shift = 0; (byte & 0x80) != 0; shift += bits_per_byte) {
+      if (shift == length_bits || source_.apply(byte)) return caf::sec::end_of_stream;
+      size |= std::size_t{byte & 0x7FU} << shift;
+    }
+    if (size > source_.remaining() || sequences_left_ == 0) return caf::sec::end_of_stream;
+    --sequences_left_;
+    return {};
+  }
+  caf::error end_sequence() override { return {}; }
+  caf::error apply_raw(std::size_t size, void* into) override {
+    return source_.apply_raw(size, into);
+  }
+
+private:
+  static caf::error unsupported() { return caf::sec::unknown_type; }
+
+  caf::error apply_impl(std::int8_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::uint8_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::int16_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::uint16_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::int32_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::uint32_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::int64_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(std::uint64_t& x) override { return source_.apply(x); }
+  caf::error apply_impl(float& x) override { return source_.apply(x); }
+  caf::error apply_impl(double& x) override { return source_.apply(x); }
+  caf::error apply_impl(long double&) override { return unsupported(); }
+  caf::error apply_impl(std::u16string&) override { return unsupported(); }
+  caf::error apply_impl(std::u32string&) override { return unsupported(); }
+  caf::error apply_impl(std::string& x) override {
+    std::size_t size = 0;
+    if (auto problem = begin_sequence(size)) return problem;
+    x.resize(size);
+    return apply_raw(size, x.data());
+  }
+
+  caf::binary_deserializer source_;
+  std::size_t sequences_left_;
+};
+
+} // namespace
+
+std::string encode_native(const detail::message_functions& with, const void* message) {
+  std::vector<char> bytes;
+  caf::binary_serializer sink{no_context, bytes};
+  static_cast<void>(with.save(sink, const_cast<void*>(message))); // memory takes everything
+  return {bytes.begin(), bytes.end()};
+}
+
+caf::error decode_native(const detail::message_functions& with, std::string_view body,
+                         std::size_t sequences_max, void* message) {
+  bounded_deserializer source{body, sequences_max};
+  if (!with.load(source, message) && source.is_at_end()) return {};
+  return make_error(errc::invalid_parameter, "the native message is malformed or too large");
+}
+
+answer native_failure(const caf::error& why) {
+  const auto code = cafmq::code_of(why);
+  return {code_of(code), sentence(why), {{"errc", std::to_string(static_cast<int>(code))}}};
+}
+
+caf::error error_in_native(const command& response) {
+  const auto code = static_cast<response_code>(response.code);
+  if (code == response_code::success) return {};
+  const auto exact = request_fields{response}.number_or("errc", 0);
+  if (exact > 0 && exact <= UINT8_MAX)
+    return make_error(static_cast<errc>(exact), std::string{response.remark});
+  if (code != response_code::request_code_not_supported)
+    return make_error(errc_of(code), std::string{response.remark});
+  return make_error(errc::not_supported,
+                    "the server does not support this operation over RocketMQ's protocol; it needs "
+                    "a current CafMQ server, or the native link (client.protocol=CAFMQ)");
+}
+
+} // namespace cafmq::remoting

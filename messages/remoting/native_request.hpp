@@ -1,0 +1,58 @@
+#pragma once
+
+#include <caf/expected.hpp>
+#include <string>
+#include <string_view>
+
+#include "messages/errors.hpp"
+#include "messages/message_list.hpp"
+#include "messages/remoting/command.hpp"
+
+// `request_code::native_request` carries a message of the native protocol in a remoting frame. So a
+// client with a user and no node certificate can do what RocketMQ's protocol has no request for.
+// The field "type" names the message, and the bodies of request and response are in CAF's binary
+// format. An error response has the exact `errc` in the field "errc".
+
+namespace cafmq::remoting {
+
+inline constexpr std::string_view native_type_field = "type";
+/// The broker passes the request on to its controller at this address.
+inline constexpr std::string_view native_controller_field = "controller";
+
+/// Strings and lists in a request. It keeps what a request takes in memory near its size.
+inline constexpr std::size_t native_request_sequences_max = 250'000;
+
+std::string encode_native(const detail::message_functions& with, const void* message);
+caf::error decode_native(const detail::message_functions& with, std::string_view body,
+                         std::size_t sequences_max, void* message);
+
+template <class Message>
+constexpr std::string_view native_type = caf::type_name<Message>::value;
+
+template <class Message>
+std::string encode_native(const Message& message) {
+  return encode_native(detail::carried<Message>::functions, &message);
+}
+
+/// Allocates nothing for a length that the body cannot hold. Error: invalid_parameter.
+template <class Message>
+caf::expected<Message> decode_native(std::string_view body,
+                                     std::size_t sequences_max = native_request_sequences_max) {
+  Message result{};
+  if (auto problem =
+        decode_native(detail::carried<Message>::functions, body, sequences_max, &result))
+    return problem;
+  return result;
+}
+
+answer native_failure(const caf::error& why);
+/// Also for the response of a server that does not know the request: not_supported.
+caf::error error_in_native(const command& response);
+
+template <class Reply>
+caf::expected<Reply> native_reply_in(const command& response) {
+  if (auto problem = error_in_native(response)) return problem;
+  return decode_native<Reply>(response.body, SIZE_MAX);
+}
+
+} // namespace cafmq::remoting
