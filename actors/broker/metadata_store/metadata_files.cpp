@@ -13,6 +13,7 @@ caf::expected<Document> load_one(const metadata_files& files, const std::string&
                                  caf::expected<Document> (*parse)(std::string_view),
                                  loaded_metadata& result) {
   auto& remarks = result.remarks;
+  const auto former_remarks = remarks.size();
   for (const auto& generation : {name, name + ".bak"}) {
     auto text = files.read(generation);
     if (!text) return text.error();
@@ -20,8 +21,8 @@ caf::expected<Document> load_one(const metadata_files& files, const std::string&
     auto document = parse(**text);
     if (document) {
       result.found.insert(name);
-      if (generation != name)
-        remarks.push_back("config/" + name + " is restored from " + generation);
+      if (generation != name && remarks.size() == former_remarks)
+        remarks.push_back("config/" + name + " is missing, and is restored from " + generation);
       return document;
     }
     remarks.push_back("config/" + generation + " is set aside: " + sentence(document.error()));

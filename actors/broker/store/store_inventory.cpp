@@ -14,6 +14,22 @@ bool is_deleted(const store_contents& contents, const store_checkpoint_contents:
   return contents.deletions.covers(one.queue.topic.value, one.end_position + -1);
 }
 
+bool is_deleted(const store_contents& contents, log_position position) {
+  return contents.deletions.covers(check_record(contents.log.read(position).bytes).record.topic,
+                                   position);
+}
+
+/// Whether a file that should be full ends early, as an older copy of it does.
+bool has_short_file(const store_contents& contents, const consume_queue& units) {
+  const auto per_file = contents.config.mapped_file_size_consume_queue / queue_unit_bytes;
+  for (auto end = (units.min().value / per_file + 1) * per_file; end < units.max().value;
+       end += per_file)
+    if (const auto last = units.read({end - 1}, 1);
+        last && !last->empty() && last->front().size <= 0)
+      return true;
+  return false;
+}
+
 caf::error check_log_end(const store_contents& contents, store_checkpoint_contents& expected) {
   const auto& log = contents.log;
   if (expected.end <= log.begin()) return {};
@@ -137,13 +153,14 @@ std::string incomplete_folder(const store_contents& contents,
     if (one.end_position <= contents.log.begin() || is_deleted(contents, one)) continue;
     const auto queue = contents.queues.find(one.queue.topic.value, one.queue.id);
     const bool lacks_end = !queue || queue->units.max() < one.max;
-    if (lacks_end || (one.min_position >= contents.log.begin() && queue->units.min() > one.min))
+    if (lacks_end || has_short_file(contents, queue->units)
+        || (one.min_position >= contents.log.begin() && queue->units.min() > one.min))
       return "consumequeue/" + one.queue.topic.value + "/" + std::to_string(one.queue.id.value);
   }
   if (!contents.config.message_index_enable) return {};
   const auto ranges = contents.index.ranges();
   for (const auto end : expected.index_ends)
-    if (end >= contents.log.begin() && end >= contents.deletions.newest()
+    if (end >= contents.log.begin() && !is_deleted(contents, end)
         && std::ranges::none_of(
           ranges, [end](const auto& range) { return range.first <= end && end <= range.second; }))
       return "index";

@@ -183,7 +183,7 @@ TEST_CASE("popped_queue: what a former leader has given out last can be settled"
   CHECK(s.pop() == offsets{0, 1, 2, 3, 5, 6, 7, 8, 9});
 }
 
-TEST_CASE("popped_queue: messages that have expired are open no more") {
+TEST_CASE("popped_queue: open messages outlive the expiry of the unread ones after them") {
   queue_stage s{std::vector<std::string>(10)};
   CHECK(s.pop(pop_order::none, 5).size() == 5);
   pulled_messages later;
@@ -191,8 +191,12 @@ TEST_CASE("popped_queue: messages that have expired are open no more") {
   later.min = later.next = {8};
   later.max = {10};
   s.queue.take_new(*s.queue.next_new(), later);
-  CHECK(s.queue.committed() == queue_offset{8});
+  CHECK(s.queue.committed() == queue_offset{0});
   CHECK(s.pop() == offsets{8, 9});
+  // Those that were not retained are given up when they are read again.
+  s.queue.expire(start + 24h);
+  s.queue.take_again(*s.queue.next_again(), later, start + 24h);
+  CHECK(s.queue.committed() == queue_offset{8});
 }
 
 TEST_CASE("popped_queue: a damaged message that comes again is given up") {

@@ -80,15 +80,15 @@ TEST_CASE("delay_rules: what is due, has no delay, or comes with others stays wh
   }
 }
 
-TEST_CASE("delay_rules: nobody waits longer than the log keeps messages") {
+TEST_CASE("delay_rules: a timer may outlast retention, up to timerMaxDelaySec") {
   store_config store;
   store.timer_max_delay = 72h;
   store.file_reserved_time = 2h;
-  auto late = batch_with({{"TIMER_DELAY_MS", "7200001"}});
+  auto late = batch_with({{"TIMER_DELAY_MS", "259200001"}});
   const auto refused = put_off(late, store);
   REQUIRE_FALSE(refused);
   CHECK(code_of(refused.error()) == errc::message_illegal);
-  auto last = batch_with({{"TIMER_DELAY_MS", "7200000"}});
+  auto last = batch_with({{"TIMER_DELAY_MS", "259200000"}});
   CHECK(put_off(last, store));
 }
 
@@ -109,12 +109,12 @@ TEST_CASE("delay_rules: of messages with one key the last that waits is found") 
   CHECK_FALSE(find_waiting(found, "other", now));
 }
 
-TEST_CASE("delay_rules: a level that outlasts retention is refused") {
+TEST_CASE("delay_rules: a level may outlast retention") {
   store_config store;
   store.file_reserved_time = 1h;
   auto one_hour = batch_with({{"DELAY", "17"}}), two_hours = batch_with({{"DELAY", "18"}});
   CHECK(put_off(one_hour, store));
-  CHECK_FALSE(put_off(two_hours, store));
+  CHECK(put_off(two_hours, store));
 }
 
 } // namespace delay_rules_test

@@ -194,9 +194,9 @@ TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is n
       result.push_back(position.offset.value);
     return result;
   };
-  SUBCASE("newer: lower offsets, too") {
+  SUBCASE("newer: its owners, but never a lower offset") {
     CHECK(tables.merge({{progress({3, 7}, theirs)}, true}, {}).size() == 1);
-    CHECK(offsets() == std::vector<std::int64_t>{3, 7, 5});
+    CHECK(offsets() == std::vector<std::int64_t>{5, 7, 5});
     CHECK(tables.progress_of({"g"}).owners == theirs);
   }
   SUBCASE("not newer: the higher one") {
@@ -214,8 +214,17 @@ TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is n
     auto late = progress({9, 9, 9, 9});
     for (auto& position : late.offsets)
       position.history.log_epoch = 1;
+    tables.take_progress(progress({}));
     tables.merge({{late}, true}, second_epoch()); // rewritten from the queue's number on
     CHECK(offsets() == std::vector<std::int64_t>{0, 1, 2, 3});
+  }
+  SUBCASE("a popped message that is finished on either replica stays finished") {
+    tables.set_popped({{"g"}, {{queue(0), 1, 1, {9}, {{{5}, 1}, {{6}, 1}, {{8}, 1}}}}});
+    auto stale = progress({2});
+    stale.popped = {{queue(0), 1, 2, {7}, {{{2}, 1}, {{6}, 2}}}};
+    tables.merge({{stale}, true}, {});
+    CHECK(tables.progress_of({"g"}).popped
+          == std::vector<pop_progress>{{queue(0), 1, 2, {9}, {{{6}, 2}, {{8}, 1}}}});
   }
   SUBCASE("a group that is not known here") {
     auto unknown = progress({4}, theirs);
