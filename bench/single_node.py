@@ -16,6 +16,7 @@ class Node:
     def __init__(self, program, directory):
         self._program = str(program)
         self._directory = directory
+        self.store = f"{directory}/store"
         self._port = ports.free_port()
         self.broker_port = ports.free_port()
         self.name_server = f"{ports.LOOPBACK}:{self._port}"
@@ -27,7 +28,7 @@ class Node:
         begun = time.monotonic()
         ready = []
         self.child = Child(
-            [self._program, "standalone", "--data", f"{self._directory}/store", "--json",
+            [self._program, "standalone", "--data", self.store, "--json",
              "--set", f"namesrv.listenPort={self._port}", "--set", f"broker.listenPort={self.broker_port}",
              "--set", "console.listenPort=0"],
             cwd=self._directory, on_line=lambda _, line: ready.append(line) if '"ready"' in line else None)
@@ -43,6 +44,10 @@ class Node:
         request = urllib.request.Request(self.console + path, headers={"Accept-Encoding": "gzip, deflate, br"})
         with urllib.request.urlopen(request, timeout=START_SECONDS) as answer:
             return answer.read()
+
+    def text(self, path):
+        with urllib.request.urlopen(self.console + path, timeout=START_SECONDS) as answer:
+            return answer.read().decode()
 
     def answer(self, path):
         """The JSON of a page."""
