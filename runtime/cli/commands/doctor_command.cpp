@@ -13,6 +13,8 @@
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/security/security_review.hpp"
+#include "runtime/cli/spoken_log.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/net/dial.hpp"
@@ -131,11 +133,11 @@ void look_at_certificate(const node_config& node, wall_time_ms now, std::vector<
   }
   const auto ends = (*terms)->certificate_ends();
   if (ends != 0 && ends - now < soon_ms)
-    found.push_back({ends < now ? weight::trouble : weight::risk,
-                     ends < now
-                       ? "the certificate of the node is no longer valid"
-                       : "the certificate of the node ends in " + duration_text(ends - now),
-                     "Replace the files and start the node again."});
+    found.push_back(
+      {ends < now ? weight::trouble : weight::risk,
+       ends < now ? "the certificate of the node is no longer valid"
+                  : "the certificate of the node ends in " + duration_text(ends - now),
+       "Replace the files, for example with cafmq security renew; the node reloads them."});
 }
 
 /// What this machine has for the node of a configuration file.
@@ -148,6 +150,7 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   const auto& values = read.values;
   look_at_limits(found);
   look_at_certificate(values.node, now, found);
+  std::ranges::copy(review_security(values), std::back_inserter(found));
   if (values.has("namesrv"))
     look_at_port("name server", values.name_server.bind_address, values.name_server.listen_port,
                  found);
@@ -162,16 +165,19 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   return found;
 }
 
-std::vector<symptom> look_at_cluster(admin cluster) {
+std::vector<symptom> look_at_cluster(const client_config& config) {
+  admin cluster{client{config, spoken_log()}};
   checked_cluster seen;
   seen.report = value_or_fail(look_at(cluster));
   seen.groups = value_or_fail(cluster.groups());
   if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
-  return examine(seen);
+  auto found = examine(seen);
+  std::ranges::copy(review_connection(config), std::back_inserter(found));
+  return found;
 }
 
 exit_code examine_all(const doctor_options& options) {
-  auto found = options.node_file.empty() ? look_at_cluster(open_admin(options))
+  auto found = options.node_file.empty() ? look_at_cluster(client_settings(options).client)
                                          : look_at_node(options.node_file, system_wall_clock()());
   std::ranges::stable_sort(found, {}, &symptom::how_bad);
   for (const auto& one : found)
@@ -201,7 +207,7 @@ void add_doctor_command(CLI::App& app, action& chosen) {
   doctor
     ->add_option("--node", options->node_file,
                  "Look at this machine instead, for the node of a configuration file: its disk, "
-                 "limits, ports and certificate")
+                 "limits, ports, certificates, and what its settings leave open")
     ->type_name("FILE");
   add_client_options(*doctor, *options);
   doctor->footer("Ends with 1 when there is more than notes.");
