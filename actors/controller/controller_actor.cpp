@@ -11,6 +11,8 @@
 
 #include "actors/controller/raft/raft_node.hpp"
 #include "actors/controller/reign_course.hpp"
+#include "actors/rules/change_text.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
@@ -283,6 +285,7 @@ caf::result<reign> replace(controller_pointer self, const resign& wish) {
 }
 
 caf::result<reign> promote(controller_pointer self, const promote_member& wish) {
+  audit::native_change(self->system(), self->current_sender(), change_text(wish));
   auto& state = self->state;
   look_after(self);
   if (auto refused = refusal(state, wish.broker, wish.member)) return std::move(*refused);
@@ -300,6 +303,8 @@ caf::result<reign> promote(controller_pointer self, const promote_member& wish) 
 }
 
 caf::result<reign> force(controller_pointer self, const force_master& wish) {
+  audit::native_change(self->system(), self->current_sender(),
+                       "force " + change_text(promote_member{wish.broker, wish.member}));
   auto& state = self->state;
   look_after(self);
   if (state.led_term == 0) return not_leading(state);

@@ -55,7 +55,8 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
       forgotten = broker;
     }
     // Its answer says that it has read the letters before.
-    static_cast<void>(cluster.ask<cluster_info>(link->handle, get_cluster_info{}));
+    const auto after = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
+    if (!after && code_of(after.error()) != errc::request_timeout) refuse(after.error());
   }
   if (!forgotten)
     refuse(errc::broker_not_exist,

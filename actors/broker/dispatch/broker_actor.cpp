@@ -13,6 +13,8 @@
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/rules/change_text.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 
@@ -96,6 +98,7 @@ caf::result<group_list> take_list(pointer self, const list_groups& request) {
 }
 
 caf::result<group_deleted> take_group_deletion(pointer self, const delete_group& request) {
+  audit::native_change(self->system(), self->current_sender(), change_text(request));
   return remove_group(self, request.group);
 }
 

@@ -14,7 +14,9 @@
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/rules/change_text.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -243,6 +245,8 @@ caf::result<groups_returned> pass_to_keeper(pointer self, const return_groups& r
 }
 
 caf::result<reign> pass_to_keeper(pointer self, const force_master& request) {
+  audit::native_change(self->system(), self->current_sender(),
+                       "force " + change_text(promote_member{request.broker, request.member}));
   const auto& keeper = self->state.duty->keeper;
   if (!keeper || !self->state.config.controller_addr.empty())
     return make_error(errc::not_supported, "this broker does not choose its master");

@@ -6,6 +6,8 @@
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/rules/change_text.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/names.hpp"
@@ -21,6 +23,7 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
   if (change.consume_enable >= 0) settings.consume_enable = change.consume_enable > 0;
   group_updated answer{settings, known == nullptr};
   if (known != nullptr && *known == settings) return answer;
+  audit::native_change(self->system(), self->current_sender(), change_text(change));
   auto promise = self->make_response_promise<group_updated>();
   make_request(self, broker.parts.metadata_store, caf::infinite, set_group{change.group, settings})
     .then(

@@ -9,7 +9,9 @@
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/rules/change_text.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
@@ -190,6 +192,7 @@ caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& r
 }
 
 caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& request) {
+  audit::native_change(self->system(), self->current_sender(), change_text(request));
   const auto& broker = self->state;
   if (auto named = check_name(request.group); !named) return named.error();
   for (const auto& position : request.positions) {

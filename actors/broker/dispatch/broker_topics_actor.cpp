@@ -8,6 +8,8 @@
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/rules/change_text.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -106,6 +108,7 @@ void save_topics_when_due(pointer self) {
 }
 
 caf::result<topic_changed> change_topic(pointer self, const update_topic& request) {
+  audit::native_change(self->system(), self->current_sender(), change_text(request));
   auto promise = self->make_response_promise<topic_changed>();
   auto done = [promise](const topic_journal::outcome& outcome) mutable {
     if (outcome.topic)
@@ -244,6 +247,7 @@ void end_topic_changes(pointer self, const caf::error& why) {
 /// topic that can be deleted again. It counts as made again then, so that nobody goes on at an old
 /// offset.
 caf::result<topic_deleted> remove_topic(pointer self, const delete_topic& request) {
+  audit::native_change(self->system(), self->current_sender(), change_text(request));
   auto& broker = self->state;
   const auto& topic = request.topic;
   if (auto refused = topics_of(broker).check_drop(topic)) return refused;
