@@ -1,55 +1,106 @@
 #include "runtime/system/log_sink.hpp"
 
-#include <algorithm>
+#include <cerrno>
 #include <chrono>
-#include <spdlog/sinks/basic_file_sink.h>
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <mutex>
+#include <spdlog/pattern_formatter.h>
 #include <stdexcept>
+#include <unistd.h>
 
 #include "actors/support/log.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/system/json_log_line.hpp"
+#include "runtime/system/log_output.hpp"
 
 namespace cafmq {
 
 namespace {
 
-std::shared_ptr<spdlog::sinks::sink> open_target(const std::string& file) {
-  if (file.empty()) return std::make_shared<spdlog::sinks::stderr_sink_mt>();
-  try {
-    return std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
-  } catch (const spdlog::spdlog_ex& problem) {
-    throw std::runtime_error("the log file " + file + " cannot be opened: " + problem.what());
-  }
+int open_target(const std::string& file) {
+  // A closed standard error gives -1, to which nothing can be written.
+  if (file.empty()) return ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+  std::error_code told_below;
+  std::filesystem::create_directories(std::filesystem::path{file}.parent_path(), told_below);
+  // Without O_NONBLOCK, opening a named pipe waits for a reader.
+  const int flags = O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK;
+  const int access = std::filesystem::is_fifo(file, told_below) ? O_RDWR : O_WRONLY;
+  const int opened = ::open(file.c_str(), flags | access, 0666);
+  if (opened < 0)
+    throw std::runtime_error("the log file " + file + " cannot be opened: " + std::strerror(errno));
+  return opened;
 }
 
-/// Each event stays one line, whatever a client has called itself.
-std::string one_line(std::string text) {
-  std::ranges::replace_if(
-    text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
-  return text;
+spdlog::level::level_enum spdlog_level(log::level severity) {
+  constexpr spdlog::level::level_enum levels[] = {spdlog::level::debug, spdlog::level::info,
+                                                  spdlog::level::warn, spdlog::level::err};
+  return levels[static_cast<std::size_t>(severity)];
+}
+
+/// Each event stays one line, whatever a client has called itself. Thread-safe.
+class log_formatter {
+public:
+  explicit log_formatter(const node_config& writer)
+      : is_json_(writer.log_format == log_format_type::json), about_writer_(facts_about(writer)) {}
+
+  std::string format(const log::line& line) {
+    using namespace std::chrono;
+    if (is_json_) {
+      const auto now = duration_cast<milliseconds>(system_clock::now().time_since_epoch());
+      return printable_line(json_log_line(line, now.count(), about_writer_)) + "\n";
+    }
+    const auto text = std::string{line.event} + ": " + printable_line(line.sentence);
+    spdlog::memory_buf_t out;
+    const std::lock_guard lock{mutex_};
+    pattern_.format(spdlog::details::log_msg{"cafmq", spdlog_level(line.severity), text}, out);
+    return {out.data(), out.size()};
+  }
+
+private:
+  bool is_json_;
+  std::vector<log::fact> about_writer_;
+  std::mutex mutex_;
+  spdlog::pattern_formatter pattern_{"%Y-%m-%dT%H:%M:%S.%e%z %l %v"};
+};
+
+/// The sink of the process owns the output.
+struct open_log {
+  std::string file;
+  std::weak_ptr<log_output> output;
+};
+
+open_log& log_of_process() {
+  static open_log current;
+  return current;
 }
 
 } // namespace
 
 void start_logging(const node_config& writer) {
-  auto logger = std::make_shared<spdlog::logger>("cafmq", open_target(writer.log_file));
-  const bool is_json = writer.log_format == log_format_type::json;
-  logger->set_pattern(is_json ? "%v" : "%Y-%m-%dT%H:%M:%S.%e%z %l %v");
-  logger->set_level(spdlog::level::from_str(writer.log_level));
-  logger->flush_on(spdlog::level::info);
-  log::set_sink([=, about_writer = facts_about(writer)](const log::line& line) {
-    static constexpr spdlog::level::level_enum levels[] = {
-      spdlog::level::debug, spdlog::level::info, spdlog::level::warn, spdlog::level::err};
-    const auto level = levels[static_cast<std::size_t>(line.severity)];
-    if (!logger->should_log(level)) return;
-    if (!is_json) return logger->log(level, "{}: {}", line.event, one_line(line.sentence));
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    logger->log(level, "{}",
-                json_log_line(line,
-                              std::chrono::duration_cast<std::chrono::milliseconds>(now).count(),
-                              about_writer));
+  const auto formatter = std::make_shared<log_formatter>(writer);
+  const auto output =
+    std::make_shared<log_output>(open_target(writer.log_file), [formatter](std::int64_t dropped) {
+      return formatter->format(log::line_of(log::level::warn, "log-output-blocked",
+                                            log::as{"lines", dropped},
+                                            " log lines were dropped: the log was not writable"));
+    });
+  log_of_process() = {writer.log_file, output};
+  log::set_sink([=, least = spdlog::level::from_str(writer.log_level)](const log::line& line) {
+    if (spdlog_level(line.severity) >= least) output->write(formatter->format(line));
   });
+}
+
+void reopen_log() {
+  const auto& current = log_of_process();
+  const auto output = current.output.lock();
+  if (!output || current.file.empty()) return;
+  try {
+    output->replace(open_target(current.file));
+  } catch (const std::runtime_error& problem) {
+    log::error("log-not-reopened", problem.what(), "; logging continues in the old file");
+  }
 }
 
 } // namespace cafmq

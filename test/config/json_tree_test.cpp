@@ -49,3 +49,11 @@ TEST_CASE("json_tree: what is not JSON is one fault with its line, whatever it i
   CHECK(line_of("[\"" + std::string(10'000, 'x')).size() < 300);
   CHECK(line_of(std::string(1'000'000, '[')) == "f:1: is nested too deeply here");
 }
+
+TEST_CASE("json_tree: a syntax error does not quote a string, which may be a password") {
+  for (const char* text : {"{\"secretKey\": \"hunter2\n}", R"({"secretKey": "hunter2" x})"}) {
+    const auto said = cafmq::to_lines(cafmq::read_json(text, "client.json").faults);
+    CHECK(said.starts_with("client.json:1: is not JSON"));
+    CHECK(said.find("hunter2") == std::string::npos);
+  }
+}
