@@ -3,6 +3,7 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "config/version.hpp"
 #include "messages/codec/shallow_json.hpp"
@@ -327,7 +328,7 @@ std::string show_settings(page_ground& ground, const page_request&) {
   }
   std::vector<std::string> own;
   for (const auto& field : field_table())
-    if (field.key != "initAuthenticationUser" && field.section != "client"
+    if (!is_secret_key(field.key) && field.section != "client"
         && (field.section == "node" || ground.own.has(field.section)))
       own.push_back(field.path() + "=" + to_text(field.get(ground.own)));
   return json_line{}

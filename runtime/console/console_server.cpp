@@ -9,13 +9,14 @@
 #include <mutex>
 #include <optional>
 #include <shared_mutex>
-#include <thread>
 
 #include "actors/support/log.hpp"
 #include "config/config_check.hpp"
+#include "config/tls_settings.hpp"
 #include "runtime/console/guarded_server.hpp"
 #include "runtime/console/page_files.hpp"
 #include "runtime/console/pages.hpp"
+#include "runtime/console/readiness.hpp"
 #include "runtime/console/user_list.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
@@ -71,33 +72,33 @@ void reuse_address(socket_t socket) {
   ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
 }
 
-/// Why the roles of a node do not serve; empty: they do.
-std::string not_ready(const node_figures& figures) {
-  if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not answer";
-  if (!figures.broker || !figures.broker->status) return {};
-  const auto& told = *figures.broker->status;
-  if (told.replication.duty == broker_duty::joining) return "the broker starts";
-  if (told.replication.duty == broker_duty::leading && !told.store.accepts_messages)
-    return "the broker takes no messages: " + told.store.refusal;
+/// Empty: everybody on this machine may use the console.
+std::string why_users_are_needed(const settings& values) {
+  if (!is_loopback(values.console.bind_address))
+    return "the console can be reached from other machines";
+  if (values.node.cluster_tls.mode == cluster_tls_mode::required)
+    return "the console acts with the certificate of this node";
   return {};
 }
 
-/// How browsers encrypt; null: they do not.
-std::shared_ptr<ssl_ctx_st> identity_of(const settings& values) {
+/// How browsers encrypt; empty: they do not.
+guarded_server::identity_source identity_of(const settings& values) {
   if (!values.console.use_tls) return nullptr;
   auto own = values.node;
+  own.cluster_tls = {};
   own.tls_server_mode = tls_mode::permissive;
   own.tls_server_trust_cert_path.clear(); // people have passwords, and programs have certificates
   const auto terms = tls_terms::make(own);
   if (!terms) throw std::runtime_error("the console cannot encrypt: " + sentence(terms.error()));
-  return (*terms)->identity();
+  return [files = *terms] { return files->identity(); }; // renewed certificates apply
 }
 
 } // namespace
 
 struct console_server::inside {
   explicit inside(const settings& own)
-      : values(own), server(identity_of(own)), looks(cluster_pages()), changing(changes()) {
+      : values(own), server(identity_of(own)), ready(own.broker), looks(cluster_pages()),
+        changing(changes()) {
     std::ranges::copy(message_pages(), std::back_inserter(looks));
     std::ranges::copy(waiting_pages(), std::back_inserter(looks));
   }
@@ -118,9 +119,8 @@ struct console_server::inside {
 
   const settings values;
   guarded_server server;
-  socket_t socket = INVALID_SOCKET;
+  readiness ready;
   int port = 0;
-  std::thread thread;
   user_list users;
   std::mutex users_mutex;
   std::filesystem::file_time_type users_read{};
@@ -155,7 +155,7 @@ void console_server::inside::read_users() {
 
 role console_server::inside::role_of(const Request& request) {
   if (values.console.users_file.empty())
-    return is_loopback(values.console.bind_address) ? role::operator_ : role::none;
+    return why_users_are_needed(values).empty() ? role::operator_ : role::none;
   try {
     read_users();
     are_users_old = false;
@@ -180,10 +180,8 @@ void console_server::inside::tell_refused(const Request& request) {
 bool console_server::inside::is_refused(const Request& request, Response& to) {
   const auto& console = values.console;
   if (is_for_everybody(request)) return false;
-  if (console.users_file.empty() && !is_loopback(console.bind_address))
-    return refuse(to, status::forbidden,
-                  "the console can be reached from other machines, so it needs users: set "
-                  "console.usersFile");
+  if (const auto why = why_users_are_needed(values); console.users_file.empty() && !why.empty())
+    return refuse(to, status::forbidden, why + ", so it needs users: set console.usersFile");
   if (console.users_file.empty() && !is_meant(request))
     return refuse(to, status::forbidden, "open the console by the name localhost or 127.0.0.1");
   const auto who = role_of(request);
@@ -257,15 +255,11 @@ void console_server::inside::with_node(Response& to, Answer answer) {
 
 void console_server::inside::add_routes() {
   using namespace std::chrono_literals;
-  using answer = httplib::Server::HandlerResponse;
-  server.set_pre_routing_handler([this](const Request& request, Response& to) { // reads no body yet
-    return is_refused(request, to) ? answer::Handled : answer::Unhandled;
-  });
   server.Get("/health",
              [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
   server.Get("/ready", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
-      const auto why = not_ready(running.figures(1s));
+      const auto why = ready.obstacle(running.figures(1s));
       if (!why.empty()) to.status = status::unavailable;
       to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
     });
@@ -300,10 +294,7 @@ void console_server::inside::open() {
                                  "form-action 'none'; frame-ancestors 'none'"},
      {"X-Content-Type-Options", "nosniff"},
      {"Referrer-Policy", "no-referrer"}});
-  server.set_socket_options([this](socket_t made) {
-    reuse_address(made);
-    socket = made;
-  });
+  server.set_socket_options(reuse_address);
   server.set_payload_max_length(guarded_server::body_bytes_max);
   server.set_tcp_nodelay(true);
   port = console.listen_port == 0 ? server.bind_to_any_port(console.bind_address)
@@ -313,10 +304,7 @@ void console_server::inside::open() {
     throw std::runtime_error("the console cannot listen at " + console.bind_address + ":"
                              + std::to_string(console.listen_port)
                              + "; the port may be taken: set console.listenPort");
-  // The library lets five connections wait, and a browser comes with more for each page: the others
-  // would try again after a second.
-  ::listen(socket, SOMAXCONN);
-  thread = std::thread{[this] { server.listen_after_bind(); }};
+  server.start([this](const Request& request, Response& to) { return is_refused(request, to); });
 }
 
 console_server::console_server(const settings& values) : inside_(std::make_unique<inside>(values)) {
@@ -325,11 +313,7 @@ console_server::console_server(const settings& values) : inside_(std::make_uniqu
 
 console_server::~console_server() {
   leave();
-  constexpr int tries = 1'000;
-  for (int i = 0; i < tries && !inside_->server.is_running(); ++i) // else it misses its stop
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
-  inside_->server.stop();
-  inside_->thread.join();
+  inside_->server.end();
 }
 
 std::string console_server::address() const {
@@ -349,7 +333,7 @@ void console_server::show(const node& running) {
   std::unique_lock lock{parts.node_mutex};
   parts.shown = &running;
   if (addresses.empty()) return;
-  parts.client = values.client;
+  parts.client = client_of_node(values);
   parts.client.namesrv_addr = std::move(addresses);
   parts.watch = std::make_shared<cluster_watch>(parts.client);
 }

@@ -4,14 +4,13 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
-#include <deque>
-#include <functional>
-#include <mutex>
+#include <fcntl.h>
 #include <netdb.h>
 #include <optional>
 #include <poll.h>
 #include <string_view>
+#include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <thread>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include <vector>
 
 #include "config/config_check.hpp"
+#include "runtime/console/connection_pool.hpp"
 #include "runtime/net/tls_session.hpp"
 
 namespace cafmq::web {
@@ -32,19 +32,15 @@ using std::chrono::steady_clock;
 constexpr auto head_limit = 10s;
 constexpr auto body_limit = 30s;
 constexpr auto answer_limit = 60s;
+constexpr int end_check_ms = 100;
 
 /// A connection with one request, which has a size and a time.
 class guarded_connection : public httplib::Stream {
 public:
-  /// `door`: the server's socket, which is invalid when the server ends.
-  guarded_connection(socket_t socket, const std::atomic<socket_t>& door,
+  guarded_connection(socket_t socket, connection_pool& pool, const std::atomic<bool>& server_ends,
                      const std::shared_ptr<ssl_ctx_st>& identity)
-      : socket_(socket), door_(door) {
+      : socket_(socket), pool_(pool), server_ends_(server_ends) {
     if (identity) tls_.emplace(identity);
-  }
-  ~guarded_connection() override {
-    ::shutdown(socket_, SHUT_RDWR);
-    ::close(socket_);
   }
   guarded_connection(const guarded_connection&) = delete;
 
@@ -95,12 +91,16 @@ public:
 private:
   /// False: its time is over, or the server ends.
   bool wait_for(short what) const {
-    constexpr auto short_time = 100ms;
-    while (door_ != INVALID_SOCKET && steady_clock::now() < deadline_) {
-      pollfd place{socket_, what, 0};
-      if (::poll(&place, 1, static_cast<int>(short_time.count())) > 0) return true;
-    }
-    return false;
+    pollfd place{socket_, what, 0};
+    const auto has_time = [this] { return !server_ends_ && steady_clock::now() < deadline_; };
+    if (!has_time()) return false;
+    if (::poll(&place, 1, 0) > 0) return true;
+    pool_.set_waiting(socket_, true);
+    bool is_ready = false;
+    while (!is_ready && has_time())
+      is_ready = ::poll(&place, 1, end_check_ms) > 0;
+    pool_.set_waiting(socket_, false);
+    return is_ready;
   }
 
   /// More of what it says; 0: it has ended, below: it failed.
@@ -136,62 +136,14 @@ private:
   }
 
   const socket_t socket_;
-  const std::atomic<socket_t>& door_;
+  connection_pool& pool_;
+  const std::atomic<bool>& server_ends_;
   std::optional<tls_session> tls_;
   std::vector<char> plain_; ///< what has arrived; `taken_` bytes of it were read
   std::size_t taken_ = 0;
   std::size_t left_ = guarded_server::head_bytes_max; ///< that may still be read
   steady_clock::time_point deadline_ = steady_clock::now() + head_limit;
   bool has_spoken_ = false;
-};
-
-/// Threads that come when all others have work.
-class growing_pool : public httplib::TaskQueue {
-public:
-  void enqueue(std::function<void()> work) override {
-    constexpr std::size_t threads_max = 256, waiting_max = 64;
-    std::unique_lock lock{mutex_};
-    // The others stay with the system: each that is accepted takes one of the broker's files.
-    taken_.wait(lock, [this] { return waiting_.size() < waiting_max; });
-    waiting_.push_back(std::move(work));
-    if (waiting_.size() > idle_ && threads_.size() < threads_max)
-      threads_.emplace_back([this] { run(); });
-    come_.notify_one();
-  }
-
-  void shutdown() override {
-    {
-      std::lock_guard lock{mutex_};
-      ends_ = true;
-    }
-    come_.notify_all();
-    for (auto& thread : threads_)
-      thread.join();
-  }
-
-private:
-  void run() {
-    std::unique_lock lock{mutex_};
-    for (;;) {
-      ++idle_;
-      come_.wait(lock, [this] { return ends_ || !waiting_.empty(); });
-      --idle_;
-      if (waiting_.empty()) return;
-      const auto work = std::move(waiting_.front());
-      waiting_.pop_front();
-      taken_.notify_one();
-      lock.unlock();
-      work();
-      lock.lock();
-    }
-  }
-
-  std::mutex mutex_;
-  std::condition_variable come_, taken_;
-  std::deque<std::function<void()>> waiting_;
-  std::vector<std::thread> threads_;
-  std::size_t idle_ = 0;
-  bool ends_ = false;
 };
 
 /// The library would answer browsers with Brotli at its slowest level, which takes far longer than
@@ -203,24 +155,81 @@ void choose_encoding(httplib::Request& request) {
   if (takes_gzip && !is_loopback(request.remote_addr)) request.set_header(name, "gzip");
 }
 
-} // namespace
-
-guarded_server::guarded_server(std::shared_ptr<ssl_ctx_st> identity)
-    : identity_(std::move(identity)) {
-  new_task_queue = [] { return new growing_pool; };
+/// The library limits the size of a body before it decompresses it, and not after.
+bool refuse_compressed(const httplib::Request& request, httplib::Response& to) {
+  const auto [first, last] = request.headers.equal_range("Content-Encoding");
+  if (std::all_of(first, last, [](const auto& header) { return header.second == "identity"; }))
+    return false;
+  constexpr int unsupported_media_type = 415;
+  to.status = unsupported_media_type;
+  to.set_header("Accept-Encoding", "identity");
+  to.set_content(R"({"problem":"compressed requests are not accepted"})", "application/json");
+  return true;
 }
 
-bool guarded_server::process_and_close_socket(socket_t socket) {
-  guarded_connection connection{socket, svr_sock_, identity_};
+} // namespace
+
+guarded_server::guarded_server(identity_source identity) : identity_(std::move(identity)) {}
+
+guarded_server::~guarded_server() { end(); }
+
+void guarded_server::start(request_guard is_refused) {
+  set_pre_routing_handler(
+    [guard = std::move(is_refused)](const httplib::Request& request, httplib::Response& to) {
+      return guard(request, to) || refuse_compressed(request, to) ? HandlerResponse::Handled
+                                                                  : HandlerResponse::Unhandled;
+    });
+  // The library lets five connections wait, and a browser comes with more for each page: the others
+  // would try again after a second.
+  ::listen(svr_sock_, SOMAXCONN);
+  ::fcntl(svr_sock_, F_SETFL, O_NONBLOCK);
+  acceptor_ = std::thread{[this] { accept_connections(); }};
+}
+
+void guarded_server::end() {
+  ends_ = true;
+  if (svr_sock_ == INVALID_SOCKET) return;
+  ::shutdown(svr_sock_, SHUT_RDWR); // wakes the acceptor
+  if (acceptor_.joinable()) acceptor_.join();
+  ::close(svr_sock_.exchange(INVALID_SOCKET));
+}
+
+/// The library's own loop gives up after some errors, and cannot close idle connections.
+void guarded_server::accept_connections() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  connection_pool pool{connection_pool::size_for(files.rlim_max)}; // a node raises its soft limit
+  int spare = -1; // given up for a probe when the process has no other file left
+  while (!ends_) {
+    if (spare < 0) spare = ::eventfd(0, EFD_CLOEXEC);
+    pollfd port{svr_sock_, POLLIN, 0};
+    if (::poll(&port, 1, end_check_ms) <= 0 || !pool.make_room()) continue;
+    int socket = ::accept4(svr_sock_, nullptr, nullptr, SOCK_CLOEXEC);
+    if (socket < 0 && (errno == EMFILE || errno == ENFILE) && spare >= 0) {
+      ::close(std::exchange(spare, -1));
+      socket = ::accept4(svr_sock_, nullptr, nullptr, SOCK_CLOEXEC);
+    }
+    if (socket >= 0)
+      pool.add(socket, [this, socket, &pool] { serve(socket, pool); });
+    else if (errno == EMFILE || errno == ENFILE)
+      pool.close_idle();
+    else if (!ends_)
+      std::this_thread::sleep_for(10ms);
+  }
+  if (spare >= 0) ::close(spare);
+}
+
+void guarded_server::serve(socket_t socket, connection_pool& pool) {
   bool is_closed = false;
   try {
-    return process_request(connection, true, is_closed, [&](httplib::Request& request) {
+    guarded_connection connection{socket, pool, ends_, identity_ ? identity_() : nullptr};
+    process_request(connection, true, is_closed, [&](httplib::Request& request) {
       request.ranges.clear(); // thousands of ranges make an answer of gigabytes
       choose_encoding(request);
       connection.allow_body();
     });
   } catch (const std::exception&) {
-    return false; // what the library cannot read ends its connection, and not the broker
+    return; // what the library cannot read ends its connection, and not the broker
   }
 }
 

@@ -39,6 +39,7 @@ void figures_desk::count(broker_figures& found) const {
   const auto& counted = *roles_.counters;
   found.messages_in = counted.messages_in;
   found.messages_out = counted.messages_out;
+  found.is_in_sync = counted.is_in_sync;
   found.work = counted.work();
   found.traffic = counted.topics.all();
   auto log = counted.log.last();

@@ -29,6 +29,9 @@ struct broker_figures {
 
   /// Since they said it, or since the log should have reported, whichever is longer.
   std::chrono::milliseconds age{0};
+
+  /// With controllers: they count this replica as in sync.
+  bool is_in_sync = false;
 };
 
 struct node_figures {

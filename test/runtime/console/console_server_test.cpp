@@ -213,13 +213,35 @@ TEST_CASE("console: those who connect and say nothing keep no probe waiting") {
   web::console_server console{with_console()};
   const auto place = parse_address(console.address().substr(std::strlen("http://")));
   std::vector<int> silent;
-  for (int i = 0; i < 100; ++i)
+  for (int i = 0; i < 400; ++i) // more than it serves at once
     silent.push_back(*dial(*place, std::chrono::seconds{1}));
   const auto begin = std::chrono::steady_clock::now();
   CHECK(browser(console).Get("/health")->status == 200);
   CHECK(std::chrono::steady_clock::now() - begin < std::chrono::seconds{3});
   for (const int socket : silent)
     ::close(socket);
+}
+
+TEST_CASE("console: a compressed body is refused, since its size is unknown") {
+  served_node served;
+  auto pages = browser(served.console);
+  pages.set_compress(true);
+  const auto answer =
+    pages.Post("/api/run", {{"X-CafMQ", "1"}}, R"({"command": ["node"]})", "application/json");
+  REQUIRE(answer);
+  CHECK(answer->status == 415);
+}
+
+TEST_CASE("console: the settings page shows no password") {
+  auto values = with_console();
+  values.broker.init_authentication_user = "admin:first-secret";
+  values.client.secret_key = "second-secret";
+  served_node served{values};
+  auto pages = browser(served.console);
+  const auto shown = json_at(pages, "/api/settings").dump();
+  CHECK(shown.find("broker.brokerName=broker-a") != std::string::npos);
+  CHECK(shown.find("first-secret") == std::string::npos);
+  CHECK(shown.find("second-secret") == std::string::npos);
 }
 
 TEST_CASE("console: browsers can encrypt, and are told when they should") {
@@ -234,6 +256,16 @@ TEST_CASE("console: browsers can encrypt, and are told when they should") {
   const auto answer = plain.Get("/");
   REQUIRE(answer);
   CHECK(answer->body.find("https://") != std::string::npos);
+}
+
+TEST_CASE("console: a node that trusts no address needs users on loopback, too") {
+  auto values = with_console();
+  values.node.cluster_tls.mode = cluster_tls_mode::required;
+  web::console_server console{values};
+  auto anybody = browser(console);
+  CHECK(anybody.Get("/api/cluster")->status == 403);
+  CHECK(anybody.Post("/api/run", {{"X-CafMQ", "1"}}, "{}", "application/json")->status == 403);
+  CHECK(anybody.Get("/health")->status == 200);
 }
 
 TEST_CASE("console: beyond this machine it needs users, and these have roles") {

@@ -1,0 +1,36 @@
+#include "runtime/console/readiness.hpp"
+
+#include "runtime/format/table.hpp"
+
+namespace cafmq::web {
+
+std::string readiness::obstacle(const node_figures& figures) {
+  if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not answer";
+  if (!figures.broker || !figures.broker->status) return {};
+  const auto& broker = *figures.broker;
+  const auto& store = broker.status->store;
+  switch (broker.status->replication.duty) {
+    case broker_duty::joining: return "the broker starts";
+    case broker_duty::leading:
+      return store.accepts_messages ? "" : "the broker takes no messages: " + store.refusal;
+    case broker_duty::pausing: return {};
+    case broker_duty::following: return obstacle_of_slave(broker);
+    case broker_duty::acting:
+      return broker.oldest_stored != 0 || has_caught_up_
+               ? ""
+               : "the slave has no messages, and its master is unreachable";
+  }
+  return {};
+}
+
+std::string readiness::obstacle_of_slave(const broker_figures& broker) {
+  const auto behind = broker.status->replication.behind_bytes;
+  if (behind == 0) has_caught_up_ = true;
+  if (behind < 0 || behind > behind_bytes_max_) has_caught_up_ = false;
+  if (behind < 0) return "the slave is not connected to its master";
+  if (has_controllers_)
+    return broker.is_in_sync ? "" : "the slave is not in sync, so it cannot become the master";
+  return has_caught_up_ ? "" : "the slave is " + readable_bytes(behind) + " behind its master";
+}
+
+} // namespace cafmq::web
