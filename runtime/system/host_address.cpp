@@ -8,7 +8,7 @@
 #include <netdb.h>
 #include <vector>
 
-#include "messages/codec/crc32.hpp"
+#include "messages/codec/reserved_address.hpp"
 
 namespace cafmq {
 
@@ -64,8 +64,7 @@ std::vector<interface_address> interface_addresses() {
 }
 
 std::string reserved_address_for(const std::string& host) {
-  const auto hash = crc32({reinterpret_cast<const std::uint8_t*>(host.data()), host.size()});
-  const in_addr address{htonl(0xF0000000U | hash >> 5)};
+  const in_addr address{htonl(reserved_address_of(host))};
   char text[INET_ADDRSTRLEN];
   return ::inet_ntop(AF_INET, &address, text, sizeof text);
 }
@@ -82,6 +81,10 @@ std::string ipv4_of_host(const std::string& host) {
   auto result = numeric_host(*found->ai_addr);
   ::freeaddrinfo(found);
   return result;
+}
+
+bool is_host_of_id(const std::string& host, const std::string& address) {
+  return host == address || reserved_address_for(host) == address || ipv4_of_host(host) == address;
 }
 
 std::string own_address() {

@@ -5,9 +5,11 @@
 namespace cafmq {
 
 /// The IPv4 address that message ids and records hold for a broker at `host`, which is an address
-/// or a name. A host without one gets a reserved address (240.0.0.0/5) made from its text, so that
-/// the ids of two brokers differ. May wait for DNS.
+/// or a name. A host without one gets its `reserved_address_of`. May wait for DNS.
 std::string ipv4_of_host(const std::string& host);
+
+/// Whether a message id with this IPv4 `address` points to a broker at `host`. May wait for DNS.
+bool is_host_of_id(const std::string& host, const std::string& address);
 
 /// The address that Apache RocketMQ would take as brokerIP1: a public IPv4 address, else a private
 /// one, else an IPv6 address in brackets. Bridges and tunnels come after those, and loopback last.
