@@ -1,6 +1,7 @@
 // What a node writes about itself, and how somebody finds out what it means.
 
 #include <doctest/doctest.h>
+#include <filesystem>
 #include <map>
 
 #include "support/cluster.hpp"
@@ -60,6 +61,20 @@ TEST_CASE("logging: a JSON log has an object for each event, from the start to t
   CHECK(ready["address"].get<std::string>().starts_with("127.0.0.1:"));
   CHECK(ready["time"].get<std::string>().ends_with("Z"));
   CHECK(events.contains("node-stopped"));
+}
+
+TEST_CASE("logging: SIGHUP starts a new log file after rotation, and the node keeps running") {
+  cafmq::test::temporary_directory directory;
+  const auto log_file = directory / "log";
+  cafmq::test::child_process node{standalone(log_file)};
+  REQUIRE(node.read_until("ready", 30s));
+  std::filesystem::rename(log_file, directory / "log.1");
+  node.signal(SIGHUP);
+  node.signal(SIGTERM); // the lower number is taken first
+  CHECK(node.wait(30s) == 0);
+  CHECK(events_in(log_file).contains("node-stopped"));
+  CHECK(events_in(directory / "log.1").contains("broker-ready"));
+  CHECK_FALSE(events_in(directory / "log.1").contains("node-stopped"));
 }
 
 TEST_CASE("logging: a log that is kept says why the node did not start") {

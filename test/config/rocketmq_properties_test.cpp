@@ -52,7 +52,8 @@ initAuthenticationUser={"username":"rocketmq","password":"12345678"}
 )",
                                      "broker.conf", "10.0.0.7");
   CHECK(to_lines(found.read.faults) == "");
-  CHECK(found.read.values.broker.acl_enable);
+  CHECK(found.read.values.broker.authenticates());
+  CHECK_FALSE(found.read.values.broker.authorizes());
   CHECK(found.read.values.broker.init_authentication_user == "rocketmq:12345678");
   CHECK_FALSE(found.read.values.node.trusted_network);
 }

@@ -1,27 +1,27 @@
 #include <CLI/CLI.hpp>
-#include <arpa/inet.h>
 #include <atomic>
 #include <csignal>
 #include <cstdio>
-#include <filesystem>
-#include <ifaddrs.h>
 #include <memory>
-#include <net/if.h>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <thread>
 #include <unistd.h>
 
 #include "actors/support/log.hpp"
+#include "config/config_check.hpp"
 #include "config/config_reader.hpp"
-#include "config/rocketmq_properties.hpp"
 #include "config/version.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/rocketmq_options.hpp"
 #include "runtime/cli/stop_signal.hpp"
 #include "runtime/cli/supervisor_notice.hpp"
 #include "runtime/console/console_server.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/node/node.hpp"
+#include "runtime/storage/apache_store.hpp"
 #include "runtime/system/log_sink.hpp"
+#include "runtime/system/resource_limits.hpp"
 
 namespace cafmq::program {
 
@@ -34,52 +34,40 @@ constexpr unsigned stop_limit_seconds = 15;
 struct node_options {
   std::string config_file;
   std::string rocketmq_file;
+  rocketmq_options apache;
   std::string directory;
   std::vector<std::string> overrides;
   bool json = false;
 };
 
-/// The first address at which other machines reach this one; loopback when there is none.
-std::string own_address() {
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return "127.0.0.1";
-  std::string result = "127.0.0.1";
-  for (const auto* one = all; one != nullptr && result == "127.0.0.1"; one = one->ifa_next) {
-    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET
-        || (one->ifa_flags & IFF_LOOPBACK) != 0 || (one->ifa_flags & IFF_UP) == 0)
-      continue;
-    const auto address = reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr;
-    char text[INET_ADDRSTRLEN];
-    if (::inet_ntop(AF_INET, &address, text, sizeof text) != nullptr) result = text;
-  }
-  ::freeifaddrs(all);
-  return result;
-}
-
-/// RocketMQ keeps plain_acl.yml beside its other files.
-void find_plain_acl(const std::string& rocketmq_file, broker_config& broker) {
-  const auto beside = std::filesystem::path{rocketmq_file}.replace_filename("plain_acl.yml");
-  if (broker.acl_enable && broker.plain_acl_file.empty() && std::filesystem::exists(beside))
-    broker.plain_acl_file = beside.string();
-}
-
 void warn(const std::string& sentence) {
-  std::fputs(("cafmq: " + sentence + "\n").c_str(), stderr);
+  std::fputs(("cafmq: " + printable_line(sentence) + "\n").c_str(), stderr);
 }
 
-settings settings_from_rocketmq(const node_options& options) {
-  const auto& file = options.rocketmq_file;
-  auto found = read_properties(read_file(file), file, own_address(), options.overrides);
-  auto values = usable(std::move(found.read));
-  find_plain_acl(file, values.broker);
-  std::string names;
-  for (const auto& name : found.without_effect)
-    names += (names.empty() ? "" : ", ") + name;
-  if (!names.empty()) warn(file + " has keys that are not supported, and have no effect: " + names);
-  if (values.node.trusted_network)
-    warn("as with RocketMQ, anyone who reaches this node controls it; aclEnable=true asks clients "
-         "for a user, and --set bindAddress=127.0.0.1 serves this machine only");
-  return values;
+/// Refuses a store that cannot be taken over whole, before anything is written to it.
+void take_over_store(const broker_config& broker, const rocketmq::store_setup& setup) {
+  std::string faults;
+  for (const auto& found : check_apache_store(broker, setup))
+    if (found.weight == finding::severity::fault)
+      faults.append(faults.empty() ? "" : "\n").append(found.text);
+    else
+      warn(found.text);
+  if (!faults.empty()) throw command_failed(exit_code::wrong_use, faults);
+  if (const auto prepared = prepare_store(broker, setup); !prepared)
+    throw command_failed(exit_code::failed, sentence(prepared.error()));
+}
+
+/// Whether other machines reach a role that asks them for nothing.
+bool is_open_to_all(const settings& values) {
+  const auto is_reached = [&](const char* section, const std::string& address) {
+    return values.has(section) && !is_loopback(address);
+  };
+  if (is_reached("broker", values.broker.bind_address))
+    return !values.broker.authenticates() && values.node.tls_server_trust_cert_path.empty();
+  return values.node.cluster_tls.mode != cluster_tls_mode::required
+         && values.node.trusted_addresses.empty()
+         && (is_reached("namesrv", values.name_server.bind_address)
+             || is_reached("controller", values.controller.bind_address));
 }
 
 void announce(const node& running, const settings& values, const std::string& console,
@@ -135,8 +123,9 @@ std::unique_ptr<web::console_server> open_console(const settings& values) {
 }
 
 /// Somebody at a terminal reads once why it did not start. A log that is kept needs it, too.
-std::unique_ptr<node> start(const node_config& config) {
+std::unique_ptr<node> start(const node_config& config, const rocketmq::store_setup& setup) {
   try {
+    if (config.broker) take_over_store(*config.broker, setup);
     return std::make_unique<node>(config);
   } catch (const std::exception& problem) {
     if (!config.log_file.empty() || config.log_format == log_format_type::json)
@@ -145,13 +134,36 @@ std::unique_ptr<node> start(const node_config& config) {
   }
 }
 
-exit_code serve(const settings& values, bool as_json) {
+/// The default for bytes in flight would get the process killed in a small container.
+void fit_to_memory(store_config& store) {
+  if (store.send_bytes_in_flight_max != store_config{}.send_bytes_in_flight_max) return;
+  const std::int64_t largest_sends = std::int64_t{2} * store.max_message_size;
+  store.send_bytes_in_flight_max =
+    std::min(store.send_bytes_in_flight_max, std::max(usable_memory_bytes() / 4, largest_sends));
+}
+
+/// Reloads on each SIGHUP, and returns the first other one of `signals`.
+int await_stop(const sigset_t& signals, node& running) {
+  for (;;) {
+    int received = 0;
+    sigwait(&signals, &received);
+    if (received != SIGHUP) return received;
+    reopen_log();
+    log::info("node-reloading", "SIGHUP: reopening the log file and reading the certificates");
+    running.reload();
+  }
+}
+
+exit_code serve(settings values, bool as_json, const rocketmq::store_setup& setup = {}) {
   const sigset_t signals = stop_signals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  sigset_t awaited = signals;
+  sigaddset(&awaited, SIGHUP); // stays blocked while the node stops
+  pthread_sigmask(SIG_BLOCK, &awaited, nullptr);
+  fit_to_memory(values.broker.store);
   const auto config = values.as_node();
   start_logging(config);
   auto console = open_console(values);
-  auto running = start(config);
+  auto running = start(config, setup);
   std::atomic<bool> role_failed{false};
   running->on_failure([&role_failed](const std::string&) {
     role_failed = true;
@@ -161,8 +173,7 @@ exit_code serve(const settings& values, bool as_json) {
   announce(*running, values, console ? console->address() : "", as_json);
   if (!notify_supervisor("READY=1"))
     log::warn("supervisor-unreachable", "NOTIFY_SOCKET names a socket that does not answer");
-  int received = 0;
-  sigwait(&signals, &received);
+  const int received = await_stop(awaited, *running);
   notify_supervisor("STOPPING=1");
   log::info("node-stopping", role_failed ? "a role ended" : strsignal(received));
   // The alarm signal is not blocked and ends the process; a second SIGTERM or SIGINT does, too.
@@ -180,6 +191,22 @@ exit_code serve(const settings& values, bool as_json) {
   return code;
 }
 
+exit_code serve_rocketmq_file(const node_options& options) {
+  const auto& file = options.rocketmq_file;
+  auto found = read_rocketmq_file(file, options.apache, options.overrides);
+  for (const auto& note : found.notes)
+    warn(to_line(note));
+  auto values = usable(std::move(found.read));
+  std::string names;
+  for (const auto& name : found.without_effect)
+    names += (names.empty() ? "" : ", ") + name;
+  if (!names.empty()) warn(file + " has keys that are not supported, and have no effect: " + names);
+  if (is_open_to_all(values))
+    warn("as with RocketMQ, anyone who reaches this node controls it; see docs/security.md, or "
+         "serve this machine only with --set bindAddress=127.0.0.1");
+  return serve(std::move(values), options.json, found.store);
+}
+
 void add_shared_options(CLI::App& command, node_options& options) {
   command
     .add_option("--set", options.overrides,
@@ -193,11 +220,8 @@ void add_shared_options(CLI::App& command, node_options& options) {
                    "broker, brokerPort, brokerName, dataDir, console");
 }
 
-} // namespace
-
-void add_node_commands(CLI::App& app, action& chosen) {
+void add_standalone_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<node_options>();
-
   auto* standalone = app.add_subcommand(
     "standalone", "Run a name server and a broker in this process, until SIGTERM or SIGINT");
   standalone
@@ -221,7 +245,10 @@ void add_node_commands(CLI::App& app, action& chosen) {
                    options->json);
     };
   });
+}
 
+void add_node_command(CLI::App& app, action& chosen) {
+  auto options = std::make_shared<node_options>();
   auto* node =
     app.add_subcommand("node", "Run the roles of a configuration file, until SIGTERM or SIGINT");
   node
@@ -232,17 +259,18 @@ void add_node_commands(CLI::App& app, action& chosen) {
   node
     ->add_option(
       "--rocketmq-conf", options->rocketmq_file,
-      "RocketMQ's own broker.conf or namesrv.properties instead: the node listens on all "
-      "addresses, as RocketMQ does")
+      "RocketMQ's own file of a broker, name server or controller instead: the node listens on "
+      "all addresses, as RocketMQ does")
     ->type_name("FILE")
     ->excludes("--config");
+  add_rocketmq_options(*node, options->apache, "--rocketmq-conf");
   add_shared_options(*node, *options);
-  node->footer("Prints a line when it is ready. Ready files are in config/defaults; cafmq config "
-               "check FILE lists all faults.");
+  node->footer(
+    "Prints a line when it is ready. Ready files are in config/defaults; cafmq config "
+    "check FILE lists all faults. SIGHUP reopens the log file and reloads certificates.");
   node->callback([&chosen, options] {
     chosen = [options] {
-      if (!options->rocketmq_file.empty())
-        return serve(settings_from_rocketmq(*options), options->json);
+      if (!options->rocketmq_file.empty()) return serve_rocketmq_file(*options);
       if (options->config_file.empty())
         throw command_failed(exit_code::wrong_use,
                              "the node needs a file: --config FILE or --rocketmq-conf FILE");
@@ -256,6 +284,16 @@ void add_node_commands(CLI::App& app, action& chosen) {
       return serve(values, options->json);
     };
   });
+}
+
+} // namespace
+
+void add_node_commands(CLI::App& app, action& chosen) {
+  add_standalone_command(app, chosen);
+  add_node_command(app, chosen);
+  auto* migrate = app.add_subcommand("migrate", "Move from Apache RocketMQ");
+  migrate->require_subcommand(1);
+  add_migrate_check_command(*migrate, chosen);
 }
 
 } // namespace cafmq::program

@@ -1,0 +1,136 @@
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <memory>
+
+#include "config/config_show.hpp"
+#include "runtime/cli/rocketmq_options.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
+#include "runtime/storage/apache_store.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct migrate_check_options {
+  std::string path;
+  rocketmq_options apache;
+  std::vector<std::string> overrides;
+  bool json = false;
+};
+
+/// Prints each line as it is found, and counts those that would stop the start.
+class migration_report {
+public:
+  explicit migration_report(bool as_json) : as_json_(as_json) {}
+
+  /// `kind`: refused, differs, ignored or setting.
+  void add(const std::string& kind, const config_fault& what) {
+    if (kind == "refused") ++refusals_;
+    if (!as_json_) return print(kind + ": " + printable_line(to_line(what)) + "\n");
+    print(json_line{}
+            .text("kind", kind)
+            .text("where", what.where)
+            .text("key", what.path)
+            .text("text", to_line({"", "", what.sentence, what.meant}))
+            .str()
+          + "\n");
+  }
+
+  void add_store(const broker_config& broker, const rocketmq::store_setup& setup) {
+    for (const auto& list : {check_apache_store(broker, setup),
+                             apache_store_remarks(broker.store.store_path_root_dir)})
+      for (const auto& found : list)
+        add(found.weight == finding::severity::fault ? "refused" : "differs",
+            {"", "", found.text, ""});
+  }
+
+  exit_code finish(const std::string& success) const {
+    if (as_json_)
+      print(json_line{}.text("kind", "summary").flag("canStart", refusals_ == 0).str() + "\n");
+    else
+      print((refusals_ == 0 ? success : "CafMQ would refuse to start") + "\n");
+    return refusals_ == 0 ? exit_code::ok : exit_code::failed;
+  }
+
+private:
+  bool as_json_;
+  int refusals_ = 0;
+};
+
+/// The settings that differ from CafMQ's defaults.
+void add_changed_settings(const settings& values, migration_report& to) {
+  for (const auto& field : shown_fields(values))
+    if (!field.is_default)
+      to.add("setting",
+             {"", std::string{field.section} + "." + std::string{field.key}, field.value, ""});
+}
+
+exit_code check_configuration(const migrate_check_options& options) {
+  const auto found = read_rocketmq_file(options.path, options.apache, options.overrides);
+  const auto& values = found.read.values;
+  migration_report report{options.json};
+  if (found.read.faults.empty()) add_changed_settings(values, report);
+  for (const auto& key : found.without_effect)
+    report.add("ignored", {"", key, "has no effect here", ""});
+  for (const auto& note : found.notes)
+    report.add("differs", note);
+  for (const auto& fault : found.read.faults)
+    report.add("refused", fault);
+  if (values.has("broker")) report.add_store(values.broker, found.store);
+  const auto& root = values.broker.store.store_path_root_dir;
+  const bool is_new = values.has("broker") && segment_bytes_in(root + "/commitlog") == 0
+                      && (found.store.commit_log_directory.empty()
+                          || segment_bytes_in(found.store.commit_log_directory) == 0);
+  return report.finish("CafMQ would run: " + roles_text(values)
+                       + (is_new ? ", with an empty store in " + root : ""));
+}
+
+exit_code check_store_alone(const migrate_check_options& options) {
+  broker_config broker;
+  broker.store.store_path_root_dir = options.path;
+  broker.authentication_enabled = true; // so that users are tried, if there are any
+  migration_report report{options.json};
+  const auto bytes = segment_bytes_in(options.path + "/commitlog");
+  if (bytes != 0) {
+    broker.store.mapped_file_size_commit_log = bytes;
+    report.add("setting", {"", "store.mappedFileSizeCommitLog", std::to_string(bytes), ""});
+  }
+  if (bytes == 0 && check_apache_store(broker, {}).empty()
+      && !std::filesystem::exists(options.path + "/config/topics.json"))
+    throw command_failed(exit_code::wrong_use,
+                         options.path
+                           + " holds no store; name a storePathRootDir, or a broker.conf");
+  report.add_store(broker, {});
+  return report.finish("CafMQ can open this store");
+}
+
+} // namespace
+
+void add_migrate_check_command(CLI::App& migrate, action& chosen) {
+  auto options = std::make_shared<migrate_check_options>();
+  auto* check = migrate.add_subcommand(
+    "check",
+    "List what would differ with a configuration or store of Apache RocketMQ; changes nothing");
+  check
+    ->add_option("PATH", options->path,
+                 "A broker.conf, whose store is checked too, the file of a name server or "
+                 "controller, or a store's directory")
+    ->required();
+  add_rocketmq_options(*check, options->apache, nullptr);
+  check->add_option("--set", options->overrides, "Override a key, as with cafmq node")
+    ->type_name("KEY=VALUE")
+    ->take_all()
+    ->allow_extra_args(false);
+  check->add_flag("--json", options->json, "JSON for scripts: one object per line");
+  check->footer("Run it as the user, in the directory and with the variables of the broker. Exit "
+                "code 1: CafMQ would refuse to start.");
+  check->callback([&chosen, options] {
+    chosen = [options] {
+      return std::filesystem::is_directory(options->path) ? check_store_alone(*options)
+                                                          : check_configuration(*options);
+    };
+  });
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,176 @@
+#include "runtime/storage/apache_store.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "config/rocketmq/refusals.hpp"
+#include "runtime/storage/apache_users.hpp"
+#include "runtime/storage/file_directory.hpp"
+#include "runtime/storage/metadata_directory.hpp"
+#include "runtime/storage/rocksdb_reader.hpp"
+
+namespace cafmq {
+
+namespace {
+
+bool path_exists(const std::string& path) {
+  std::error_code unknown;
+  return std::filesystem::exists(path, unknown);
+}
+
+bool holds_files(const std::string& directory) {
+  std::error_code unknown;
+  for (std::filesystem::recursive_directory_iterator one{directory, unknown}, end;
+       !unknown && one != end; one.increment(unknown))
+    if (one->is_regular_file(unknown)) return true;
+  return false;
+}
+
+bool has_run_here(const std::string& root) {
+  return path_exists(root + "/config/storeIdentity.json");
+}
+
+bool has_unread_users(const std::string& root) {
+  return is_rocksdb(root + "/config/users") && !path_exists(root + "/config/users.json");
+}
+
+/// Not later than the first start: users that were deleted since must not come back.
+bool copies_users(const broker_config& broker) {
+  const auto& root = broker.store.store_path_root_dir;
+  return broker.authenticates() && !has_run_here(root) && has_unread_users(root);
+}
+
+/// What the store holds in a format that we do not read, a sentence each.
+std::vector<std::string> unreadable_parts(const std::string& root) {
+  std::vector<std::string> found;
+  const auto add = [&](const std::string& folder, const char* what) {
+    found.push_back(root + "/" + folder + " holds " + what + ", which CafMQ cannot read");
+  };
+  if (const auto folders = file_directory{root}.folders(""))
+    for (const auto& name : *folders)
+      if (name.starts_with("dledger-")) add(name, "a DLedger commit log");
+  for (const char* name : {"consumequeue", "consumequeue_rocksdb"})
+    if (is_rocksdb(root + "/" + name)) add(name, "queues in RocksDB");
+  for (const char* name : {"config/topics", "config/subscriptionGroups", "config/consumerOffsets",
+                           "config/metadata", "config/rdb"})
+    if (is_rocksdb(root + "/" + name)) add(name, "metadata in RocksDB");
+  if (holds_files(root + "/batchconsumequeue")) add("batchconsumequeue", "batch queues");
+  if (holds_files(root + "/compaction/compactionLog")) add("compaction", "compacted topics");
+  return found;
+}
+
+/// Opening the queues without their log would empty them.
+void check_commit_log(const store_config& store, const std::string& directory,
+                      std::vector<finding>& to) {
+  const auto& root = store.store_path_root_dir;
+  const auto bytes = segment_bytes_in(directory);
+  std::error_code unknown;
+  const bool is_elsewhere =
+    directory != root + "/commitlog" || std::filesystem::is_symlink(directory, unknown);
+  if (bytes == 0 && (is_elsewhere || !has_run_here(root)) && holds_files(root + "/consumequeue"))
+    to.push_back({finding::severity::fault,
+                  root + " has queues, but " + directory
+                    + " has no commit log; mount its disk, or name its directory with "
+                      "storePathCommitLog in broker.conf"});
+  else if (bytes != 0 && !has_run_here(root) && bytes != store.mapped_file_size_commit_log)
+    to.push_back({finding::severity::fault, "the files in " + directory
+                                              + " have another size than configured; set "
+                                                "mappedFileSizeCommitLog="
+                                              + std::to_string(bytes)});
+}
+
+void check_apache_users(const broker_config& broker, std::vector<finding>& to) {
+  const auto& root = broker.store.store_path_root_dir;
+  if (!has_unread_users(root)) return;
+  if (!copies_users(broker))
+    to.push_back({finding::severity::note,
+                  "Apache's users in " + root
+                    + "/config/users are not used: they are copied only at the first start, with "
+                      "authentication on"});
+  else if (const auto users = read_apache_users(root); !users)
+    to.push_back(
+      {finding::severity::fault, "the users cannot be migrated: " + sentence(users.error())});
+}
+
+caf::expected<void> link_commit_log(const std::string& root, const std::string& directory) {
+  const auto link = root + "/commitlog";
+  std::error_code problem;
+  std::filesystem::create_directories(directory, problem);
+  if (!problem) std::filesystem::remove(link, problem); // an empty folder, or an older link
+  if (!problem) std::filesystem::create_directory_symlink(directory, link, problem);
+  if (!problem) return caf::unit;
+  return make_error(errc::io_error,
+                    "cannot link " + link + " to " + directory + ": " + problem.message());
+}
+
+} // namespace
+
+std::int64_t segment_bytes_in(const std::string& directory) {
+  constexpr std::size_t digits = 20;
+  if (const auto files = file_directory{directory}.files(""))
+    for (const auto& file : *files)
+      if (file.name.size() == digits && file.size > 0) return file.size;
+  return 0;
+}
+
+std::vector<finding> check_apache_store(const broker_config& broker,
+                                        const rocketmq::store_setup& setup) {
+  const auto& root = broker.store.store_path_root_dir;
+  std::vector<finding> found;
+  if (root.empty()) return found;
+  // A store on which CafMQ has run keeps working: its data is in the other folders.
+  for (const auto& part : unreadable_parts(root))
+    found.push_back(has_run_here(root)
+                      ? finding{finding::severity::note, part}
+                      : finding{finding::severity::fault, part + "; " + rocketmq::drain_instead});
+  if (found.empty() || has_run_here(root))
+    check_commit_log(
+      broker.store,
+      setup.commit_log_directory.empty() ? root + "/commitlog" : setup.commit_log_directory, found);
+  check_apache_users(broker, found);
+  return found;
+}
+
+std::vector<finding> apache_store_remarks(const std::string& root) {
+  std::vector<finding> found;
+  if (root.empty() || has_run_here(root)) return found;
+  const auto note = [&](const std::string& text) {
+    found.push_back({finding::severity::note, text});
+  };
+  const file_directory store{root};
+  if (path_exists(root + "/abort"))
+    note("Apache's broker is running, or has crashed; stop it cleanly before the migration");
+  const auto topics = store.folders("consumequeue");
+  const auto is_revive_log = [](const auto& name) {
+    return name.starts_with("rmq_sys_REVIVE_LOG_");
+  };
+  if (is_rocksdb(root + "/kvStore") || (topics && std::ranges::any_of(*topics, is_revive_log)))
+    note("pop consumers have used this broker; let them acknowledge all messages and retries "
+         "first, since open pops are not migrated");
+  if (const auto mapping = store.read_small("config/topicQueueMapping.json");
+      mapping && mapping->value_or("").find("hostedQueues") != std::string::npos)
+    note("static topics are not supported; their queues become ordinary queues");
+  return found;
+}
+
+caf::expected<void> prepare_store(const broker_config& broker, const rocketmq::store_setup& setup) {
+  const auto& root = broker.store.store_path_root_dir;
+  if (root.empty()
+      || (setup.commit_log_directory.empty() && setup.derived_settings.empty()
+          && !copies_users(broker)))
+    return caf::unit;
+  file_directory store{root};
+  if (auto locked = store.lock(); !locked) return locked;
+  if (!setup.commit_log_directory.empty())
+    if (auto linked = link_commit_log(root, setup.commit_log_directory); !linked) return linked;
+  if (!setup.derived_settings.empty())
+    if (auto saved = store.write_small(rocketmq::derived_settings_file, setup.derived_settings);
+        !saved)
+      return saved;
+  if (!copies_users(broker)) return caf::unit;
+  const auto users = read_apache_users(root);
+  if (!users) return users.error();
+  return replace_secret_file(root + "/config/users.json", *users);
+}
+
+} // namespace cafmq
