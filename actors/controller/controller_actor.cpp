@@ -56,6 +56,7 @@ struct controller_state {
   std::map<std::uint64_t, peer> peers;
   std::map<std::pair<broker_name, std::int64_t>, member> members;
   std::vector<promotion> promotions;
+  std::vector<std::string> logged_problems;
   reign_register agreed;
   std::optional<reign_course> course;
   std::uint64_t led_term = 0; ///< for which `course` has begun; 0: this controller does not lead
@@ -364,6 +365,16 @@ controller_status report_status(controller_pointer self) {
   return result;
 }
 
+/// A replica without a role is not registered, so no command may be able to show this.
+void log_problems(controller_pointer self) {
+  auto& state = self->state;
+  if (state.led_term == 0) return;
+  const auto former =
+    std::exchange(state.logged_problems, state.course->problems(self->clock().now()));
+  for (const auto& problem : state.logged_problems)
+    if (std::ranges::count(former, problem) == 0) log::warn("election-waits", problem);
+}
+
 void start(controller_pointer self) {
   auto& state = self->state;
   const auto& config = state.config;
@@ -431,6 +442,7 @@ controller_actor(controller_pointer self, const controller_config& config, contr
       look_after(self);
       expire_promotions(self);
       begin_due_reigns(self);
+      log_problems(self);
     },
   };
 }

@@ -69,7 +69,8 @@ std::string reign_course::waiting_problem(const broker_name& broker, const name_
   if (unheard.empty() || candidate == nullptr) return {};
   return broker.value + " has no master: replica " + names_of(unheard)
          + " may have messages that the running ones lack. Start it, or accept their loss with "
-         + force_command(broker.value, std::to_string(candidate->report.member));
+         + force_command(broker.value, std::to_string(candidate->report.member),
+                         candidate->report.address);
 }
 
 const reign_course::member_state*

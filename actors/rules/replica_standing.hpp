@@ -34,9 +34,12 @@ inline bool allows_discarding(const member_told& told, std::int64_t slave) {
   return told.reign.master != slave && std::ranges::count(told.gone, slave) > 0;
 }
 
-/// The command with which an operator decides for a replica.
-inline std::string force_command(const std::string& broker, const std::string& member) {
-  return "cafmq cluster promote " + broker + " " + member + " --force";
+/// The command with which an operator decides for a replica. One that has no role yet is not
+/// registered, and needs its address.
+inline std::string force_command(const std::string& broker, const std::string& member,
+                                 const std::string& address = {}) {
+  return "cafmq cluster promote " + broker + " " + member + " --force"
+         + (address.empty() ? "" : " --at " + address);
 }
 
 } // namespace cafmq

@@ -138,8 +138,10 @@ result<promotion> admin::promote(const broker_name& broker, std::int64_t member)
   return result_of([&] { return administration::promote(*cluster_, broker, member); });
 }
 
-result<promotion> admin::force_promote(const broker_name& broker, std::int64_t member) {
-  return result_of([&] { return administration::force_promote(*cluster_, broker, member); });
+result<promotion> admin::force_promote(const broker_name& broker, std::int64_t member,
+                                       const std::string& address) {
+  return result_of(
+    [&] { return administration::force_promote(*cluster_, broker, member, address); });
 }
 
 result<done> admin::send_again(const send_batch& message, const broker_name& broker) {

@@ -294,8 +294,10 @@ public:
   /// messages yet; broker_not_exist; request_timeout, when no controller leads.
   result<promotion> promote(const broker_name& broker, std::int64_t member);
   /// Makes a replica the master although it may lack messages, where the cluster cannot know which
-  /// one has all. The others set aside what it lacks. Failures: as `promote`.
-  result<promotion> force_promote(const broker_name& broker, std::int64_t member);
+  /// one has all. The others set aside what it lacks. `address`: of a replica that no name server
+  /// lists, because it has no role yet. Failures: as `promote`.
+  result<promotion> force_promote(const broker_name& broker, std::int64_t member,
+                                  const std::string& address = {});
   /// Stores a message that a replica has set aside, unless the master has it. `broker` may be empty
   /// if only one has the topic. Failures: those of a send.
   result<done> send_again(const send_batch& message, const broker_name& broker = {});

@@ -38,6 +38,18 @@ std::vector<member_report> members_of(const cluster_questions& cluster, const br
   return found;
 }
 
+std::vector<member_report> member_at(const cluster_questions& cluster, const broker_name& name,
+                                     const std::string& address) {
+  broker_info broker;
+  broker.name = name;
+  broker.address = address;
+  auto status = cluster.ask_broker<broker_status>(broker, get_broker_status{});
+  if (status.broker != name)
+    refuse(errc::broker_not_exist,
+           "the broker at " + address + " is " + status.broker.value + ", not " + name.value);
+  return {{broker, std::move(status)}};
+}
+
 /// Whether a broker takes messages as the master now.
 bool leads(const cluster_questions& cluster, const broker_handle& broker) {
   const auto status = cluster.ask<broker_status>(broker, get_broker_status{});
@@ -179,8 +191,9 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
 }
 
 promotion force_promote(const cluster_questions& cluster, const broker_name& name,
-                        std::int64_t member) {
-  const auto members = members_of(cluster, name);
+                        std::int64_t member, const std::string& address) {
+  const auto members =
+    address.empty() ? members_of(cluster, name) : member_at(cluster, name, address);
   const auto successor = find_member(members, name, member);
   const auto& addresses = successor->status.controllers;
   const auto to = link_to(cluster, successor->broker);

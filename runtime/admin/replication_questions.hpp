@@ -13,7 +13,7 @@ std::vector<controller_report> controllers(const cluster_questions& cluster,
                                            const std::vector<std::string>& addresses);
 promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member);
 promotion force_promote(const cluster_questions& cluster, const broker_name& name,
-                        std::int64_t member);
+                        std::int64_t member, const std::string& address);
 done send_again(const cluster_questions& cluster, send_batch message, const broker_name& broker);
 
 } // namespace cafmq::administration

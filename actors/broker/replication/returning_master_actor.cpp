@@ -94,7 +94,7 @@ void wait_for_slave(pointer self) {
   if (state.awaits_slave)
     state.problem = "this master has an empty or restored store, and waits for " + slave
                     + ", which may have more messages. Start it, or accept their loss with "
-                    + force_command(state.config.broker_name, "0");
+                    + force_command(state.config.broker_name, "0", state.parts.address);
   else
     state.problem = "this master may have lost its last messages in a power cut; it waits up to "
                     + std::to_string(recovery_patience.count() / 1'000) + " s for " + slave

@@ -12,6 +12,7 @@ struct broker_options : client_options {
   std::string broker;
   std::int64_t member = 0; ///< the one to promote
   bool force = false;
+  std::string address;
 };
 
 exit_code forget_broker(const broker_options& options) {
@@ -34,9 +35,9 @@ exit_code forget_broker(const broker_options& options) {
 
 exit_code promote(const broker_options& options) {
   auto cluster = open_admin(options);
-  const auto done =
-    value_or_fail(options.force ? cluster.force_promote({options.broker}, options.member)
-                                : cluster.promote({options.broker}, options.member));
+  const auto done = value_or_fail(
+    options.force ? cluster.force_promote({options.broker}, options.member, options.address)
+                  : cluster.promote({options.broker}, options.member));
   if (options.json) {
     print(json_line{}
             .text("brokerName", done.now.broker.value)
@@ -76,13 +77,19 @@ void add_cluster_commands(CLI::App& app, action& chosen) {
   change->add_option("BROKER-NAME", options->broker, "The name of master and slaves")->required();
   change->add_option("ID", options->member, "The brokerId of the slave, as cluster show lists it")
     ->required();
-  change->add_flag(
+  auto* force = change->add_flag(
     "--force", options->force,
     "Choose this replica although it may lack messages; the others set aside what it lacks");
+  change
+    ->add_option("--at", options->address,
+                 "The replica's address, if cluster show does not list it yet")
+    ->type_name("HOST:PORT")
+    ->needs(force);
   add_client_options(*change, *options);
   change->footer(
     "Needs controllers (broker.controllerAddr), and a slave that is in sync. Producers "
-    "and consumers switch by themselves.\nUse --force only when cluster show or doctor asks for a "
+    "and consumers switch by themselves.\nUse --force only when cluster show, doctor or a log asks "
+    "for a "
     "decision. Without controllers it lets the master (id 0) stop waiting for its slaves.");
   change->callback([&chosen, options] { chosen = [options] { return promote(*options); }; });
 
