@@ -53,7 +53,9 @@ cafmq_test(actors actors/*.cpp)
 set_source_files_properties(actors/controller/reign_model_test.cpp PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 cafmq_test(runtime runtime/*.cpp)
 cafmq_test(web runtime/console/*.cpp runtime/cli/*.cpp runtime/metrics/metrics_text_test.cpp)
-target_link_libraries(tests_web PUBLIC cafmq_cli PkgConfig::httplib)
+# Not all of cafmq_cli: without optimization, the linker may take its main(), too.
+target_sources(tests_web PRIVATE ../runtime/cli/terminal/latency_recorder.cpp ../runtime/cli/terminal/message_source.cpp)
+target_link_libraries(tests_web PUBLIC cafmq_web PkgConfig::httplib)
 cafmq_test(simulation simulation/*.cpp)
 cafmq_test(cluster cluster/*.cpp)
 

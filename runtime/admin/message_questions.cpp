@@ -87,7 +87,7 @@ std::optional<received_message> at_offset_id(const cluster_questions& cluster,
   for (const auto& broker : cluster.brokers()) {
     if (!broker.address.ends_with(port)) continue;
     const auto host = broker.address.substr(0, broker.address.size() - port.size());
-    if (host != location->host && ipv4_of_host(host) != location->host) continue;
+    if (!is_host_of_id(host, location->host)) continue;
     const auto answer =
       cluster.try_broker<found_messages>(broker, cafmq::view_message{location->position});
     if (!answer && code_of(answer.error()) == errc::message_not_found) return std::nullopt;
