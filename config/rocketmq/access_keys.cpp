@@ -189,8 +189,9 @@ void translate_access(apache_file& file, role of) {
 
 void check_peer_access(apache_file& file, const settings& values) {
   const auto& broker = values.broker;
+  const auto& host = broker.advertised_host.empty() ? broker.broker_ip1 : broker.advertised_host;
   if (!values.has("broker") || !broker.authenticates() || values.node.trusted_network
-      || values.node.cluster_tls.mode != cluster_tls_mode::off || is_loopback(broker.broker_ip1))
+      || values.node.cluster_tls.mode != cluster_tls_mode::off || is_loopback(host))
     return;
   const std::string advice = "with users, a broker refuses replicas on other addresses. Set "
                              "clusterTlsMode=REQUIRED or trustedAddresses in the file of each "
