@@ -4,19 +4,17 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 
+#include "actors/support/refusal_limit.hpp"
 #include "runtime/net/peer_policy.hpp"
 
 namespace cafmq {
 
-/// Logs connections that were refused. Peers retry, so each distinct line appears once a minute at
-/// most, and there is a limit on distinct lines. Thread-safe.
+/// Logs connections that were refused, within an `audit::refusal_limit`. Thread-safe.
 class refusal_log {
 public:
   using time_point = std::chrono::steady_clock::time_point;
-  static constexpr std::size_t lines_per_minute_max = 64;
 
   /// This node refused a peer of the native protocol.
   void native_refused(const peer_address& peer, const std::string& reason);
@@ -26,12 +24,12 @@ public:
   void dial_denied(const std::string& problem);
 
   /// `text` with the number of lines left out before it; nullopt: leave this one out.
-  std::optional<std::string> admit(const std::string& text, time_point now);
+  std::optional<std::string> admit(const std::string& host, const std::string& text,
+                                   time_point now);
 
 private:
   std::mutex mutex_;
-  std::set<std::string> logged_; // in this minute
-  time_point minute_ends_;
+  audit::refusal_limit limit_;
   std::int64_t left_out_ = 0;
 };
 
