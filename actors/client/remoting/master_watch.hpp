@@ -1,8 +1,10 @@
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <map>
+#include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "messages/topic.hpp"
@@ -13,18 +15,22 @@ namespace cafmq::remote {
 /// poll faster: for a limited time after a topic has lost a writable broker, as in a failover.
 class master_watch {
 public:
-  static constexpr std::chrono::milliseconds interval{250};
-  static constexpr int polls_max = 120;
+  static constexpr int polls_max = 40;
 
-  /// Takes a polled route; an empty one for an unknown topic. True: poll it again after `interval`.
-  bool note(const topic_route& route);
-  /// The poll that `note` has asked for is sent.
+  /// Takes a polled route; an empty one for an unknown topic. Returns when to poll it again.
+  std::optional<std::chrono::milliseconds> note(const topic_route& route);
+  /// The connection to a broker has ended. Returns the topics to poll now.
+  std::vector<topic_name> lose(const std::string& address);
+  /// There is a connection to it again.
+  void find(const std::string& address);
+  /// A poll that `note` or `lose` has asked for is sent.
   void begin_poll(const topic_name& topic);
   void keep_only(const std::vector<topic_name>& topics);
 
 private:
   struct watched {
-    std::size_t writable = 0; ///< brokers, before the loss
+    std::set<std::string> masters; ///< the addresses of the writable ones, before the loss
+    std::set<std::string> lost;
     int polls = 0;
     bool is_due = false;
   };

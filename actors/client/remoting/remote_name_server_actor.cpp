@@ -48,7 +48,8 @@ struct name_server_state {
   caf::weak_actor_ptr subscriber;
 };
 
-using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again)>;
+using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again),
+                                     void(broker_connection_changed)>;
 using server_pointer = server_inbox::stateful_pointer<name_server_state>;
 
 void send_call(server_pointer self, call what, remote_calls::reader then) {
@@ -65,22 +66,24 @@ void fulfil(caf::typed_response_promise<Reply>& promise, caf::expected<Reply> fo
 template <class Reply, class Read>
 void ask_server(server_pointer self, caf::typed_response_promise<Reply> promise, call what,
                 Read read) {
-  send_call(self, std::move(what), [=](const command& answer) mutable {
-    const auto refused = error_in(answer);
-    fulfil(promise, refused ? caf::expected<Reply>{refused} : read(answer));
-  });
+  send_call(self, std::move(what),
+            [promise = std::move(promise), read = std::move(read)](const command& answer) mutable {
+              const auto refused = error_in(answer);
+              fulfil(promise, refused ? caf::expected<Reply>{refused} : read(answer));
+            });
 }
 
 /// CafMQ's name servers also tell what is missing. Others are asked with `otherwise`.
 template <class Reply, class Request, class Read>
 void ask_natively(server_pointer self, caf::typed_response_promise<Reply> promise,
                   const Request& request, request_code otherwise, Read read) {
-  send_call(self, native_call(request), [=](const command& answer) mutable {
-    auto found = remoting::native_reply_in<Reply>(answer);
-    if (found || code_of(found.error()) != errc::not_supported)
-      return fulfil(promise, std::move(found));
-    ask_server(self, promise, {otherwise}, read);
-  });
+  send_call(self, native_call(request),
+            [=, promise = std::move(promise)](const command& answer) mutable {
+              auto found = remoting::native_reply_in<Reply>(answer);
+              if (found || code_of(found.error()) != errc::not_supported)
+                return fulfil(promise, std::move(found));
+              ask_server(self, promise, {otherwise}, read);
+            });
 }
 
 void poll_route(server_pointer self, const topic_name& topic,
@@ -91,9 +94,9 @@ void poll_route(server_pointer self, const topic_name& topic,
     const auto refused = error_in(answer);
     auto route = refused ? refused : remoting::read_route(answer.body, topic);
     if (route) self->send(self->state.routes, route_polled{*route});
-    if ((route || code_of(refused) == errc::topic_not_exist)
-        && self->state.masters.note(route ? *route : topic_route{topic, {}, {}}))
-      self->delayed_send(self, master_watch::interval, poll_again{topic});
+    if (route || code_of(refused) == errc::topic_not_exist)
+      if (const auto delay = self->state.masters.note(route ? *route : topic_route{topic, {}, {}}))
+        self->delayed_send(self, *delay, poll_again{topic});
     then(std::move(route));
   });
 }
@@ -169,6 +172,11 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
     [=](const subscribe_routes& wanted) {
       self->state.subscriber = caf::actor_cast<caf::weak_actor_ptr>(self->current_sender());
       self->state.masters.keep_only(wanted.topics);
+    },
+    [=](const broker_connection_changed& news) {
+      if (news.is_open) return self->state.masters.find(news.address);
+      for (const auto& topic : self->state.masters.lose(news.address))
+        poll_for_subscriber(self, topic);
     },
     [=](const poll_again& reminder) { poll_for_subscriber(self, reminder.topic); },
     [=](const describe_topics& query) { return find_topics(self, query); },

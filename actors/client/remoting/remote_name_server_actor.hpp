@@ -1,10 +1,18 @@
 #pragma once
 
 #include <caf/actor_system.hpp>
+#include <string>
 
 #include "actors/client/remoting/remote_line.hpp"
 
 namespace cafmq::remote {
+
+/// The connector to the proxy of a name server: the connection to a broker has begun or ended.
+struct broker_connection_changed {
+  std::string address;
+  bool is_open = false;
+};
+using connection_listener = typed_handle<void(broker_connection_changed)>;
 
 /// Stands for a name server that speaks RocketMQ's protocol, and ends with its connection. Clients
 /// ask it for routes now and then, and it polls by itself while a master is missing. `routes` gets
@@ -13,3 +21,5 @@ name_server_handle spawn_remote_name_server(caf::actor_system& system, const lin
                                             credentials who, const route_listener& routes);
 
 } // namespace cafmq::remote
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::broker_connection_changed)

@@ -23,6 +23,7 @@ struct remoting_connector_state {
   std::map<topic_name, topic_route> routes;
   std::map<caf::actor_id, name_server_handle> name_servers;
   std::map<caf::actor_id, route_listener> brokers;
+  std::map<caf::actor_id, std::string> addresses; ///< of `brokers`
 };
 
 using connector_inbox =
@@ -37,6 +38,11 @@ name_server_link add_name_server(connector_pointer self, const line_maker& line)
   return {proxy};
 }
 
+void tell_name_servers(connector_pointer self, const broker_connection_changed& news) {
+  for (const auto& [id, proxy] : self->state.name_servers)
+    self->send(caf::actor_cast<connection_listener>(proxy), news);
+}
+
 broker_link add_broker(connector_pointer self, const std::string& address, const line_maker& line) {
   auto& state = self->state;
   const auto proxy =
@@ -45,6 +51,8 @@ broker_link add_broker(connector_pointer self, const std::string& address, const
   for (const auto& [topic, route] : state.routes)
     self->send(listener, route_polled{route});
   state.brokers.emplace(proxy.id(), listener);
+  state.addresses.emplace(proxy.id(), address);
+  tell_name_servers(self, {address, true});
   return {proxy};
 }
 
@@ -87,6 +95,8 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
   self->set_down_handler([=](const caf::down_msg& down) {
     self->state.name_servers.erase(down.source.id());
     self->state.brokers.erase(down.source.id());
+    if (const auto broker = self->state.addresses.extract(down.source.id()); !broker.empty())
+      tell_name_servers(self, {broker.mapped(), false});
   });
   self->set_exit_handler([=](const caf::exit_msg& exit) { stop_proxies(self, exit.reason); });
   return {
