@@ -162,7 +162,7 @@ void apply_change(keeper_pointer self, user_change change) {
 /// password that the cluster has replaced, and the change would spread to all brokers.
 void catch_up_and_apply(keeper_pointer self, user_change change) {
   const auto before = self->state.store->digest();
-  run_exchange(self, [=](const exchange_result& result) mutable {
+  run_exchange(self, [=, change = std::move(change)](const exchange_result& result) mutable {
     if (self->state.is_caught_up && self->state.store->digest() == before)
       return apply_change(self, std::move(change));
     change.promise.deliver(failure(

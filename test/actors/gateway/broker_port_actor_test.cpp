@@ -38,12 +38,13 @@ struct port_stage : test::virtual_cluster {
     const auto users = std::make_shared<gateway::access_desk>();
     users->set(rules);
     session = gateway::spawn_broker_session(
-      system.system(), {.client = connection.as<gateway::client_connection>(),
-                        .broker = broker(),
-                        .facts = {"DefaultCluster", "broker-a", 0x7F000001, 10911, 1, 2},
-                        .clock = [] { return wall_time_ms{1'000}; },
-                        .keys = {1, 2, 3, 4},
-                        .access = gateway::access_keeper{{}, users}});
+      system.system(),
+      {.client = connection.as<gateway::client_connection>(),
+       .broker = broker(),
+       .facts = {"DefaultCluster", "broker-a", 0x7F000001, 10911, 1, 2, {}, true, true},
+       .clock = [] { return wall_time_ms{1'000}; },
+       .keys = {1, 2, 3, 4},
+       .access = gateway::access_keeper{{}, users}});
   }
 
   port_response call(const char* user, std::int32_t code, const header_fields& header,
@@ -162,6 +163,43 @@ TEST_CASE_FIXTURE(port_stage, "broker_port: an update changes only the attribute
   CHECK(fifo.at("message.type") == "FIFO");
   CHECK(after("") == fifo);
   CHECK_FALSE(after("-message.type").contains("message.type"));
+}
+
+TEST_CASE_FIXTURE(port_stage, "broker_port: an attribute that would have no effect is refused") {
+  for (const auto* changes : {"+no.such.key=1", "+cleanup.policy=COMPACTION", "+reserve.time=720"})
+    CHECK_MESSAGE(call("admin", 17, complete({{"attributes", changes}})).code == 29, changes);
+  CHECK(call("admin", 17, complete({{"attributes", "+cleanup.policy=DELETE,-other"}})).code == 0);
+  const auto* list = R"({"topicConfigList":[{"topicName":"a","attributes":{"+no.such.key":"1"}}]})";
+  CHECK(call("admin", 18, {}, list).code == 29);
+}
+
+TEST_CASE_FIXTURE(port_stage, "broker_port: a send creates the queues that its producer expects") {
+  const auto queues_after = [&](const char* topic, const char* wanted, const char* queue) {
+    CHECK(call("admin", 310, complete({{"b", topic}, {"d", wanted}, {"e", queue}}), "x").code == 0);
+    return system.ask<topic_configs>(broker(), get_topic_configs{{topic}})->topics[0].write_queues;
+  };
+  CHECK(queues_after("wide", "16", "7") == 8); // as many as TBW102 has
+  CHECK(queues_after("narrow", "1", "0") == 1);
+  CHECK(queues_after("wages", "8", "0") == 1);
+  CHECK(call("nobody", 310, complete({{"b", "other"}, {"d", "8"}}), "x").code == denied);
+  CHECK_FALSE(system.ask<topic_configs>(broker(), get_topic_configs{{"other"}}));
+}
+
+TEST_CASE_FIXTURE(port_stage, "broker_port: a group without members still consumes its topics") {
+  REQUIRE(call("admin", 200, {}, R"({"groupName":"pay"})").code == 0);
+  CHECK(call("admin", 300, complete()).body.find("pay") == std::string::npos);
+  REQUIRE(call("admin", 15, complete()).code == 0);
+  CHECK(call("admin", 300, complete()).body.find("pay") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(port_stage, "broker_port: a search obeys the upper boundary in Java's spelling") {
+  send_many("wages", 3, 1);
+  const auto between = std::to_string(system.wall_now() + 500);
+  system.advance(1s);
+  send_many("wages", 3, 1);
+  CHECK(call("admin", 29, complete({{"timestamp", between}, {"boundaryType", "UPPER"}}))
+          .fields.at("offset")
+        == "2");
 }
 
 TEST_CASE_FIXTURE(port_stage, "broker_port: a reset is planned as for the command line") {

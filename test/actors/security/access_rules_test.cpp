@@ -54,4 +54,30 @@ TEST_CASE("access_rules: a user of plain_acl.yml may what stands there") {
   CHECK(may(user, {"Cluster:*", may_get}, somewhere)); // to look is free
 }
 
+TEST_CASE("access_rules: a close denial of one action beats a wider permission of another") {
+  const auto user =
+    user_with({{"Topic:*", may_all}, {"Topic:wages", may_publish | may_subscribe, {}, false}});
+  CHECK_FALSE(may(user, {"Topic:wages", may_subscribe | may_get}, somewhere));
+  CHECK(may(user, {"Topic:wages", may_delete}, somewhere));
+  CHECK_FALSE(may(user, {std::string{all_topics}, may_publish}, somewhere));
+  CHECK(may(user, {std::string{all_topics}, may_delete}, somewhere));
+}
+
+TEST_CASE("access_rules: plain_acl.yml denies wherever RocketMQ does") {
+  const auto rules = read_plain_acl(R"(
+limits: &limits {topicPerms: [wages=DENY], defaultTopicPerm: DENY}
+accounts:
+  - {accessKey: blanks, secretKey: s, defaultTopicPerm: PUB, topicPerms: [" wages = DENY "]}
+  - {accessKey: merged, secretKey: s, <<: [*limits], defaultTopicPerm: PUB}
+  - {accessKey: twice, secretKey: s, defaultTopicPerm: PUB, topicPerms: [wages=PUB, wages=SUB]}
+  - {accessKey: admin, secretKey: s, admin: Yes, defaultTopicPerm: PUB, topicPerms: [wages=DENY]}
+)");
+  REQUIRE_MESSAGE(rules, sentence(rules.error()));
+  for (const auto& one : rules->users) {
+    CHECK_FALSE_MESSAGE(may(one.second, {"Topic:wages", may_publish}, somewhere), one.first);
+    CHECK_MESSAGE(may(one.second, {"Topic:orders", may_publish}, somewhere), one.first);
+    CHECK(may(one.second, {"Topic:wages", may_delete}, somewhere) == (one.first == "admin"));
+  }
+}
+
 } // namespace access_rules_test

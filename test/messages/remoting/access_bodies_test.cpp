@@ -44,3 +44,26 @@ TEST_CASE("access_bodies: what is wrong is refused in a sentence, and changes no
     CHECK_MESSAGE(read_policies(body, user), body);
   CHECK(user.entries.empty());
 }
+
+TEST_CASE("access_bodies: keywords are read in any case, and unknown ones are refused") {
+  access_user user{"p"};
+  REQUIRE_FALSE(read_user(R"({"password":"","userType":"SUPER","userStatus":"Disable"})", user));
+  CHECK(user == access_user{"p", true, false});
+  CHECK(read_user(R"({"userStatus":"disabled"})", user));
+  CHECK(read_user(R"({"userType":"root"})", user));
+  const auto policy = [](const std::string& resource) {
+    return R"({"policies":[{"policyType":"DEFAULT","entries":[{"actions":["PUB"],"decision":"deny",
+      "sourceIps":["fd00::/8"],"resource":")"
+           + resource + R"("}]}]})";
+  };
+  for (const auto* resource : {"Topic:", "Topic: a", "Topic:a*b", "Topic:a,Topic:b"})
+    CHECK_MESSAGE(read_policies(policy(resource), user), resource);
+  REQUIRE_FALSE(read_policies(policy("topic:a"), user));
+  CHECK(policy_text(user.entries.at(0)) == "deny Pub on Topic:a from fd00::/8 by default");
+  REQUIRE_FALSE(delete_policies("TOPIC:a", "default", user));
+  CHECK(user.entries.empty());
+  CHECK(user_body("anna", user).find("password") == std::string::npos);
+  CHECK_FALSE(check_user_name("jürgen@shop"));
+  for (const auto* name : {"a b", "a\n", "\xFF"})
+    CHECK(check_user_name(name));
+}

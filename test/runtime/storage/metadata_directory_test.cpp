@@ -41,4 +41,21 @@ TEST_CASE("metadata_directory: what the system refuses is told with the path") {
   CHECK(sentence(refused.error()).find("/proc/no-such-directory") != std::string::npos);
 }
 
+TEST_CASE("metadata_directory: a secret file is private, and replaces the .bak of old versions") {
+  namespace fs = std::filesystem;
+  test::temporary_directory directory;
+  const auto path = directory / "users.json";
+  const auto is_private = [](const std::string& file) {
+    return fs::status(file).permissions() == (fs::perms::owner_read | fs::perms::owner_write);
+  };
+  CHECK_FALSE(read_secret_file(path)->has_value());
+  REQUIRE(files_in_directory(directory.path()).replace("users.json.bak", "before the crash"));
+  CHECK(read_secret_file(path)->value().text == "before the crash");
+  CHECK(is_private(path + ".bak"));
+  REQUIRE(replace_secret_file(path, "new"));
+  CHECK(is_private(path));
+  CHECK_FALSE(fs::exists(path + ".bak"));
+  CHECK(read_secret_file(path)->value().text == "new");
+}
+
 } // namespace metadata_directory_test

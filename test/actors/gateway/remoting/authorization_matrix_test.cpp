@@ -1,0 +1,377 @@
+// Every request of the remoting protocol, at a broker and at a name server, from every kind of
+// client. A request without a row fails the test; a native one does not compile.
+
+#include <doctest/doctest.h>
+#include <map>
+#include <set>
+
+#include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "actors/gateway/remoting/name_server_session_actor.hpp"
+#include "actors/gateway/remoting/native_operations.hpp"
+#include "actors/security/keeper_stage.hpp"
+#include "actors/support/log.hpp"
+#include "messages/codec/base64.hpp"
+#include "messages/remoting/access_bodies.hpp"
+#include "messages/remoting/native_request.hpp"
+#include "messages/remoting/signature.hpp"
+#include "support/virtual_cluster.hpp"
+
+namespace authorization_matrix_test {
+
+using namespace cafmq;
+
+namespace {
+
+using permissions = std::vector<access_entry>;
+using header = std::map<std::string_view, std::string>;
+
+struct row {
+  std::int32_t code = 0;
+  permissions needs; ///< all of them; none: any user may
+  header fields{};
+  std::string body{};
+};
+
+access_entry on_topic(std::uint8_t action) { return {"Topic:wages", action}; }
+access_entry on_group(std::uint8_t action) { return {"Group:pay", action}; }
+access_entry on_cluster(std::uint8_t action) { return {"Cluster:shop", action}; }
+permissions consuming() { return {on_topic(may_subscribe), on_group(may_subscribe)}; }
+
+/// Enough for every request to be decoded.
+header usual_fields() {
+  header result;
+  const auto set = [&](std::initializer_list<std::string_view> names, const std::string& value) {
+    for (const auto name : names)
+      result.emplace(name, value);
+  };
+  set({"topic", "b", "statsKey", "key"}, "wages");
+  set({"producerGroup", "a", "consumerGroup", "group", "groupName", "srcGroup", "destGroup"},
+      "pay");
+  set({"queueId", "e", "sysFlag", "f", "bornTimestamp", "g", "flag", "h", "queueOffset", "offset",
+       "commitOffset", "suspendTimeoutMillis", "beginTimestamp", "timestamp", "delayLevel",
+       "pollTime", "tranStateTableOffset"},
+      "0");
+  set({"maxMsgNums", "maxNum", "endTimestamp", "readQueueNums", "writeQueueNums", "perm",
+       "invisibleTime", "clientID", "clientId"},
+      "6");
+  set({"commitOrRollback"}, "8");
+  set({"brokerName"}, "broker-a");
+  set({"statsName"}, "TOPIC_PUT_NUMS");
+  set({"extraInfo"}, "0 1 1 1");
+  set({"recallHandle"}, base64_url("v1 wages broker-a 1 key"));
+  return result;
+}
+
+std::vector<row> remoting_rows() {
+  const std::string body = R"({"clientID":"c","clientId":"c","consumerGroup":"pay",
+    "groupName":"pay","topic":"wages","mqSet":[{"topic":"wages","queueId":0}],
+    "consumerDataSet":[{"groupName":"pay","subscriptionDataSet":[{"topic":"wages","subString":"*"}]}],
+    "subscriptionData":{"topic":"wages","subString":"*"},"acks":[{"c":"pay","t":"wages","b":"AQ=="}],
+    "topicConfigList":[{"topicName":"wages"}],"groupConfigList":[{"groupName":"pay"}]})";
+  std::vector<row> rows;
+  const auto add = [&](std::initializer_list<std::int32_t> codes, const permissions& needs,
+                       const header& fields = {}) {
+    for (const auto code : codes)
+      rows.push_back({code, needs, fields, body});
+  };
+  add({10, 310, 320, 324, 325, 370}, {on_topic(may_publish)});
+  add({11, 361, 15, 34, 36, 41, 42, 400, 200'051, 200'053, 200'151}, consuming());
+  add({200'050}, consuming(), {{"queueId", "-1"}});
+  add({35}, {on_group(may_subscribe)});
+  add({14}, {on_topic(may_get), on_group(may_get)});
+  add({12, 29, 30, 31, 32, 33, 202, 351}, {on_topic(may_get)});
+  add({38, 203, 208, 314}, {on_group(may_get)}); // 314 then resets each topic that it finds, as 222
+  add({17, 18}, {on_topic(may_create)});
+  add({215}, {on_topic(may_delete)});
+  add({200, 225}, {on_group(may_create)});
+  add({207}, {on_group(may_delete)});
+  add({222}, {on_topic(may_get), on_group(may_update)});
+  add({21, 26, 28, 201, 300, 303, 305, 315, 317, 343, 345, 352}, {on_cluster(may_get)});
+  add({307}, {on_cluster(may_update), on_group(may_get)}); // the group: for a native client
+  add({204, 306, 309, 316, 328, 329, 401}, {on_cluster(may_update)});
+  add({3'001, 3'002, 3'003, 3'004, 3'005, 3'006, 3'007, 3'008, 3'009, 3'010},
+      {on_cluster(may_update)});
+  // 25 is never executed, 37 is checked for each transaction, and 46 only parses a filter.
+  add({25, 37, 46}, {});
+  return rows;
+}
+
+template <class Request>
+row native(const Request& request, permissions needs) {
+  return {30'001,
+          std::move(needs),
+          {{"type", std::string{remoting::native_type<Request>}}},
+          remoting::encode_native(request)};
+}
+
+const topic_name wages{"wages"};
+const group_name pay{"pay"};
+const local_queue first_queue{wages, {0}};
+
+row row_of(pop_messages) { return native(pop_messages{pay, {"c"}, wages}, consuming()); }
+row row_of(settle_popped) {
+  return native(settle_popped{pay, {{first_queue, {}, 0, {0}}}}, consuming());
+}
+row row_of(join_consumer_group x) {
+  x.group = pay;
+  x.client = {"c"};
+  x.subscriptions = {{wages}};
+  x.sharing.strategy = popping_strategy;
+  return native(x, consuming());
+}
+row row_of(leave_consumer_group) {
+  return native(leave_consumer_group{pay, {"c"}}, {on_group(may_subscribe)});
+}
+row row_of(return_messages) {
+  draft message;
+  message.topic = "other"; // only its position counts
+  byte_block::bytes bytes;
+  encode_draft(bytes, message);
+  return native(return_messages{pay, byte_block{bytes}}, consuming());
+}
+row row_of(end_transactions x) { return native(x, {}); }
+row row_of(recall_message) { return native(recall_message{"later"}, {on_topic(may_publish)}); }
+row row_of(view_message) { return native(view_message{{0}}, {on_topic(may_get)}); }
+row row_of(query_messages) { return native(query_messages{wages, "k"}, {on_topic(may_get)}); }
+row row_of(get_topic_configs) { return native(get_topic_configs{wages}, {on_topic(may_get)}); }
+row row_of(get_topic_stats) { return native(get_topic_stats{wages}, {on_topic(may_get)}); }
+row row_of(update_topic x) {
+  x.config.topic = wages;
+  return native(x, {on_topic(may_update)});
+}
+row row_of(delete_topic) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
+row row_of(list_groups x) { return native(x, {on_cluster(may_get)}); }
+row row_of(describe_group) { return native(describe_group{pay}, {on_group(may_get)}); }
+row row_of(update_group) { return native(update_group{pay, 3}, {on_group(may_update)}); }
+row row_of(delete_group) { return native(delete_group{pay}, {on_group(may_delete)}); }
+row row_of(reset_offsets) {
+  return native(reset_offsets{pay, {{first_queue, {0}}}},
+                {on_topic(may_get), on_group(may_update)});
+}
+row row_of(list_transactions x) { return native(x, {on_cluster(may_get)}); }
+row row_of(get_broker_status x) { return native(x, {on_cluster(may_get)}); }
+row row_of(get_traffic x) { return native(x, {on_cluster(may_get)}); }
+row row_of(get_settings x) { return native(x, {on_cluster(may_get)}); }
+row row_of(access_request) { return native(access_request{3'005}, {on_cluster(may_update)}); }
+row row_of(get_controller_status x) { return native(x, {on_cluster(may_get)}); }
+row row_of(promote_member x) { return native(x, {on_cluster(may_update)}); }
+
+template <class... Requests>
+std::vector<row> rows_of(gateway::operation_list<Requests...>) {
+  return {row_of(Requests{})...};
+}
+
+/// The users of a row. `without-N` has every permission except the N-th that the row needs.
+access_list users_for(const permissions& needs) {
+  access_list rules;
+  rules.users["super"] = {.secret = "s", .is_super = true};
+  rules.users["disabled"] = {.secret = "s", .is_super = true, .is_enabled = false};
+  rules.users["wrong-secret"] = {.secret = "other", .is_super = true};
+  rules.users["unprivileged"] = {.secret = "s"};
+  rules.users["permitted"] = {.secret = "s", .entries = needs};
+  for (std::size_t i = 0; i < needs.size(); ++i)
+    rules.users["without-" + std::to_string(i)] = {
+      .secret = "s", .entries = {{"*", may_all}, {needs[i].resource, needs[i].actions, {}, false}}};
+  return rules;
+}
+
+struct reply {
+  std::int32_t code = 0;
+  std::string remark;
+  std::string body;
+
+  /// Brokers use the same code for other reasons, such as a group that has members.
+  bool is_refusal() const {
+    for (const auto* reason :
+         {"names no user", "authentication failed", "is disabled", " lacks ", "only trusted peers"})
+      if (code == 16 && remark.find(reason) != std::string::npos) return true;
+    return false;
+  }
+};
+
+struct remoting_client {
+  test::deterministic_system& system;
+  test::probe connection = system.spawn_probe();
+  gateway::client_session session{};
+
+  reply call(const std::string& user, const row& what) {
+    auto all = what.fields;
+    all.merge(usual_fields());
+    remoting::command_fields fields{all.begin(), all.end()};
+    if (!user.empty()) {
+      fields.emplace_back("AccessKey", user);
+      fields.emplace_back("Signature", remoting::signature_of(fields, what.body, "s"));
+    }
+    gateway::client_input input;
+    remoting::append_request(input.frames, remoting::header_format::json,
+                             static_cast<remoting::request_code>(what.code), 1, 0, fields,
+                             what.body);
+    connection.forget();
+    system.send(session, input);
+    remoting::command_reader reader;
+    for (const auto& output : connection.received<gateway::client_output>())
+      for (std::span<const char> rest{output.frames}; !rest.empty();) {
+        const auto one = *reader.read(rest);
+        if (one.is_answer()) return {one.code, std::string{one.remark}, std::string{one.body}};
+        rest = rest.subspan(one.frame_bytes);
+      }
+    FAIL("no response to request ", what.code);
+    return {};
+  }
+
+  void check_all_users(const row& what) {
+    const auto name = std::to_string(what.code) + " "
+                      + (what.fields.contains("type") ? what.fields.at("type") : "");
+    std::map<std::string, bool> refused{{"", true},
+                                        {"unknown", true},
+                                        {"wrong-secret", true},
+                                        {"disabled", true},
+                                        {"unprivileged", !what.needs.empty()}};
+    for (std::size_t i = 0; i < what.needs.size(); ++i)
+      refused["without-" + std::to_string(i)] = true;
+    for (const auto& one : refused)
+      CHECK_MESSAGE(call(one.first, what).is_refusal() == one.second, name, " as ", one.first);
+    for (const std::string user : {"permitted", "super"}) {
+      const auto got = call(user, what);
+      CHECK_MESSAGE(!got.is_refusal(), name, " as ", user, ": ", got.remark);
+    }
+  }
+};
+
+struct broker_with_users : test::virtual_cluster {
+  explicit broker_with_users(const std::optional<access_list>& rules, bool is_trusted = true) {
+    start_broker();
+    create_topic("wages", 1);
+    send("wages", 0, "private");
+    send_delayed("wages", 0, "later", "60", property::delay_seconds);
+    std::optional<gateway::access_keeper> access;
+    if (rules) {
+      const auto desk = std::make_shared<gateway::access_desk>();
+      desk->set(*rules);
+      access = {{}, desk};
+    }
+    client.session = gateway::spawn_broker_session(
+      system.system(),
+      {.client = client.connection.as<gateway::client_connection>(),
+       .broker = broker(),
+       .facts = {"shop", "broker-a", 0x7F000001, 10911, 0, 2, "fd00::7", is_trusted},
+       .clock = system.clock(),
+       .keys = {1, 2, 3, 4},
+       .access = access});
+  }
+
+  remoting_client client{system};
+};
+
+struct name_server_with_users : test::keeper_stage {
+  explicit name_server_with_users(const permissions& needs, bool is_trusted = true) {
+    replicas[1].disk = remoting::access_file(users_for(needs));
+    start(1);
+    client.session = gateway::spawn_name_server_session(
+      system.system(), {client.connection.as<gateway::client_connection>(),
+                        name_server,
+                        nullptr,
+                        {0x0A000007, 2, is_trusted}});
+  }
+
+  remoting_client client{system};
+};
+
+std::vector<row> name_server_changes() {
+  return {{205, {on_cluster(may_update)}},
+          {327, {on_cluster(may_update)}},
+          {216, {on_topic(may_delete)}},
+          {102, {on_topic(may_delete)}},
+          native(unregister_broker{{"shop"}, {"gone"}, 0, "x"}, {on_cluster(may_update)})};
+}
+
+} // namespace
+
+TEST_CASE("authorization: each request of a broker, from each kind of client") {
+  auto rows = remoting_rows();
+  std::ranges::move(rows_of(gateway::native_operations{}), std::back_inserter(rows));
+  std::set<std::int32_t> without_row;
+  for (const auto code : gateway::served_request_codes())
+    without_row.insert(static_cast<std::int32_t>(code));
+  for (const auto& one : rows) {
+    without_row.erase(one.code);
+    broker_with_users{users_for(one.needs)}.client.check_all_users(one);
+  }
+  for (const auto code : without_row)
+    FAIL_CHECK("request ", code, " has no row");
+}
+
+TEST_CASE("authorization: each request of a name server, from each kind of client") {
+  std::set<std::int32_t> known{101, 105, 106, 206, 304}; // they only read
+  for (const auto& one : name_server_changes()) {
+    known.insert(one.code);
+    name_server_with_users{one.needs}.client.check_all_users(one);
+  }
+  name_server_with_users stage{{}};
+  for (const std::int32_t first : {0, 1'000, 2'000, 3'000})
+    for (auto code = first; code < first + (first == 0 ? 1'000 : 20); ++code)
+      if (!known.contains(code))
+        CHECK_MESSAGE(stage.client.call("", {code, {}}).code == 3, "request ", code, " has no row");
+}
+
+TEST_CASE("authorization: a name server changes nothing that no broker has checked") {
+  name_server_with_users stage{{}};
+  stage.replicas.at(1).is_outdated = true;
+  CHECK(stage.client.call("super", {205, {}}).code == 16);
+}
+
+TEST_CASE("authorization: without users, only trusted peers administer") {
+  for (const bool is_trusted : {true, false}) {
+    name_server_with_users names{{}, is_trusted};
+    names.replicas.at(1).has_users = false;
+    for (const auto& one : name_server_changes())
+      CHECK_MESSAGE(names.client.call("", one).is_refusal() != is_trusted, one.code);
+    broker_with_users broker{std::nullopt, is_trusted};
+    for (const std::int32_t code : {10, 11, 15, 21})
+      CHECK_FALSE_MESSAGE(broker.client.call("", {code, {}}).is_refusal(), code);
+    for (const std::int32_t code : {17, 222, 207, 215})
+      CHECK_MESSAGE(broker.client.call("", {code, {}}).is_refusal() != is_trusted, code);
+  }
+}
+
+TEST_CASE("authorization: with authentication alone, each user and no stranger is served") {
+  auto rules = users_for({});
+  rules.applies_policies = false;
+  broker_with_users stage{rules};
+  CHECK(stage.client.call("", {215, {}}).is_refusal());
+  CHECK(stage.client.call("unprivileged", {215, {}}).code == 0);
+}
+
+TEST_CASE("authorization: a native request reaches neither replication nor unreadable messages") {
+  broker_with_users stage{users_for({on_topic(may_subscribe)})};
+  auto& client = stage.client;
+  CHECK(client.call("super", native(copy_metadata{}, {})).code == 3);
+  CHECK(client.call("super", native(access_request{30'101}, {})).remark
+        == "only brokers may send this request");
+  const auto found_by = [&](const char* user) {
+    const auto body = client.call(user, native(query_messages{{}, "later"}, {})).body;
+    return remoting::decode_native<found_messages>(body)->count;
+  };
+  CHECK(found_by("super") == 1);
+  CHECK(found_by("without-0") == 0); // it may read the topic in which the message waits
+}
+
+TEST_CASE("audit: refusals and changes are logged with user, address and action") {
+  broker_with_users stage{users_for({})};
+  stage.system.advance(audit::refusal_limit::period * 2);
+  audit::report_omitted(stage.system.now() + audit::refusal_limit::period * 1'000);
+  std::vector<std::string> lines;
+  log::set_sink([&](const log::line& line) {
+    if (line.event == "admin-change" || line.event == "access-refused")
+      lines.push_back(line.sentence);
+  });
+  for (const auto* user : {"guesser", "guesser", "unprivileged", "super"})
+    stage.client.call(user, {215, {}});
+  log::set_sink(nullptr);
+  REQUIRE(lines.size() == 3);
+  CHECK(lines[0].starts_with("refused a request of user guesser at [fd00::7]:2: authentication"));
+  CHECK(lines[1].ends_with("lacks the DELETE permission on Topic:wages"));
+  CHECK(lines[2] == "user super at [fd00::7]:2: delete topic wages: done");
+}
+
+} // namespace authorization_matrix_test
