@@ -5,6 +5,7 @@
 
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/reserved_address.hpp"
 
 namespace cafmq {
 
@@ -16,7 +17,8 @@ std::shared_ptr<const sent_to> destination(const message_queue& queue, const top
   if (auto known = view.addresses.find(queue.broker); known != view.addresses.end()) {
     std::string_view address = known->second;
     auto colon = address.rfind(':');
-    parse_ipv4(address.substr(0, colon), result->address);
+    const auto host = address.substr(0, colon);
+    if (!parse_ipv4(host, result->address)) result->address = reserved_address_of(host);
     if (colon != std::string_view::npos)
       std::from_chars(address.data() + colon + 1, address.data() + address.size(), result->port);
   }
