@@ -374,13 +374,12 @@ public:
   /// Transactions of which no producer has said yet how they have ended, the oldest of each broker
   /// first.
   result<transaction_overview> open_transactions(std::int32_t count_max = 32);
-  /// Messages for which no producer had an answer. They stay there for as long as the log keeps
-  /// them, also those that were resolved.
+  /// Messages for which no producer had an answer. They stay there until they are resolved.
   result<transaction_overview> parked_transactions(std::int32_t count_max = 32);
   /// An open or parked one, by the id of its message. Failure: message_not_found.
   result<waiting_transaction> describe_transaction(const std::string& id);
   /// Ends it as an operator has found out. Returns how it has ended, which a producer may have
-  /// decided just before; `parked`: it stays there, and nobody gets the message. Failures:
+  /// decided just before; `parked`: a 1.0 broker cannot record the rollback. Failures:
   /// message_not_found, request_timeout.
   result<transaction_end> resolve_transaction(const std::string& id, transaction_state state);
 

@@ -359,4 +359,66 @@ TEST_CASE_FIXTURE(cut_cluster, "D18: a master that hears all but is heard by nob
   check_nothing_lost(*this, producer, acknowledged);
 }
 
+TEST_CASE("D24: a restored master waits for its slave, and what a forced one lacks is sent again") {
+  namespace fs = std::filesystem;
+  pair nodes{"SYNC_MASTER"};
+  const auto address = await_line(nodes, with_duty("master")).at("address").get<std::string>();
+  nodes.ask({"produce", "orders", "--count", "10"});
+  REQUIRE(nodes.stop("master") == 0);
+  fs::copy(nodes.store_of("master"), nodes.path("backup"), fs::copy_options::recursive);
+  nodes.start_master();
+  REQUIRE_FALSE(await_line(nodes, is_in_step).is_null());
+  nodes.ask({"produce", "orders", "--count", "20"});
+  nodes.stop("slave");
+  nodes.stop("master");
+  fs::remove_all(nodes.store_of("master"));
+  fs::rename(nodes.path("backup"), nodes.store_of("master"));
+
+  nodes.start_master();
+  CHECK(nodes.text_of_log("master").find("promote broker-a 0 --force --at " + address)
+        != std::string::npos);
+  nodes.ask({"cluster", "promote", "broker-a", "0", "--force", "--at", address});
+  nodes.start_member("slave", "broker-a", 1);
+  REQUIRE_FALSE(await_line(nodes, is_in_step).is_null());
+  CHECK(nodes.ask({"store", "truncated", nodes.store_of("slave")}).size() == 20);
+  CHECK(nodes.ask({"store", "truncated", nodes.store_of("slave"), "--resend"}).at(0).at("sent")
+        == 20);
+  CHECK(nodes.ask({"message", "find", "orders", "--begin", "0"}).size() == 30);
+  CHECK(nodes.ask({"store", "truncated", nodes.store_of("slave")}).empty());
+}
+
+TEST_CASE(
+  "D23: timers and dead letters of expired segments survive the loss of the master's disk") {
+  namespace fs = std::filesystem;
+  cluster nodes;
+  const cluster::options expiring{
+    "mappedFileSizeCommitLog=65536", "fileReservedTime=0", "cleanResourceInterval=100",
+    "deleteWhen=00;01;02;03;04;05;06;07;08;09;10;11;12;13;14;15;16;17;18;19;20;21;22;23"};
+  nodes.start_name_server("n1");
+  nodes.start_member("master", "broker-a", 0, expiring);
+  nodes.ask({"topic", "create", "orders"});
+  nodes.ask({"topic", "create", "other"});
+  nodes.ask({"produce", "orders", "--count", "3"});
+  const auto timer = nodes.ask({"produce", "orders", "--count", "1", "--delay", "2d"}).at(0);
+  auto failing = nodes.consumer("orders", "billing", {"--pop", "--exec", "exit 65"});
+  const auto deadline = std::chrono::steady_clock::now() + 40s;
+  while (nodes.command({"dead-letter", "export", "billing"}).lines.size() < 3)
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
+  failing.kill();
+  nodes.ask({"produce", "other", "--count", "100", "--size", "1000"});
+  REQUIRE_FALSE(
+    await_line(nodes, [](const json& line) { return line.value("logMin", 0) > 0; }).is_null());
+
+  nodes.start_member("slave", "broker-a", 1, expiring);
+  REQUIRE_FALSE(await_line(nodes, has_messages_in_step).is_null());
+  nodes.kill("master");
+  fs::remove_all(nodes.store_of("master"));
+  nodes.start_member("master", "broker-a", 0, expiring);
+  REQUIRE_FALSE(await_line(nodes, with_duty("master")).is_null());
+  nodes.ask({"message", "recall", timer.at("msgId").get<std::string>()});
+  nodes.ask({"dead-letter", "resend", "billing"});
+  auto popping = nodes.consumer("orders", "billing", {"--pop"});
+  CHECK(await_messages(popping, 3).size() == 3);
+}
+
 } // namespace replication_test

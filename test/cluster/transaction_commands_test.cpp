@@ -51,4 +51,8 @@ TEST_CASE(
   for (int i = 0; i < 2; ++i) // it is delivered once
     CHECK(nodes.ask({"transaction", "resolve", id(2), "commit"}).at(0).at("state") == "COMMITTED");
   CHECK(nodes.ask({"message", "find", "orders", "--begin", "0"}).size() == 4);
+  for (const auto& one : nodes.ask({"transaction", "list", "--parked"}))
+    CHECK(one.at("msgId") != id(2));
+  CHECK(nodes.ask({"transaction", "resolve", id(2), "rollback"}, 1).at(0).at("state")
+        == "COMMITTED");
 }

@@ -93,8 +93,7 @@ void add_transaction_commands(CLI::App& app, action& chosen) {
     return command;
   };
   auto* list_command = add("list", "Those that are open, the oldest first", list);
-  list_command->add_flag("--parked", options->parked,
-                         "Those for which no producer had an answer, also when they are resolved");
+  list_command->add_flag("--parked", options->parked, "Those for which no producer had an answer");
   list_command->add_option("--count", options->count, "List this many at most")
     ->check(above_zero)
     ->capture_default_str();
