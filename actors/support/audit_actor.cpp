@@ -18,7 +18,9 @@ refusal_limit refusals;
 /// Strangers choose parts of what is logged.
 std::string bounded(const std::string& text) {
   constexpr std::size_t bytes_max = 400;
-  return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
+  std::string shown{text, 0, bytes_max};
+  if (text.size() > bytes_max) shown.resize(bytes_max + 3, '.');
+  return shown;
 }
 
 std::string address_of(const origin& from) {

@@ -79,16 +79,16 @@ leading_controller leader_of(const cluster_questions& cluster,
 /// Follows a change of the master from outside.
 class change_watch {
 public:
-  change_watch(const cluster_questions& cluster, std::optional<broker_handle> before)
+  change_watch(const cluster_questions& cluster, broker_handle before)
       : cluster_(cluster), before_(std::move(before)) {}
 
   /// Looks whether the former master still takes messages.
   void look_at_former() {
     const auto asked_at = steady_clock::now();
-    if (before_ && leads(cluster_, *before_))
+    if (before_ && leads(cluster_, before_))
       led_until_ = asked_at;
     else
-      before_.reset();
+      before_ = nullptr;
   }
 
   /// Waits until `successor` takes messages, and returns for how long nobody did.
@@ -105,7 +105,7 @@ public:
 
 private:
   const cluster_questions& cluster_;
-  std::optional<broker_handle> before_;
+  broker_handle before_;
   steady_clock::time_point led_until_ = steady_clock::now();
 };
 
@@ -182,9 +182,8 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
   if (former == successor && current != reigns.end() && current->master == member)
     return {*current, {}, true};
   const auto to = link_to(cluster, successor->broker);
-  change_watch watch{cluster, former == members.end()
-                                ? std::nullopt
-                                : std::optional{link_to(cluster, former->broker)}};
+  change_watch watch{cluster,
+                     former == members.end() ? broker_handle{} : link_to(cluster, former->broker)};
   auto now = change_master(cluster, controller.handle, promote_member{name, member}, watch);
   const auto pause = watch.await(to);
   return {std::move(now), pause, false};
@@ -200,7 +199,7 @@ promotion force_promote(const cluster_questions& cluster, const broker_name& nam
   const auto decider = addresses.empty()
                          ? caf::actor_cast<overruling_handle>(to)
                          : caf::actor_cast<overruling_handle>(leader_of(cluster, addresses).handle);
-  change_watch watch{cluster, std::nullopt};
+  change_watch watch{cluster, broker_handle{}};
   auto now = change_master(cluster, decider, force_master{name, member}, watch);
   const auto pause = watch.await(to);
   return {std::move(now), pause, successor->status.replication.duty == broker_duty::leading};
