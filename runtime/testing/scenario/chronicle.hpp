@@ -99,6 +99,7 @@ struct audit_entry {
     committed,      ///< the offset of the group `who` when its master was stopped
     dead_letter,    ///< of the group `who`, at the end
     parked,         ///< a transaction, at the end
+    not_set_aside,  ///< the replica `who` truncated this record and kept no copy
   };
   story_time at{0};
   kind what;

@@ -40,7 +40,8 @@ public:
   };
 
   faults now;
-  wall_clock clock; ///< dates files; null: they are from 1970
+  wall_clock clock;          ///< dates files; null: they are from 1970
+  std::string serial_number; ///< its fingerprint; a disk that replaces it has another one
 
   /// The power fails: every file is as its last successful sync left it, and so are those that were
   /// only created; those whose names were to be synced later are gone.
@@ -74,6 +75,7 @@ public:
   caf::expected<std::optional<std::string>> read_small(const std::string& path) const override;
   caf::expected<void> write_small(const std::string& path, const std::string& text) override;
   caf::expected<void> lock() override { return caf::unit; }
+  std::string fingerprint() const override { return serial_number; }
   int used_percent() const override { return now.used_percent; }
 
 private:

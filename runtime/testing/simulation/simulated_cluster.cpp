@@ -174,7 +174,7 @@ void simulated_cluster::wipe(const std::string& name) {
   auto& broker = std::get<broker_machine>(role);
   broker.disk = std::move(disk);
   broker.metadata = std::make_shared<memory_files>();
-  ++broker.disks;
+  broker.disk->serial_number = std::to_string(++broker.disks);
 }
 
 std::vector<std::string> simulated_cluster::name_servers() const {

@@ -65,7 +65,8 @@ private:
                              &self::damage_file, &self::damage_file, &self::restore,
                              &self::move_clock,  &self::disturb};
     if (replicas_.size() > 1)
-      all.insert(all.end(), {&self::wipe_replica, &self::wipe_replica, &self::outage});
+      all.insert(all.end(), {&self::wipe_replica, &self::wipe_replica, &self::outage,
+                             &self::start_stale_slave});
     if (!controllers_.empty()) all.insert(all.end(), {&self::wipe_controllers, &self::promote});
     return all;
   }
@@ -181,6 +182,23 @@ private:
   void outage() {
     with_cluster_stopped(random_.one_of({deed::stop, deed::stop, deed::kill, deed::power_cut}),
                          [&] { skip_days(); });
+  }
+  /// A slave misses some traffic, and is the first to start after a stop. Random orders rarely
+  /// leave it alone for long enough.
+  void start_stale_slave() {
+    const auto& slave = replicas_.back();
+    if (absent_.insert(slave).second) add(deed::stop, {slave});
+    pause(1'000, 2'500);
+    with_stopped(groups_.at(any_group()), deed::stop, [&] {
+      with_stopped(replicas_, deed::stop, [&] {
+        if (random_.chance(30)) skip_days();
+        add(deed::start, {slave});
+        pause(1'000, 4'000);
+      });
+      pause(1'000, 3'000);
+    });
+    absent_.erase(slave);
+    is_late_ = false;
   }
   void restart() {
     const auto replica = any_replica();

@@ -57,12 +57,12 @@ client_role aging_client(const std::string& name, bool is_remoting) {
   return client;
 }
 
-/// The plain producer is always there: only a segment that is full can expire.
+/// One plain producer sends until the end: only a segment that is full can expire.
 void add_aging_producers(story& to, dice& random) {
   const auto add = [&](const std::string& name, sender_role does) {
     auto client = aging_client(name, random.chance(35));
     client.settings.emplace_back("batchBytesMax=2048");
-    does.topic = "orders";
+    if (does.topic.empty()) does.topic = "orders";
     does.reuses_id = does.batch == 1 && name != "timer" && random.chance(25);
     if (does.messages == 0) does.messages = random.one_of({7, 14});
     if (does.body_bytes == 0) does.body_bytes = random.one_of({0, 300});
@@ -73,6 +73,7 @@ void add_aging_producers(story& to, dice& random) {
     return random.one_of<std::chrono::milliseconds>({2'500ms, 20h, 50h, 10 * 24h, 300 * 24h});
   };
   add("shop", {.topic = {}, .messages = 40, .body_bytes = 700});
+  if (to.topics.size() > 1) add("filler", {.topic = "other", .messages = 30, .body_bytes = 1'500});
   if (random.chance(25)) add("till", {.topic = {}, .batch = 3});
   if (random.chance(25)) add("ledger", {.topic = {}, .in_order = true});
   if (random.chance(70)) add("timer", {.topic = {}, .delay = long_delay()});
@@ -112,6 +113,7 @@ story invent_long(std::uint64_t seed) {
   made.says = "Invented from seed " + std::to_string(seed) + " of the long-running family.";
   add_aging_nodes(made, random);
   made.topics.push_back({"orders", random.one_of({1, 2, 4})});
+  if (random.chance(30)) made.topics.push_back({"other", 1});
   add_aging_producers(made, random);
   add_aging_group(made, "billing", random);
   if (random.chance(50)) add_aging_group(made, "shipping", random);
@@ -119,7 +121,9 @@ story invent_long(std::uint64_t seed) {
   // Some producers finish early, so that their kind of message is absent for days.
   for (auto& client : made.clients)
     if (auto* sender = std::get_if<sender_role>(&client.does)) {
-      const auto percent = client.name == "shop" ? 90 : random.one_of({10, 50, 90});
+      const auto percent = client.name == (made.topics.size() > 1 ? "filler" : "shop")
+                             ? 90
+                             : random.one_of({10, 50, 90});
       sender->every = made.lasts * percent / 100 * sender->batch / sender->messages;
     }
   std::ranges::stable_sort(made.steps, {}, &step::at);

@@ -71,7 +71,12 @@ private:
   /// back.
   bool is_safe(const event& receipt) const {
     const auto& sender = std::get<sender_role>(clients_.at(receipt.who)->does);
-    return receipt.text.empty() || (story_.controllers == 0 && !sender.transactions);
+    const auto joins_later = [&](const step& one) {
+      return one.what == deed::join_controllers && one.at > receipt.at;
+    };
+    const bool has_fixed_master =
+      story_.controllers == 0 || std::ranges::any_of(story_.steps, joins_later);
+    return receipt.text.empty() || (has_fixed_master && !sender.transactions);
   }
 
   std::optional<ledger_entry> entry_for(const event& receipt,

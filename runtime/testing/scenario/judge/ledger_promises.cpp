@@ -143,12 +143,24 @@ verdict offsets_do_not_go_back(const story& of, const chronicle& run) {
   return repeated.as("committed offsets do not go back");
 }
 
+verdict truncated_records_are_set_aside(const chronicle& run) {
+  finding gone;
+  for (const auto& one : run.end.audit)
+    if (one.what == audit_entry::kind::not_set_aside)
+      gone.add(one.at, one.who, [&] {
+        return one.who + " truncated message " + one.message + " before " + moment_text(one.at)
+               + " and kept no copy";
+      });
+  return gone.as("truncated records are set aside");
+}
+
 } // namespace
 
 std::vector<verdict> judge_ledger(const story& of, const chronicle& run) {
   const auto entries = make_ledger(of, run);
   return {all_are_accounted_for(entries), nothing_withdrawn_is_delivered(entries, run),
-          nothing_is_early(entries, of, run), offsets_do_not_go_back(of, run)};
+          nothing_is_early(entries, of, run), offsets_do_not_go_back(of, run),
+          truncated_records_are_set_aside(run)};
 }
 
 } // namespace cafmq::scenario

@@ -291,6 +291,9 @@ caf::error performance::harm_disk(const step& what) {
     else
       problem = damage_log(disk, what.amount, system_random());
     if (problem) return problem;
+    // The broker would refuse to start without the synced end of its log. This accepts the loss.
+    if (what.what == deed::tear_disk)
+      if (auto removed = disk.remove("manifest"); !removed) return removed.error();
   }
   return {};
 }

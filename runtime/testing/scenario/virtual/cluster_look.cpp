@@ -87,6 +87,12 @@ std::optional<broker_status> status_of(deterministic_system& system, const broke
   return status ? std::optional{std::move(*status)} : std::nullopt;
 }
 
+bool has_damage(const broker_status& broker) {
+  const auto& store = broker.store;
+  return std::ssize(store.problems) > std::ranges::count_if(
+           store.alerts, [](const auto& one) { return !one.sentence.empty(); });
+}
+
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
                             const std::string& name) {
   if (!slave) return name + " does not answer";
@@ -94,7 +100,7 @@ std::string unfinished_copy(const broker_status& master, const std::optional<bro
     return name + " is not a slave yet, but " + name_of(slave->replication.duty);
   const auto behind = master.store.log_max - slave->store.log_max;
   if (behind != 0) return name + " is " + std::to_string(behind) + " bytes behind its master";
-  if (slave->store.problems.empty() != master.store.problems.empty())
+  if (has_damage(*slave) != has_damage(master))
     return name + " and its master have not given each other yet what a disk has damaged";
   const auto& copies = master.replication.copies;
   const bool is_known = std::ranges::any_of(copies, [&](const copy_status& one) {

@@ -14,6 +14,8 @@ namespace cafmq::scenario {
 /// What a broker says of itself; nullopt: it does not answer.
 std::optional<broker_status> status_of(simulation::deterministic_system& system,
                                        const broker_handle& broker);
+/// Whether its store has problems other than alerts of stalls and drops.
+bool has_damage(const broker_status& broker);
 /// What a slave lacks of what its master has, in a sentence; empty: nothing.
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
                             const std::string& name);

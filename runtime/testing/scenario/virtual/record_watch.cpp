@@ -107,28 +107,53 @@ void record_watch::starts(const std::string& process) {
     must_catch_up(process);
 }
 
-/// What is missing behind the start of the log was truncated, not expired.
 void record_watch::look() {
   if (!is_long_running(story_)) return;
-  for (const auto& broker : story_.brokers) {
-    auto& seen = seen_[broker.name];
-    auto before = std::exchange(seen, contents_of(cluster_, story_, {broker.name}));
-    for (auto& [key, entry] : before.records) {
-      entry.what = audit_entry::kind::removed;
-      if (std::get<0>(key) < seen.begin && !entry.message.empty() && !seen.records.contains(key))
-        add(std::move(entry));
-    }
+  for (const auto& broker : story_.brokers)
+    if (!changed_.contains(broker.name)) look_at(broker.name);
+}
+
+void record_watch::has_started(const std::string& process) {
+  if (changed_.erase(process) > 0)
+    seen_[process] = contents_of(cluster_, story_, {process}, reading::up_to_a_gap);
+}
+
+/// What is missing behind the start of the log was truncated, not expired.
+void record_watch::look_at(const std::string& replica) {
+  auto& seen = seen_[replica];
+  auto before = std::exchange(seen, contents_of(cluster_, story_, {replica}));
+  std::erase_if(before.records, [&](const auto& one) {
+    return one.second.message.empty() || seen.records.contains(one.first);
+  });
+  if (before.records.empty()) return;
+  log_contents set_aside;
+  auto& disk = cluster_.disk(replica);
+  if (const auto files = disk.files("truncated"))
+    for (const auto& file : *files)
+      read_records(disk, "truncated/" + file.name, {}, reading::everything, set_aside);
+  for (auto& [key, entry] : before.records) {
+    if (set_aside.records.contains(key)) continue;
+    const bool has_expired = std::get<0>(key) < seen.begin;
+    entry.what = has_expired ? audit_entry::kind::removed : audit_entry::kind::not_set_aside;
+    if (!has_expired) entry.who = replica;
+    add(std::move(entry));
   }
+}
+
+void record_watch::will_change(const std::string& process) {
+  if (is_long_running(story_) && !replicas_of(process).empty() && changed_.insert(process).second)
+    look_at(process);
 }
 
 void record_watch::around(const std::vector<std::string>& processes,
                           const std::function<void()>& change) {
   if (!is_long_running(story_)) return change();
-  look();
   std::map<std::string, log_contents> before; // by one replica of each broker name
-  for (const auto& process : processes)
+  for (const auto& process : processes) {
+    will_change(process);
     if (const auto replicas = replicas_of(process); !replicas.empty())
       before[replicas.front()] = contents_of(cluster_, story_, replicas);
+  }
   change();
   for (const auto& [replica, had] : before)
     for (auto& entry : missing_records(
@@ -150,6 +175,7 @@ void record_watch::must_catch_up(const std::string& process) {
 }
 
 void record_watch::leads(const std::string& process, bool has_controllers) {
+  look(); // before the others truncate
   if (!has_controllers || !is_long_running(story_)) return;
   const auto replicas = members_of(story_, broker_name_of(story_, process));
   const bool may_lose = std::ranges::any_of(replicas, [&](const broker_role* one) {

@@ -34,6 +34,9 @@ public:
 
   /// Call it before each start of a process.
   void starts(const std::string& process);
+  void has_started(const std::string& process);
+  /// A step will change the disk of a replica. What is missing after its next start is not noted.
+  void will_change(const std::string& process);
   /// Notes the records that were removed since the last look. Call it before a clock jumps, and at
   /// the end.
   void look();
@@ -55,12 +58,14 @@ public:
 
 private:
   std::vector<std::string> replicas_of(const std::string& process) const;
+  void look_at(const std::string& replica);
 
   simulation::simulated_cluster& cluster_;
   const story& story_;
   std::function<story_time()> now_;
   std::map<std::string, std::int64_t> required_ends_; ///< by replica that was started once
   std::map<std::string, log_contents> seen_;          ///< by replica, at the last look
+  std::set<std::string> changed_;                     ///< by a step, and not started since
   std::vector<audit_entry> entries_;
 };
 

@@ -130,6 +130,7 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
   } else if (what.what == deed::restore) {
     records_.replace(name, [&] { stores_.restore(name); });
   } else {
+    records_.will_change(name);
     const auto paths = stores_.damage(what, name, random_);
     if (paths.empty()) return make_error(errc::invalid_parameter, "no such file can be changed");
     if (what.file.ends_with('*')) what.file = paths.front();
@@ -183,7 +184,74 @@ void virtual_performance::resend(const std::string& group) {
 
 caf::error virtual_performance::force_master(const std::string& broker) {
   if (!master_of(broker).empty()) return make_error(errc::invalid_parameter, "it has a master");
-  return make_error(errc::invalid_parameter, "not supported");
+  const auto replicas = members_of(story_, broker);
+  std::string fullest;
+  cafmq::force_master request{{broker}};
+  log_position end{-1};
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    const auto& name = replicas[i]->name;
+    const auto status =
+      answers(name) ? status_of(cluster_.system, cluster_.broker(name)) : std::nullopt;
+    if (!status || status->store.log_max <= end) continue;
+    fullest = name;
+    end = status->store.log_max;
+    request.member = static_cast<std::int64_t>(i) + (uses_controllers(broker) ? 1 : 0);
+  }
+  if (!uses_controllers(broker) && fullest != broker)
+    return make_error(errc::invalid_parameter, "a slave has more than the configured master");
+  const auto deciders = uses_controllers(broker) ? controllers_of(story_) : std::vector{broker};
+  auto problem = make_error(errc::broker_not_exist, "no replica or controller answers");
+  for (const auto& name : deciders) {
+    if (fullest.empty() || !answers(name)) continue;
+    records_.discard_for(fullest);
+    const auto decider = name == broker ? caf::actor_cast<caf::actor>(cluster_.broker(name))
+                                        : caf::actor_cast<caf::actor>(cluster_.controller(name));
+    const auto done = cluster_.system.await<reign>(decider, request, 5s);
+    if (done) return {};
+    problem = done.error();
+  }
+  return problem;
+}
+
+/// A broker refuses to start if a step took synced bytes from the end of its log. The operator
+/// accepts the loss, as the refusal describes.
+bool virtual_performance::accepts_loss(const std::string& broker, const std::string& refusal) {
+  const auto took_bytes = [&](const step& one) {
+    return (one.what == deed::tear_disk || one.what == deed::damage_disk)
+           && std::ranges::count(one.who, broker) > 0;
+  };
+  if (refusal.find("/manifest") == std::string::npos
+      || std::ranges::none_of(story_.steps, took_bytes))
+    return false;
+  tell({{}, happening::said, broker, {}, {}, "the operator deletes the manifest: " + refusal});
+  cluster_.disk(broker).erase("manifest");
+  return true;
+}
+
+/// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
+/// and the slave does not follow. After a restart the longer log wins, and the other is set aside.
+bool virtual_performance::restart_outgrown_master(const std::string& broker) {
+  if (uses_controllers(broker) || !has_step(story_, {deed::wipe_disk, deed::restore})) return false;
+  std::string longest;
+  log_position end{-1};
+  bool is_refused = false;
+  for (const auto* replica : members_of(story_, broker)) {
+    const auto status = status_of(cluster_.system, cluster_.broker(replica->name));
+    if (!status) return false;
+    is_refused |= replica->name != broker && !status->replication.problems.empty();
+    if (status->store.log_max <= end) continue;
+    longest = replica->name;
+    end = status->store.log_max;
+  }
+  // Otherwise the name servers would have told the master of its slaves.
+  const auto stops_name_server = [&](const event& one) {
+    return (one.what == happening::stopped || one.what == happening::killed)
+           && std::ranges::count(story_.name_servers, one.who) > 0;
+  };
+  if (!is_refused || std::ranges::none_of(events_, stops_name_server)) return false;
+  records_.discard_for(longest);
+  stop(broker);
+  return !start(broker);
 }
 
 /// Only of groups without a running consumer: nobody can hold an older offset then.
@@ -216,11 +284,24 @@ void virtual_performance::help_to_settle(settling& so_far) {
   bool has_delayed = longest_pop_of(story_) > 10s && now() >= so_far.last_help + 3 * pause;
   for (const auto& broker : broker_names(story_)) {
     if (const auto master = master_of(broker); !master.empty()) {
+      const auto runs = [&](const std::string& name) { return answers(name); };
+      if (!so_far.has_restarted && std::ranges::all_of(processes_, runs)
+          && restart_outgrown_master(broker)) {
+        so_far.has_restarted = true;
+        so_far.last_help = now();
+        return;
+      }
       const auto status = status_of(cluster_.system, cluster_.broker(master));
       has_delayed |= status && status->delayed > 0;
     } else if (now() >= so_far.last_help + patience
                && has_step(story_, {deed::wipe_disk, deed::restore, deed::join_controllers})) {
-      static_cast<void>(force_master(broker)); // a failure shows as a missing master
+      const auto problem = force_master(broker);
+      tell({{},
+            happening::step_done,
+            broker,
+            {},
+            {},
+            "a master is forced for " + broker + (problem ? ", but: " + sentence(problem) : "")});
       so_far.last_help = now();
       return;
     } else {

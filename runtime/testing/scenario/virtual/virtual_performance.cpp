@@ -194,12 +194,14 @@ caf::error virtual_performance::start(const std::string& name) {
       {{}, happening::said, name, {}, {}, "the operator restores the file: " + sentence(problem)});
     problem = cluster_.start(name);
   }
+  if (problem && accepts_loss(name, sentence(problem))) problem = cluster_.start(name);
   stores_.forget_damage(name);
   if (problem) {
     not_started_ = name + " does not start: " + sentence(problem);
     tell({{}, happening::said, name, {}, {}, not_started_});
     return {};
   }
+  records_.has_started(name);
   tell({{}, happening::started, name});
   if (const auto client = clients_.find(name); client != clients_.end())
     return start_client(name, client->second);
@@ -307,7 +309,7 @@ bool virtual_performance::has_damaged_copies() {
     const auto master = master_of(broker);
     if (master.empty() || members_of(story_, broker).size() == 1) return false;
     const auto status = status_of(cluster_.system, cluster_.broker(master));
-    return status && !status->store.problems.empty();
+    return status && has_damage(*status);
   });
 }
 

@@ -79,6 +79,7 @@ private:
   struct settling {
     story_time last_help;
     int skips = 0;
+    bool has_restarted = false;
   };
 
   /// What a client process runs.
@@ -142,6 +143,8 @@ private:
   void recall(const std::string& producer);
   void resend(const std::string& group);
   caf::error force_master(const std::string& broker);
+  bool accepts_loss(const std::string& broker, const std::string& refusal);
+  bool restart_outgrown_master(const std::string& broker);
   void note_commits(const std::string& broker);
   void help_to_settle(settling& so_far);
   void audit_the_end(const std::string& master);
