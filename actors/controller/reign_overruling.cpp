@@ -50,9 +50,14 @@ std::vector<std::string> reign_course::unheard_in_sync(const registered_reign& f
                                                        time_point now) const {
   std::vector<std::string> result;
   if (planted(bug::elect_the_first_replica)) return result;
+  // A replica that stopped together with the candidate counts as running until its timeout.
+  const auto* candidate = best(&former, name, now);
+  const auto is_outdated = [&](const member_state& one) {
+    return one.standing.is_verified && candidate != nullptr && one.heard < candidate->since;
+  };
   for (const auto id : former.reign.in_sync) {
     const auto found = name.members.find(id);
-    if (found == name.members.end() || !lives(found->second, now))
+    if (found == name.members.end() || !lives(found->second, now) || is_outdated(found->second))
       result.push_back(std::to_string(id));
     else if (found->second.standing.is_verified)
       return {};

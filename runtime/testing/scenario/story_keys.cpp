@@ -32,10 +32,12 @@ constexpr std::int64_t duration_max = 100'000 * duration_units[1].microseconds;
 bool is_setting(std::string_view key) {
   constexpr std::string_view chosen[] = {
     "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "bindAddress", "listenPort",
-    "namesrvAddr", "controllerAddr", "storePathRootDir",
+    "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir",
     // Scenarios have no second port, authentication or TLS.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
-    "secretKey", "useTLS", "tlsTrustCertPath", "usersFile"}; // of the console
+    "authenticationEnabled", "authorizationEnabled", "secretKey", "useTLS", "tlsTrustCertPath",
+    "tlsCertPath", "tlsKeyPath", "tlsServerName", "tlsNodeNames", "tlsIfOffered",
+    "usersFile"}; // of the console
   return std::find(std::begin(chosen), std::end(chosen), key) == std::end(chosen);
 }
 
