@@ -349,6 +349,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   state.progress = progress_table{self->clock().now()};
   state.parts = std::move(parts);
   state.parts.committed.clear();
+  self->state.pops.retention = config.store.file_reserved_time;
   await_former_owners(self, config);
 }
 

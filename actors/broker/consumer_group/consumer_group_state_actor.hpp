@@ -94,6 +94,7 @@ struct popped_state {
   wall_time_ms last_since = 0; ///< as in `pop_progress`
   bool is_unsaved = false;
   bool is_save_due = false;
+  std::chrono::milliseconds retention{0}; ///< fileReservedTime
 };
 
 /// The inside of a consumer group actor. consumer_group_actor.cpp has members, queues and offsets,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "messages/codec/record.hpp"
 
 namespace cafmq::consumers {
 
@@ -43,6 +44,17 @@ void tell_owners(pointer self) {
 void save_soon(pointer self) {
   if (std::exchange(self->state.is_save_due, true)) return;
   self->delayed_send(self, save_delay, save_changes{});
+}
+
+void note_pop(pointer self, popped_state::one_queue& of, const popped_messages& given) {
+  constexpr std::chrono::minutes margin{1};
+  of.is_changed = true;
+  save_soon(self);
+  const auto stored = check_record(given.records.span()).record.store_timestamp; // the oldest
+  const std::chrono::milliseconds age{self->state.parts.clock() - stored};
+  if (age + margin < self->state.pops.retention) return;
+  commit_pops(self);
+  save_pops(self);
 }
 
 void save(pointer self) {

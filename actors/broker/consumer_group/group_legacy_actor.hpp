@@ -9,6 +9,9 @@ namespace cafmq::consumers {
 
 /// Offsets and owners go to the metadata store within a moment, as far as they have changed.
 void save_soon(pointer self);
+/// Retention knows only saved pops, so those of messages that are about to expire are saved at
+/// once.
+void note_pop(pointer self, popped_state::one_queue& of, const popped_messages& given);
 void save(pointer self);
 
 /// The queues of former members wait for them, each for a limited time.

@@ -246,7 +246,7 @@ bool answer(pointer self, popped_state::waiting_pop& one) {
     if (messages.count == 0 && one.wanted.is_by_priority && is_being_read(*of)) return false;
     if (messages.count == 0) continue;
     messages.queue = *queue;
-    note_change(self, *of);
+    note_pop(self, *of, messages);
     one.promise.deliver(std::move(messages));
     return true;
   }

@@ -44,6 +44,9 @@ void commit_log_state::fetch_positions(bool then_clean) {
 }
 
 void commit_log_state::retention_tick() {
+  // After the process was suspended, the groups get one round to save their last pops.
+  const auto before = std::exchange(last_retention_tick, now());
+  if (before && now() - *before > config.clean_resource_interval + std::chrono::minutes{1}) return;
   is_search_due |= retention_rounds++ % rounds_per_search == 0;
   if (!position_source)
     clean();

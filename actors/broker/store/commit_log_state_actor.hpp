@@ -89,6 +89,7 @@ struct commit_log_state {
   consumer_positions consumers;
   bool awaits_positions = false;
   std::int64_t retention_rounds = 0;
+  std::optional<caf::actor_clock::time_point> last_retention_tick;
   bool is_search_due = false; // for stalls
   alert_table alerts;
 
