@@ -12,6 +12,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
 
 namespace cafmq::front_door {
 
@@ -96,6 +97,39 @@ caf::error take_if_delayed(pointer self, send_batch& batch) {
   return {};
 }
 
+namespace {
+
+/// After the clock was set back, a message that was delivered looks as if it still waited.
+void recall_unless_delivered(pointer self, const record_view& waiting, const std::string& key,
+                             const message_recalled& answer,
+                             caf::typed_response_promise<message_recalled> promise) {
+  constexpr std::int32_t copies_max = 64;
+  deliver_due due;
+  due.batch.topic.value = timer_topic;
+  due.batch.drafts = byte_block{recall_of(waiting)};
+  const auto fail = [promise](caf::error& why) mutable { promise.deliver(std::move(why)); };
+  auto recall = [=, position = waiting.position,
+                 born = waiting.born_timestamp](const found_messages& copies) mutable {
+    bool is_delivered = false;
+    for_each_record(copies.records.span(), [&](const record_view& copy) {
+      is_delivered |= copy.position > position && copy.born_timestamp == born
+                      && find_property(copy.properties, property::unique_key) == key;
+    });
+    if (is_delivered) {
+      promise.deliver(
+        make_error(errc::message_not_found, "message " + key + " was delivered already"));
+      return;
+    }
+    make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
+      .then([=](const send_receipt&) mutable { promise.deliver(answer); }, fail);
+  };
+  make_request(self, self->state.parts.cold_reader, caf::infinite,
+               query_messages{answer.topic, key, copies_max})
+    .then(recall, fail);
+}
+
+} // namespace
+
 /// The recall is a record behind the message, so it lasts as long.
 caf::result<message_recalled> take_recall(pointer self, const recall_message& wish) {
   constexpr wall_time_ms too_late = 1'000;
@@ -117,12 +151,7 @@ caf::result<message_recalled> take_recall(pointer self, const recall_message& wi
                                  "message " + key + " is due within a second: too late"));
       return;
     }
-    deliver_due due;
-    due.batch.topic.value = timer_topic;
-    due.batch.drafts = byte_block{recall_of(*waiting)};
-    make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
-      .then([=](const send_receipt&) mutable { promise.deliver(answer); },
-            [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+    recall_unless_delivered(self, *waiting, key, answer, promise);
   };
   make_request(self, broker.parts.cold_reader, caf::infinite,
                query_messages{{std::string{timer_topic}}, wish.unique_key, found_max})
