@@ -186,8 +186,11 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
 }
 
 void record_watch::discard_for(const std::string& process) {
-  for (auto& entry : missing_records(contents_of(cluster_, story_, replicas_of(process)),
-                                     contents_of(cluster_, story_, {process})))
+  auto all = contents_of(cluster_, story_, replicas_of(process));
+  all.begin = INT64_MAX; // of the shortest log: unrelated logs have their own positions
+  for (const auto& replica : replicas_of(process))
+    all.begin = std::min(all.begin, contents_of(cluster_, story_, {replica}).begin);
+  for (auto& entry : missing_records(all, contents_of(cluster_, story_, {process})))
     add(std::move(entry));
 }
 

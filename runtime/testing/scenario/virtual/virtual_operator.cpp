@@ -229,16 +229,18 @@ bool virtual_performance::accepts_loss(const std::string& broker, const std::str
 }
 
 /// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
-/// and the slave does not follow. After a restart the longer log wins, and the other is set aside.
+/// and the slave does not follow. The operator keeps the longer log, by a restart of the master or
+/// a wipe of the slave.
 bool virtual_performance::restart_outgrown_master(const std::string& broker) {
   if (uses_controllers(broker) || !has_step(story_, {deed::wipe_disk, deed::restore})) return false;
   std::string longest;
   log_position end{-1};
-  bool is_refused = false;
+  std::vector<std::string> refusing;
   for (const auto* replica : members_of(story_, broker)) {
     const auto status = status_of(cluster_.system, cluster_.broker(replica->name));
     if (!status) return false;
-    is_refused |= replica->name != broker && !status->replication.problems.empty();
+    if (replica->name != broker && !status->replication.problems.empty())
+      refusing.push_back(replica->name);
     if (status->store.log_max <= end) continue;
     longest = replica->name;
     end = status->store.log_max;
@@ -248,10 +250,14 @@ bool virtual_performance::restart_outgrown_master(const std::string& broker) {
     return (one.what == happening::stopped || one.what == happening::killed)
            && std::ranges::count(story_.name_servers, one.who) > 0;
   };
-  if (!is_refused || std::ranges::none_of(events_, stops_name_server)) return false;
+  if (refusing.empty() || std::ranges::none_of(events_, stops_name_server)) return false;
   records_.discard_for(longest);
-  stop(broker);
-  return !start(broker);
+  for (const auto& replica : longest == broker ? refusing : std::vector{broker}) {
+    stop(replica);
+    if (replica != broker) records_.replace(replica, [&] { cluster_.wipe(replica); });
+    static_cast<void>(start(replica)); // a failure shows as a process that does not run
+  }
+  return true;
 }
 
 /// Only of groups without a running consumer: nobody can hold an older offset then.
