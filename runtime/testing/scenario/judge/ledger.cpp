@@ -116,8 +116,8 @@ private:
     if (entry.result != disposition::lost) return;
     if (is_beyond_guarantees(entry))
       end(disposition::destroyed, entry.acknowledged);
-    else if (!run_.end.is_quiet)
-      entry.result = disposition::waiting; // reported by itself
+    else if (!run_.end.is_quiet || is_still_invisible(entry))
+      entry.result = disposition::waiting; // another check reports a cluster that is not quiet
     else
       entry.why_lost = loss_of(entry);
   }
@@ -193,6 +193,15 @@ private:
              || (one.at >= at && loses_metadata(one.what));
     };
     return std::ranges::none_of(lives_, interrupts) && std::ranges::none_of(story_.steps, discards);
+  }
+
+  /// A pop whose response was lost hides it for hours. The group's offset must not have passed it.
+  bool is_still_invisible(const ledger_entry& entry) const {
+    if (entry.deliveries.empty() || entry.member().pops < 1h) return false;
+    const auto& place = entry.deliveries.back()->place;
+    return std::ranges::any_of(run_.end.positions, [&](const group_position& one) {
+      return one.group == entry.member().group && one.committed == place;
+    });
   }
 
   // -- documented limits --------------------------------------------------------------------------

@@ -35,8 +35,10 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
   const bool is_segment = path.starts_with("commitlog");
   for (auto rest = (*file)->view(); rest.size() > 4;) {
     if (is_segment && how == reading::up_to_a_gap)
-      if (const auto next = check_record(rest, body_check::crc).kind; next != record_kind::valid)
-        return next == record_kind::blank;
+      if (const auto next = check_record(rest, body_check::crc);
+          next.kind != record_kind::valid
+          || is_torn(next.record, rest.subspan(static_cast<std::size_t>(next.size))))
+        return next.kind == record_kind::blank;
     const auto magic = std::find(rest.begin() + 4, rest.end(), magic_start);
     if (magic == rest.end()) break;
     rest = {magic - 4, rest.end()};
@@ -122,8 +124,13 @@ void record_watch::has_started(const std::string& process) {
 void record_watch::look_at(const std::string& replica) {
   auto& seen = seen_[replica];
   auto before = std::exchange(seen, contents_of(cluster_, story_, {replica}));
+  // A retained message expires without a trace on disk when its pop is discarded. So its move out
+  // of the log counts as a removal, which the ledger accepts only if nothing was owed.
   std::erase_if(before.records, [&](const auto& one) {
-    return one.second.message.empty() || seen.records.contains(one.first);
+    const auto position = std::get<0>(one.first);
+    const bool has_left_log = one.second.who.empty() && seen.retained.contains(position)
+                              && position >= before.begin && position < seen.begin;
+    return one.second.message.empty() || (seen.records.contains(one.first) && !has_left_log);
   });
   if (before.records.empty()) return;
   log_contents set_aside;
