@@ -148,7 +148,9 @@ next_word find_next_word(const CLI::App& program, const std::vector<std::string>
     line.read(*word);
   next.typed = words.back();
   next.client = line.client();
-  next.asks_cluster = line.command().get_option_no_throw("--name-server") != nullptr;
+  // Commands that read a node's configuration have --name-server too, as mqbroker has -n.
+  next.asks_cluster = line.command().get_option_no_throw("--name-server") != nullptr
+                      && line.command().get_option_no_throw("--role") == nullptr;
 
   const auto equals = next.typed.find('=');
   if (line.open_option() != nullptr) {

@@ -43,6 +43,8 @@ TEST_CASE(
 
 TEST_CASE("completion: --set knows the keys of the command") {
   CHECK(next_words({"node", "--set", "namesrv.listen"}) == lines{"words", "namesrv.listenPort="});
+  CHECK(next_words({"config", "check", "--set", "namesrv.listen"})
+        == lines{"words", "namesrv.listenPort="});
   CHECK(next_words({"produce", "--set", "sendMsg"}) == lines{"words", "sendMsgTimeout="});
 }
 
