@@ -134,7 +134,7 @@ void user_table::store(const std::string& name, const access_user* user) {
   });
 }
 
-void user_table::add_initial(const std::string& name, access_user user) {
+void user_table::add_initial(const std::string& name, const access_user& user) {
   if (stamps_.try_emplace(name).second) store(name, &user);
 }
 

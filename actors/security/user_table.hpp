@@ -18,6 +18,7 @@ struct change_stamp {
   std::int64_t time = 0;
   std::string origin{}; ///< the broker that made the change
 
+  // NOLINTNEXTLINE(modernize-use-nullptr): the generated code compares with 0
   auto operator<=>(const change_stamp&) const = default;
 };
 
@@ -45,7 +46,7 @@ public:
   std::string creator_of(const std::string& name) const;
 
   /// Adds a user that every other record of this name overrides.
-  void add_initial(const std::string& name, access_user user);
+  void add_initial(const std::string& name, const access_user& user);
   /// Creates or updates a user; null deletes it.
   void change(const std::string& name, const access_user* user, change_stamp now);
   /// Returns the users that have changed.

@@ -162,7 +162,7 @@ std::int64_t apache_file::number(const std::string& key, std::int64_t usual) {
 
 std::string apache_file::choice(const std::string& key, const std::vector<std::string>& choices,
                                 const std::string& usual) {
-  const auto value = text(key);
+  auto value = text(key);
   if (std::ranges::find(choices, value) != choices.end()) return value;
   if (has(key) && intention_of(value) != lower_case(usual))
     report_misread(key, usual, value.empty());

@@ -23,7 +23,7 @@ bool is_own_store(const context& around, const std::string& root) {
 std::string choose_root(apache_file& file) {
   const std::string key = "storePathRootDir";
   const auto& around = file.around;
-  const auto given = file.text(key);
+  auto given = file.text(key);
   if (file.is_override(key)) return given;
   if (file.has(key) && given.empty()) file.refuse(key, "is empty; name a directory");
   if (!file.has(key) && file.home().empty()) return "store";

@@ -57,6 +57,7 @@ struct course_stage {
   void set_in_sync(std::vector<std::int64_t> members) {
     const auto& now_agreed = agreed.find(name)->reign;
     std::vector<std::string> disks;
+    disks.reserve(members.size());
     for (const auto one : members)
       disks.push_back("disk " + std::to_string(one));
     REQUIRE(reign_register::was_done(agreed.apply(write_command(

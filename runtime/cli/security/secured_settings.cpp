@@ -83,7 +83,7 @@ std::vector<std::string> name_servers_of(const std::vector<settings>& all) {
     if (!node.has("namesrv")) continue;
     auto host = node.name_server.bind_address;
     if (is_wildcard(host)) host = host_of_broker(node.broker);
-    if (host.find(':') != std::string::npos) host = "[" + host + "]";
+    if (host.find(':') != std::string::npos) host = std::string{"["}.append(host).append("]");
     found.insert(host + ":" + std::to_string(node.name_server.listen_port));
   }
   return {found.begin(), found.end()};

@@ -100,9 +100,9 @@ caf::error virtual_performance::operate(const step& what) {
   for (const auto& name : what.who) {
     auto done = what;
     done.who = {name};
-    const auto problem = operate_on(done, name);
+    auto problem = operate_on(done, name);
     if (code_of(problem) == errc::config_invalid) return problem;
-    const auto but = problem ? ", but: " + sentence(problem) : "";
+    const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
     tell({{}, happening::step_done, name, {}, {}, to_text(done) + but});
   }
   return {};
@@ -307,7 +307,8 @@ void virtual_performance::help_to_settle(settling& so_far) {
             broker,
             {},
             {},
-            "a master is forced for " + broker + (problem ? ", but: " + sentence(problem) : "")});
+            "a master is forced for " + broker
+              + (problem ? ", but: " + cafmq::sentence(problem) : "")});
       so_far.last_help = now();
       return;
     } else {

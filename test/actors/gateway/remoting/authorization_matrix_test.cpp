@@ -108,8 +108,8 @@ const topic_name wages{"wages"};
 const group_name pay{"pay"};
 const local_queue first_queue{wages, {0}};
 
-row row_of(pop_messages) { return native(pop_messages{pay, {"c"}, wages}, consuming()); }
-row row_of(settle_popped) {
+row row_of(const pop_messages&) { return native(pop_messages{pay, {"c"}, wages}, consuming()); }
+row row_of(const settle_popped&) {
   return native(settle_popped{pay, {{first_queue, {}, 0, {0}}}}, consuming());
 }
 row row_of(join_consumer_group x) {
@@ -119,42 +119,50 @@ row row_of(join_consumer_group x) {
   x.sharing.strategy = popping_strategy;
   return native(x, consuming());
 }
-row row_of(leave_consumer_group) {
+row row_of(const leave_consumer_group&) {
   return native(leave_consumer_group{pay, {"c"}}, {on_group(may_subscribe)});
 }
-row row_of(return_messages) {
+row row_of(const return_messages&) {
   draft message;
   message.topic = "other"; // only its position counts
   byte_block::bytes bytes;
   encode_draft(bytes, message);
   return native(return_messages{pay, byte_block{bytes}}, consuming());
 }
-row row_of(end_transactions x) { return native(x, {}); }
-row row_of(recall_message) { return native(recall_message{"later"}, {on_topic(may_publish)}); }
-row row_of(view_message) { return native(view_message{{0}}, {on_topic(may_get)}); }
-row row_of(query_messages) { return native(query_messages{wages, "k"}, {on_topic(may_get)}); }
-row row_of(get_topic_configs) { return native(get_topic_configs{wages}, {on_topic(may_get)}); }
-row row_of(get_topic_stats) { return native(get_topic_stats{wages}, {on_topic(may_get)}); }
+row row_of(const end_transactions& x) { return native(x, {}); }
+row row_of(const recall_message&) {
+  return native(recall_message{"later"}, {on_topic(may_publish)});
+}
+row row_of(const view_message&) { return native(view_message{{0}}, {on_topic(may_get)}); }
+row row_of(const query_messages&) {
+  return native(query_messages{wages, "k"}, {on_topic(may_get)});
+}
+row row_of(const get_topic_configs&) {
+  return native(get_topic_configs{wages}, {on_topic(may_get)});
+}
+row row_of(const get_topic_stats&) { return native(get_topic_stats{wages}, {on_topic(may_get)}); }
 row row_of(update_topic x) {
   x.config.topic = wages;
   return native(x, {on_topic(may_update)});
 }
-row row_of(delete_topic) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
-row row_of(list_groups x) { return native(x, {on_cluster(may_get)}); }
-row row_of(describe_group) { return native(describe_group{pay}, {on_group(may_get)}); }
-row row_of(update_group) { return native(update_group{pay, 3}, {on_group(may_update)}); }
-row row_of(delete_group) { return native(delete_group{pay}, {on_group(may_delete)}); }
-row row_of(reset_offsets) {
+row row_of(const delete_topic&) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
+row row_of(const list_groups& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const describe_group&) { return native(describe_group{pay}, {on_group(may_get)}); }
+row row_of(const update_group&) { return native(update_group{pay, 3}, {on_group(may_update)}); }
+row row_of(const delete_group&) { return native(delete_group{pay}, {on_group(may_delete)}); }
+row row_of(const reset_offsets&) {
   return native(reset_offsets{pay, {{first_queue, {0}}}},
                 {on_topic(may_get), on_group(may_update)});
 }
-row row_of(list_transactions x) { return native(x, {on_cluster(may_get)}); }
-row row_of(get_broker_status x) { return native(x, {on_cluster(may_get)}); }
-row row_of(get_traffic x) { return native(x, {on_cluster(may_get)}); }
-row row_of(get_settings x) { return native(x, {on_cluster(may_get)}); }
-row row_of(access_request) { return native(access_request{3'005}, {on_cluster(may_update)}); }
-row row_of(get_controller_status x) { return native(x, {on_cluster(may_get)}); }
-row row_of(promote_member x) { return native(x, {on_cluster(may_update)}); }
+row row_of(const list_transactions& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const get_broker_status& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const get_traffic& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const get_settings& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const access_request&) {
+  return native(access_request{3'005}, {on_cluster(may_update)});
+}
+row row_of(const get_controller_status& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const promote_member& x) { return native(x, {on_cluster(may_update)}); }
 
 template <class... Requests>
 std::vector<row> rows_of(gateway::operation_list<Requests...>) {
