@@ -125,8 +125,9 @@ TEST_CASE(
   std::promise<bool> trust;
   const auto session = system->spawn([] { return caf::behavior{[](gateway::client_input&) {}}; });
   const auto port = make_client_port(*system, *terms, [&](const auto&, const auto& place) {
-    std::exchange(trust, {}).set_value(place.is_trusted);
-    return caf::actor_cast<gateway::client_session>(session);
+    auto result = caf::actor_cast<gateway::client_session>(session);
+    std::exchange(trust, {}).set_value(place.is_trusted); // the test may end from here on
+    return result;
   });
   const auto number = publish(*system, session, "127.0.0.1", 0, {port.take});
   REQUIRE(number);
