@@ -310,8 +310,9 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
   const auto lines = std::make_shared<std::map<caf::actor_addr, caf::actor>>();
   self->set_down_handler([=](const caf::down_msg& down) { lines->erase(down.source); });
   self->set_exit_handler([=](const caf::exit_msg& message) {
+    // Anonymous: an I/O broker that has ended keeps its unread messages, and so their senders.
     for (const auto& [address, line] : *lines)
-      self->send_exit(line, message.reason);
+      caf::anon_send(line, caf::exit_msg{self->address(), message.reason});
     self->quit(message.reason);
   });
   self->delayed_send(self, silence_max, look_at_client{});

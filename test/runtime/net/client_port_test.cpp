@@ -18,6 +18,7 @@
 #include "runtime/net/tls_dial.hpp"
 #include "runtime/node/node.hpp"
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/ending.hpp"
 
 namespace cafmq::test::client_port_test {
 namespace {
@@ -145,8 +146,9 @@ TEST_CASE(
   CHECK_FALSE(is_trusted({.use_tls = true}));
   CHECK_FALSE(is_trusted(authority.client_settings("billing")));
   CHECK_FALSE(is_trusted(foreign.client_settings("operator")));
-  for (const auto& actor : {port.acceptor, session})
-    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+  CHECK(end_actor(*system, port.acceptor, "clients' port", deadline));
+  CHECK(end_actor(*system, session, "session", deadline));
 }
 
 TEST_CASE("client_port: a client needs one file, so the last free one serves it") {
