@@ -208,3 +208,31 @@ tests:
       - expr: count(ALERTS{alertname="CafmqDeadLetters",alertstate="firing"})
         eval_time: 30m
         exp_samples: [] # alertname: CafmqDeadLetters
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_stalled{instance="a:1",job="cafmq",node_id="broker-a",kind="overdue_timers"}', values: '3x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqMessagesStalled",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqMessagesStalled
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_stalled{instance="a:1",job="cafmq",node_id="broker-a",kind="overdue_timers"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqMessagesStalled",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqMessagesStalled
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_dropped_messages_total{instance="a:1",job="cafmq",node_id="broker-a",reason="expired"}', values: '0x20 5x20'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqMessagesDropped",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqMessagesDropped
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_dropped_messages_total{instance="a:1",job="cafmq",node_id="broker-a",reason="expired"}', values: '5x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqMessagesDropped",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqMessagesDropped
