@@ -110,9 +110,10 @@ private:
   /// Two roles of a node cannot share a port.
   void check_ports() {
     std::map<std::uint16_t, std::string> taken;
-    const auto take = [&](const std::string& section, std::uint16_t port) {
+    const auto take = [&](const std::string& section, std::uint16_t port,
+                          const char* key = ".listenPort") {
       if (!values_.has(section) || port == 0) return;
-      const auto path = section + ".listenPort";
+      const auto path = section + key;
       if (const auto [first, is_free] = taken.try_emplace(port, path); !is_free)
         faults_.add(path, "is also the port of " + first->second + " (" + std::to_string(port)
                             + "); one of them must differ");
@@ -121,6 +122,7 @@ private:
     take("controller", values_.controller.listen_port);
     take("broker", values_.broker.listen_port);
     take("console", values_.console.listen_port);
+    take("namesrv", values_.name_server.proxy_listen_port, ".proxyListenPort");
   }
 
   void check_node() {
@@ -145,9 +147,24 @@ private:
       faults_.add("console.useTLS", "needs a certificate: set node.tlsServerCertPath");
   }
 
+  /// The remoting protocol does not tell a server which address its client has dialed.
+  void check_proxy(const name_server_config& c) {
+    const std::string path = "namesrv.proxyAdvertisedAddress";
+    const auto& address = c.proxy_advertised_address;
+    if (!address.empty() && !is_address(address))
+      faults_.add(path, "\"" + address + "\" is not host:port with a port of 1..65535");
+    else if (!address.empty() && c.proxy_listen_port == 0)
+      faults_.add(path, "is set, but there is no proxy; set namesrv.proxyListenPort");
+    else if (address.empty() && c.proxy_listen_port != 0
+             && (c.bind_address == "0.0.0.0" || c.bind_address.find(':') != std::string::npos))
+      faults_.add(path, "is empty, but clients cannot connect to " + c.bind_address
+                          + "; write the host:port at which they reach the proxy");
+  }
+
   void check_name_server() {
     const auto& c = values_.name_server;
     check_bind("namesrv.bindAddress", c.bind_address, requires_tls());
+    check_proxy(c);
     faults_.check_not_above("namesrv.scanNotActiveBrokerInterval",
                             c.scan_not_active_broker_interval.count(),
                             "namesrv.brokerNotActiveTimeout", c.broker_not_active_timeout.count());

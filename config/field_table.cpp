@@ -91,6 +91,12 @@ void add_name_server_fields(std::vector<config_field>& table) {
          "this node's broker; without one, the configuration is lost at a restart.");
   f.flag("orderMessageEnable", &config::order_message_enable,
          "Whether producers send to the queues that mqadmin updateOrderConf has set for a topic.");
+  f.number("proxyListenPort", &config::proxy_listen_port, "", 0, 65'535,
+           "The port of the proxy for remoting clients, which then need no address of a broker. It "
+           "is opened if it is free; 0 is none.");
+  f.text("proxyAdvertisedAddress", &config::proxy_advertised_address,
+         "The host:port at which clients reach the proxy, such as a load balancer or a mapped "
+         "port. Empty: bindAddress and proxyListenPort.");
 }
 
 void add_controller_fields(std::vector<config_field>& table) {

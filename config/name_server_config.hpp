@@ -30,6 +30,10 @@ struct name_server_config {
   std::string kv_config_path{};
   /// Whether routes follow the key-value namespace ORDER_TOPIC_CONFIG (RocketMQ: false).
   bool order_message_enable = false;
+  /// Where remoting clients find the proxy; 0: there is none. RocketMQ: 8080.
+  std::uint16_t proxy_listen_port = 0;
+  /// host:port that the proxy's routes name; empty: `bind_address` and `proxy_listen_port`.
+  std::string proxy_advertised_address{};
 };
 
 } // namespace cafmq

@@ -15,6 +15,7 @@
 #include "messages/producing.hpp"
 #include "messages/storing.hpp"
 #include "messages/transactions.hpp"
+#include "messages/tunnel.hpp"
 
 namespace cafmq {
 

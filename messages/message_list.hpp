@@ -36,6 +36,7 @@
   X(client_tick)                                                                                   \
   X(close_consumer)                                                                                \
   X(close_producer)                                                                                \
+  X(close_tunnel)                                                                                  \
   X(cluster_info)                                                                                  \
   X(commit_burst)                                                                                  \
   X(commit_consumed)                                                                               \
@@ -163,6 +164,7 @@
   X(name_server_link)                                                                              \
   X(offsets_committed)                                                                             \
   X(open_transactions)                                                                             \
+  X(open_tunnel)                                                                                   \
   X(poll_routes)                                                                                   \
   X(pop_messages)                                                                                  \
   X(popped_messages)                                                                               \
@@ -242,6 +244,9 @@
   X(transaction_ended)                                                                             \
   X(transactions_checked)                                                                          \
   X(transactions_ended)                                                                            \
+  X(tunnel_input)                                                                                  \
+  X(tunnel_opened)                                                                                 \
+  X(tunnel_output)                                                                                 \
   X(unlock_queues)                                                                                 \
   X(unregister_broker)                                                                             \
   X(unwatch_topic)                                                                                 \

@@ -20,12 +20,6 @@ constexpr std::size_t attempt_overhead_bytes = 2'048;
 constexpr std::chrono::milliseconds pause_step{10};
 constexpr std::uint32_t pause_steps_max = 10;
 
-/// The broker, or the connection to it, has failed.
-bool has_unknown_outcome(const caf::error& why) {
-  return why.category() != error_category || code_of(why) == errc::outcome_unknown
-         || code_of(why) == errc::request_timeout;
-}
-
 caf::error too_late(const topic_name& topic, const broker_name& broker, bool was_sent,
                     const caf::error& last) {
   const auto who = "broker " + broker.value + " of topic " + topic.value;

@@ -83,4 +83,32 @@ broker_name broker_in_turn(const topic_route& route, std::uint32_t turn) {
   return route.brokers[turn % route.brokers.size()].broker;
 }
 
+topic_route through_proxy(topic_route route, const std::string& address) {
+  const auto takes_sends = [&](const queue_route& part) {
+    const auto* broker = find_broker(route, part.broker);
+    return (part.perm & permission::write) != 0 && broker != nullptr
+           && broker->addresses.contains(0);
+  };
+  if (std::ranges::any_of(route.queues, takes_sends))
+    for (auto& part : route.queues)
+      if (!takes_sends(part)) part.perm &= ~permission::write;
+  for (auto& broker : route.brokers) {
+    broker.addresses = {{0, address}};
+    broker.acting = 0;
+  }
+  return route;
+}
+
+bool has_unknown_outcome(const caf::error& why) {
+  return why.category() != error_category || code_of(why) == errc::outcome_unknown
+         || code_of(why) == errc::request_timeout;
+}
+
+void mark_repeated(translated_send& send) {
+  auto* batch = std::get_if<send_batch>(&send.letter);
+  if (batch == nullptr) return;
+  batch->repeated = true;
+  send.is_plain = false; // the broker looks for a batch by its first message
+}
+
 } // namespace cafmq::gateway

@@ -2,12 +2,14 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
+#include "actors/gateway/send_preparation.hpp"
 #include "messages/message.hpp"
 #include "messages/topic.hpp"
 
-// Where a proxy sends a request whose client names no queue.
+// Where a proxy sends a request, and when it sends it again.
 
 namespace cafmq::gateway {
 
@@ -33,5 +35,16 @@ caf::expected<message_queue> queue_of_group(const topic_route& route, std::strin
 
 /// The brokers take turns. Pre: the route has one.
 broker_name broker_in_turn(const topic_route& route, std::uint32_t turn);
+
+/// The route for a remoting client of the proxy at `address`. Every broker has that address as its
+/// master, even during an election, because clients keep a route for 30 s. Queues without a master
+/// are not writable while others have one.
+topic_route through_proxy(topic_route route, const std::string& address);
+
+/// The broker, or the connection to it, has failed.
+bool has_unknown_outcome(const caf::error& why);
+
+/// Makes the broker look for an earlier attempt before it stores the send.
+void mark_repeated(translated_send& send);
 
 } // namespace cafmq::gateway

@@ -21,10 +21,7 @@ void relay_attempt::operator()(const caf::error& why) const {
 void relay_attempt::send(
   translated_send prepared,
   std::function<void(const send_receipt&, const sent_messages&)> done) const {
-  if (auto* batch = std::get_if<send_batch>(&prepared.letter); batch != nullptr && is_repeated()) {
-    batch->repeated = true;
-    prepared.is_plain = false; // the broker looks for a batch by its first message
-  }
+  if (is_repeated()) mark_repeated(prepared);
   state_->link->sends.submit(who(), std::move(prepared), {*this, std::move(done)});
 }
 

@@ -20,7 +20,12 @@ data:
         "tlsServerCertPath": "/etc/cafmq-tls/tls.crt",
         "tlsServerKeyPath": "/etc/cafmq-tls/tls.key"
       },
-      "namesrv": {"bindAddress": "0.0.0.0", "listenPort": 9876},
+      "namesrv": {
+        "bindAddress": "0.0.0.0",
+        "listenPort": 9876,
+        "proxyListenPort": 8080,
+        "proxyAdvertisedAddress": "cafmq:8080"
+      },
       "controller": {
         "bindAddress": "0.0.0.0",
         "listenPort": 9878,
@@ -82,7 +87,8 @@ data:
       }
     }
 ---
-# Where clients find the cluster: NAMESRV_ADDR=cafmq:9876
+# Where clients find the cluster: NAMESRV_ADDR=cafmq:9876, or cafmq:8080 to go through the proxy. For clients outside this
+# namespace, write the name under which they reach this Service into proxyAdvertisedAddress.
 apiVersion: v1
 kind: Service
 metadata:
@@ -92,6 +98,7 @@ spec:
   selector: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: name-server}
   ports:
     - {name: name-server, port: 9876, targetPort: name-server}
+    - {name: proxy, port: 8080, targetPort: proxy}
 ---
 # Gives each name server a name of its own. They find one another before they are ready.
 apiVersion: v1
@@ -163,6 +170,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           ports:
             - {name: name-server, containerPort: 9876}
+            - {name: proxy, containerPort: 8080}
             - {name: controller, containerPort: 9878}
             - {name: console, containerPort: 9880}
           lifecycle: # serves on until no new client is sent here

@@ -64,7 +64,7 @@ caf::error read_binary(std::string_view header, command& result) {
   header_cursor from{header};
   result.code = from.number<std::uint16_t>();
   if (result.code >= first_cut_code && result.code <= last_cut_code) result.code += cut_off;
-  static_cast<void>(from.number<std::int8_t>()); // the sender's language
+  result.is_from_cafmq = from.number<std::uint8_t>() == language_cpp;
   result.version = from.number<std::int16_t>();
   result.opaque = from.number<std::int32_t>();
   result.flag = from.number<std::int32_t>();
@@ -170,6 +170,7 @@ caf::expected<command> command_reader::read(std::span<const char> frames) {
   result.fields.reserve(usual_fields);
   result.format = static_cast<header_format>(mark >> 24);
   result.frame_bytes = size;
+  result.frame = {frames.data(), size};
   result.body = content.substr(header.size());
   auto failed = result.format == header_format::binary ? read_binary(header, result)
                                                        : read_json(header, result);

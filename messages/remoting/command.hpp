@@ -1,5 +1,6 @@
 #pragma once
 
+#include <caf/actor_control_block.hpp>
 #include <caf/expected.hpp>
 #include <cstdint>
 #include <memory>
@@ -20,6 +21,9 @@ enum class header_format : std::uint8_t { json = 0, binary = 1 };
 inline constexpr std::int32_t answer_flag = 1;
 inline constexpr std::int32_t oneway_flag = 2;
 
+/// In a binary header.
+inline constexpr std::uint8_t language_cpp = 1;
+
 /// Each answer says this version, RocketMQ 5.3.3. Clients refuse SQL92 filters below 232.
 inline constexpr std::int32_t stated_version = 479;
 
@@ -34,6 +38,9 @@ struct command {
   std::vector<std::pair<std::string_view, std::string_view>> fields;
   std::string_view body;
   std::size_t frame_bytes = 0;
+  std::string_view frame{}; ///< all of it
+  /// CafMQ's clients write binary headers that name C++. Apache's C++ client writes JSON.
+  bool is_from_cafmq = false;
 
   bool is_answer() const { return (flag & answer_flag) != 0; }
   bool is_oneway() const { return (flag & oneway_flag) != 0; }
@@ -69,6 +76,9 @@ struct answer_slip {
   std::int32_t opaque = 0;
   bool is_oneway = false; ///< nobody waits for it
   std::size_t request_bytes = 0;
+  bool is_repeated = false;    ///< an earlier attempt may have been carried out
+  caf::strong_actor_ptr via{}; ///< the tunnel that it came through; null: none
+  std::shared_ptr<const std::vector<char>> frame{}; ///< kept where it may have to be forwarded
 };
 
 struct answer {

@@ -8,8 +8,6 @@ namespace cafmq::remoting {
 
 namespace {
 
-constexpr std::uint8_t language_cpp = 1;
-
 void put(std::vector<char>& out, std::string_view text) {
   out.insert(out.end(), text.begin(), text.end());
 }

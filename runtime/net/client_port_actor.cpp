@@ -177,12 +177,19 @@ bool is_trusted(const client_connection_state& state) {
          && terms.policy().refusal_with_certificate(state.peer, names_of(*certificate)).empty();
 }
 
+gateway::client_transport transport_of(const client_connection_state& state) {
+  using transport = gateway::client_transport;
+  if (!state.tls) return transport::clear_text;
+  return state.terms->tls->verifies_clients() ? transport::certified : transport::encrypted;
+}
+
 gateway::client_place place_of(const client_connection_state& state) {
   gateway::client_place place;
   place.address = state.peer.ipv4;
   place.port = state.peer.port;
   place.is_trusted = is_trusted(state);
   place.host = state.peer.host;
+  place.transport = transport_of(state);
   return place;
 }
 
@@ -196,12 +203,6 @@ void open_session(connection_pointer self) {
 std::string clear_text_refusal(const tls_terms& terms, const char* advice) {
   if (!terms.verifies_clients()) return std::string{"this server requires TLS: "} + advice;
   return "this server requires TLS and a client certificate (node.tlsServerTrustCertPath)";
-}
-
-gateway::client_transport transport_of(const client_connection_state& state) {
-  using transport = gateway::client_transport;
-  if (!state.tls) return transport::clear_text;
-  return state.terms->tls->verifies_clients() ? transport::certified : transport::encrypted;
 }
 
 /// A gRPC session does its own framing.

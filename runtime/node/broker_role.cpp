@@ -1,5 +1,6 @@
 #include "runtime/node/broker_role.hpp"
 
+#include <atomic>
 #include <caf/actor.hpp>
 #include <caf/actor_cast.hpp>
 #include <caf/io/middleman.hpp>
@@ -11,6 +12,7 @@
 #include <utility>
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "actors/gateway/remoting/tunnel_host_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
 #include "actors/security/keeper_requests.hpp"
 #include "actors/support/log.hpp"
@@ -117,7 +119,8 @@ caf::expected<gateway::access_keeper> start_access_keeper(caf::actor_system& sys
 gateway::session_maker sessions_of(caf::actor_system& system, const broker_handle& broker,
                                    const broker_config& config, std::uint16_t port,
                                    const std::optional<gateway::access_keeper>& access,
-                                   const gateway::controller_access& controllers) {
+                                   const gateway::controller_access& controllers,
+                                   const std::shared_ptr<gateway::forwarding_state>& forwarding) {
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
@@ -134,25 +137,29 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
     config.auto_create_topic_enable && (config.broker_permission & permission::write) != 0;
   parse_ipv4(config.broker_ip1, facts.broker_address);
   const auto clients = std::make_shared<gateway::client_registry>();
-  return [=, &system, sessions = std::uint32_t{0}](const gateway::client_connection& client,
-                                                   const gateway::client_place& place) mutable {
-    auto here = facts;
-    here.client_address = place.address;
-    here.client_port = place.port;
-    here.client_host = place.host;
-    here.is_trusted = place.is_trusted;
-    return gateway::spawn_broker_session(
-      system,
-      {.client = client,
-       .broker = broker,
-       .facts = std::move(here),
-       .clock = system_wall_clock(),
-       .keys = {facts.broker_address, static_cast<std::uint32_t>(::getpid()), ++sessions, 0},
-       .clients = clients,
-       .access = access,
-       .home = home_at_sockets(system),
-       .controllers = controllers});
-  };
+  // The port and the tunnel host each have a copy of the maker.
+  const auto sessions = std::make_shared<std::atomic<std::uint32_t>>(0);
+  return
+    [=, &system](const gateway::client_connection& client, const gateway::client_place& place) {
+      auto here = facts;
+      here.client_address = place.address;
+      here.client_port = place.port;
+      here.client_host = place.host;
+      here.is_trusted = place.is_trusted;
+      return gateway::spawn_broker_session(
+        system,
+        {.client = client,
+         .broker = broker,
+         .facts = std::move(here),
+         .clock = system_wall_clock(),
+         .keys = {facts.broker_address, static_cast<std::uint32_t>(::getpid()), ++*sessions, 0},
+         .clients = clients,
+         .access = access,
+         .home = home_at_sockets(system),
+         .controllers = controllers,
+         .forwarding = forwarding,
+         .place = place});
+    };
 }
 
 /// A program that embeds a node keeps its own level until an operator changes it.
@@ -265,9 +272,19 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   auto& inside = *parts_;
   auto& system = inside.system;
   const auto& broker = inside.broker.broker();
-  inside.clients = make_client_port(system, terms.tls,
-                                    sessions_of(system, broker, config, inside.port, inside.access,
-                                                {connector, {}, inside.broker.config()}));
+  const auto forwarding =
+    config.controller_addr.empty() ? nullptr : std::make_shared<gateway::forwarding_state>();
+  const auto sessions = sessions_of(system, broker, config, inside.port, inside.access,
+                                    {connector, {}, inside.broker.config()}, forwarding);
+  gateway::spawn_tunnel_host(system, {broker,
+                                      {config.broker_name},
+                                      inside.address,
+                                      connector,
+                                      terms.client_settings,
+                                      sessions,
+                                      forwarding,
+                                      home_at_sockets(system)});
+  inside.clients = make_client_port(system, terms.tls, sessions);
   const auto opened =
     publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link});
   if (!opened) return opened.error();

@@ -8,6 +8,7 @@
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
+#include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/support/log.hpp"
 #include "config/config_check.hpp"
@@ -141,6 +142,8 @@ public:
       static_cast<void>(system_->middleman().unpublish(name_server_, name_server_port_));
       ended_ = end_actor(*system_, route_clients_.acceptor, "clients' port", deadline) && ended_;
       route_clients_ = {};
+      ended_ = end_actor(*system_, proxy_clients_.acceptor, "proxy's port", deadline) && ended_;
+      proxy_clients_ = {};
       ended_ = end_actor(*system_, name_server_, "name server", deadline) && ended_;
     }
     ended_ = end_actor(*system_, connector_, "connector", deadline) && ended_;
@@ -211,6 +214,28 @@ private:
       if (const auto taken = open_more(route_clients_, config_.name_server->bind_address, port))
         log::info("grpc-port-taken", "gRPC clients must use ", name_server_address(), ": ",
                   sentence(taken));
+    if (config_.name_server->proxy_listen_port != 0) start_proxy(*config_.name_server);
+  }
+
+  /// Many programs use 8080, and direct clients need no proxy, so a taken port is only a warning.
+  void start_proxy(const name_server_config& config) {
+    const auto address = config.proxy_advertised_address.empty()
+                           ? local_address(config.bind_address, config.proxy_listen_port)
+                           : config.proxy_advertised_address;
+    proxy_clients_ = make_client_port(
+      *system_, port_.tls,
+      [&system = *system_, name_server = name_server_,
+       address](const gateway::client_connection& client, const gateway::client_place& place) {
+        return gateway::spawn_proxy_session(
+          system, {client, name_server, address, place, home_at_sockets(system)});
+      },
+      grpc_sessions_of(*system_, name_server_));
+    if (const auto taken = open_more(proxy_clients_, config.bind_address, config.proxy_listen_port))
+      log::warn("proxy-port-taken",
+                "this name server has no proxy for remoting clients: ", sentence(taken));
+    else
+      log::info("proxy-ready", "the proxy serves remoting clients at ",
+                log::as{"address", address});
   }
 
   void open_figures() {
@@ -289,6 +314,7 @@ private:
   name_server_handle name_server_;
   std::uint16_t name_server_port_ = 0;
   client_port route_clients_;
+  client_port proxy_clients_;
   std::unique_ptr<controller_role> controller_;
   std::unique_ptr<broker_role> broker_;
   std::unique_ptr<figures_desk> figures_;

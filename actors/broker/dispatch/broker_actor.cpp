@@ -120,6 +120,15 @@ caf::result<Reply> serve_copy(pointer self, const Request& request) {
   return self->delegate(source, request);
 }
 
+caf::result<metadata_copy> serve_metadata(pointer self, const copy_metadata& request) {
+  return self->delegate(self->state.parts.metadata_store, request);
+}
+
+caf::result<access_answer> take_access(pointer self, access_request& request) {
+  if (request.code == tunnel_probe_code) return pass_to_tunnel_host(self, request);
+  return ask_for_access(self, request);
+}
+
 caf::result<retention_done> pass_to_log(pointer self, const run_retention& request) {
   using retaining_log = typed_handle<retention_done(run_retention)>;
   return self->delegate(caf::actor_cast<retaining_log>(self->state.parts.commit_log), request);
@@ -164,13 +173,11 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](const get_broker_status& query) { return status(self, query); },
     [=](const get_traffic&) { return self->state.parts.counters->topics.all(); },
     [=](const get_settings&) { return settings_in_force(self->state); },
-    [=](access_request& request) { return ask_for_access(self, request); },
+    [=](access_request& request) { return take_access(self, request); },
     [=](const follow_log& request) { return serve_copy<followed_log>(self, request); },
     [=](const copy_log& request) { return serve_copy<log_piece>(self, request); },
     [=](const get_records& request) { return serve_copy<log_piece>(self, request); },
-    [=](const copy_metadata& request) -> caf::result<metadata_copy> {
-      return self->delegate(self->state.parts.metadata_store, request);
-    },
+    [=](const copy_metadata& request) { return serve_metadata(self, request); },
     [=](const end_acting& request) { return pass_to_keeper(self, request); },
     [=](const return_groups& request) { return pass_to_keeper(self, request); },
     [=](const force_master& request) { return pass_to_keeper(self, request); },
@@ -191,6 +198,8 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::writing, adopt_group_of_drained),
     [=](drain_progressed& news) { take_progress_of_drain(self, news); },
     [=](prepare_stop) { return count_owed(self); },
+    [=](const open_tunnel& request) { return pass_to_tunnel_host(self, request); },
+    [=](accept_tunnels) { adopt_tunnel_host(self); },
     [=](tick) { take_tick(self); },
   };
 }

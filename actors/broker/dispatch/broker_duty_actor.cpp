@@ -40,6 +40,7 @@ struct duty_desk {
   std::deque<change> changes; ///< the first is under way
   std::vector<copy> copies;   ///< came while groups had their own progress here
   std::optional<caf::actor_clock::time_point> groups_ended;
+  tunnel_host_handle tunnel_host; ///< null until it has started
 };
 
 namespace {
@@ -88,6 +89,20 @@ void end_change(pointer self) {
   if (!desk.changes.empty()) begin_change(self);
 }
 
+void tell_tunnel_host(pointer self) {
+  const auto& desk = *self->state.duty;
+  if (desk.tunnel_host) self->send(desk.tunnel_host, role_changed{desk.now.duty, desk.now.master});
+}
+
+template <class Reply, class Request>
+caf::result<Reply> to_tunnel_host(pointer self, const Request& request) {
+  const auto& host = self->state.duty->tunnel_host;
+  if (!host)
+    return make_error(errc::service_not_available,
+                      "broker " + self->state.config.broker_name + " is starting");
+  return self->delegate(host, request);
+}
+
 void set_duty(pointer self, const change_duty& wanted) {
   auto& desk = *self->state.duty;
   if (desk.now.duty != wanted.duty || desk.now.reign != wanted.reign)
@@ -95,6 +110,7 @@ void set_duty(pointer self, const change_duty& wanted) {
               log::as{"address", self->state.parts.address}, " is now: ", name_of(wanted.duty),
               wanted.reign == 0 ? "" : ", reign " + std::to_string(wanted.reign));
   desk.now = wanted;
+  tell_tunnel_host(self);
 }
 
 /// What came as a copy counts from now on. It is behind all that is on its way to the disk.
@@ -122,6 +138,8 @@ void begin_change(pointer self) {
   if (is_for_groups(wanted.duty) && !desk.leads_groups) return begin_groups(self, wanted);
   set_duty(self, wanted);
   if (is_for_groups(wanted.duty) || !desk.leads_groups) return end_change(self);
+  // Later sends are refused from now on, and must not reach the new master before the held ones.
+  if (wanted.duty == broker_duty::following) release_sends(self);
   gather_commits(self, [=] {
     self->state.duty->leads_groups = false;
     close_groups(self, not_the_master(self->state), [=] {
@@ -179,6 +197,8 @@ void end_duty(pointer self, const caf::error& why) {
   auto& desk = *self->state.duty;
   desk.now.duty = broker_duty::joining;
   desk.leads_groups = false;
+  tell_tunnel_host(self);
+  desk.tunnel_host = nullptr;
   if (desk.keeper) {
     self->demonitor(desk.keeper.address());
     self->send_exit(desk.keeper, caf::exit_reason::user_shutdown);
@@ -273,6 +293,19 @@ void ask_keeper(pointer self, std::function<void(replication_status)> then) {
             without.problems.push_back("how the slaves stand is not known: " + sentence(why));
             then(std::move(without));
           });
+}
+
+void adopt_tunnel_host(pointer self) {
+  self->state.duty->tunnel_host = caf::actor_cast<tunnel_host_handle>(self->current_sender());
+  tell_tunnel_host(self);
+}
+
+caf::result<tunnel_opened> pass_to_tunnel_host(pointer self, const open_tunnel& request) {
+  return to_tunnel_host<tunnel_opened>(self, request);
+}
+
+caf::result<access_answer> pass_to_tunnel_host(pointer self, const access_request& probe) {
+  return to_tunnel_host<access_answer>(self, probe);
 }
 
 } // namespace cafmq::front_door

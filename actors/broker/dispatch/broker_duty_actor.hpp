@@ -42,4 +42,11 @@ void ask_keeper(pointer self, std::function<void(replication_status)> then);
 /// Is this the keeper?
 bool is_keeper(const state& broker, const caf::actor_addr& who);
 
+// Tunnels of remoting clients, which are open only while the role allows it.
+
+/// The sender of the current message is the tunnel host.
+void adopt_tunnel_host(pointer self);
+caf::result<tunnel_opened> pass_to_tunnel_host(pointer self, const open_tunnel& request);
+caf::result<access_answer> pass_to_tunnel_host(pointer self, const access_request& probe);
+
 } // namespace cafmq::front_door

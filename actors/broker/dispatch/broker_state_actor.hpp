@@ -8,6 +8,7 @@
 #include "actors/support/rate_meter.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/remoting/tunnel_host.hpp"
 #include "messages/type_ids.hpp"
 
 // The inside of the broker actor. It holds several conversations, each with a desk of its own:
@@ -40,7 +41,8 @@ using inbox = extended_handle<
   group_settings_table(get_group_settings), send_back_counts(get_send_backs),
   retention_done(run_retention), group_config(get_group_config), settings_changed(change_settings),
   settings_changed(reload_settings), drain_status(get_drain_status), send_receipt(adopt_messages),
-  group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop), void(tick)>;
+  group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
+  tunnel_opened(open_tunnel), void(accept_tunnels), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

@@ -27,12 +27,22 @@ using remoting::response_code;
 
 void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
             std::string_view body) {
+  if (to.via && to.via->id() != self->state.parts->client.id()) {
+    session_output other;
+    other.answer(to, what, body);
+    return self->send(caf::actor_cast<client_connection>(to.via), other.take());
+  }
   if (self->state.output.answer(to, what, body)) self->send(self, send_output{});
 }
 
 void refuse(session_pointer self, const answer_slip& to, const caf::error& why) {
-  // RocketMQ has no code for it. CafMQ's clients wait for the new master then.
-  if (cafmq::code_of(why) == errc::is_slave) return answer(self, to, remoting::native_failure(why));
+  if (forward_refused(self, to, why)) return;
+  if (to.via && has_unknown_outcome(why))
+    return answer(self, to,
+                  remoting::native_failure(make_error(errc::outcome_unknown, sentence(why))));
+  // RocketMQ has no code for is_slave. Proxies and CafMQ's clients wait for the new master then.
+  if (to.via || cafmq::code_of(why) == errc::is_slave)
+    return answer(self, to, remoting::native_failure(why));
   answer(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
 }
 
@@ -60,6 +70,7 @@ void take_send(session_pointer self, const command& request, const request_conte
   auto& parts = self->state.parts;
   auto read = read_send(request, parts->facts, parts->keys, parts->clock());
   if (!read) return refuse(self, to, read.error());
+  if (to.is_repeated) mark_repeated(*read);
   self->state.sends.submit(to.who, std::move(*read), {self, to});
 }
 
@@ -90,7 +101,8 @@ void take_recall(session_pointer self, const command& request, const request_con
       answer(self, to, {{}, {}, {{"msgId", key}, {region_property, std::string{region}}}});
     },
     [=](const caf::error& why) {
-      if (cafmq::code_of(why) == errc::topic_not_exist) return refuse(self, to, why);
+      const auto code = cafmq::code_of(why);
+      if (code == errc::topic_not_exist || code == errc::is_slave) return refuse(self, to, why);
       answer(self, to, {response_code::illegal_operation, sentence(why)});
     });
 }
@@ -275,7 +287,8 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
     broker.log_refusal(claimed().user, who.error());
     return refuse(self, slip, who.error());
   }
-  const request_context to{slip, std::move(*who)};
+  request_context to{slip, std::move(*who)};
+  if (forward_or_keep(self, request, to)) return;
   const auto code = static_cast<request_code>(request.code);
   const auto* found = std::ranges::lower_bound(handlers, code, {}, &handler::code);
   if (found != std::end(handlers) && found->code == code) return found->serve(self, request, to);
@@ -285,6 +298,7 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
 }
 
 void take_input(session_pointer self, const client_input& input) {
+  if (pass_between_sessions(self, input)) return;
   const bool is_readable = read_requests(
     input,
     [=](const command& reply, const answer_slip& to) {
@@ -323,6 +337,7 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
     [=](const take_reply& reply) { pass_reply(self, reply); },
     [=](const client_question& question) { return ask_client(self, question); },
     [=](const end_question& reminder) { end_client_question(self, reminder.opaque); },
+    [=](end_forwarding) { end_idle_forwarder(self); },
   };
 }
 

@@ -9,6 +9,7 @@
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/client_registry.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
+#include "actors/gateway/remoting/forwarding_state.hpp"
 #include "actors/gateway/remoting/send_translation.hpp"
 #include "actors/security/access_keeper_actor.hpp"
 #include "actors/support/ports.hpp"
@@ -25,6 +26,9 @@ struct broker_session_parts {
   std::optional<access_keeper> access{}; ///< nothing: the broker has no users
   caf::execution_unit* home = nullptr;
   controller_access controllers{};
+  /// Null: the broker has no controllers, and forwards nothing.
+  std::shared_ptr<forwarding_state> forwarding{};
+  client_place place{}; ///< for the master, when it forwards
 };
 
 /// Serves one RocketMQ client at a broker: it asks the broker in the client's place, and is the

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -10,8 +11,10 @@
 #include <string_view>
 
 #include "actors/gateway/client_queues.hpp"
+#include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/read_ahead.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/send_pipeline_actor.hpp"
 #include "actors/support/countdown.hpp"
@@ -38,6 +41,7 @@ struct leave_unused { ///< these are for others
 struct end_question { ///< the client has not answered
   std::int32_t opaque = 0;
 };
+struct end_forwarding {}; ///< the forwarder may be idle
 
 /// A tool asks a client, whose session passes it on. Answer: `client_reply`. Error:
 /// request_timeout.
@@ -61,6 +65,7 @@ CAFMQ_LOCAL_MESSAGE(cafmq::gateway::forget_ahead)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::ask_for_pulls)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::leave_unused)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::end_question)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::end_forwarding)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_question)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_reply)
 
@@ -71,7 +76,7 @@ using broker_session_inbox =
                   void(ask_for_pulls), void(leave_unused), void(members_changed), void(group_moved),
                   void(queue_assignment), void(member_replaced), void(commit_wanted),
                   void(check_transactions), void(take_reply), void(end_question),
-                  client_reply(client_question)>;
+                  client_reply(client_question), void(end_forwarding)>;
 
 /// The group's actor, as a member addresses it that chooses its queues.
 using choosing_group = typed_handle<queue_claimed(claim_queue), chosen_queues(choose_queues)>;
@@ -98,8 +103,9 @@ struct send_ticket {
 
 /// The inside of a session. broker_session_actor.cpp has frames and messages,
 /// session_pulls_actor.cpp pulls and the queues that they come from, session_pops_actor.cpp
-/// messages that are popped, session_groups_actor.cpp what members of groups do, and
-/// session_tools_actor.cpp what tools ask for.
+/// messages that are popped, session_groups_actor.cpp what members of groups do,
+/// session_forwarding_actor.cpp requests for another master, and session_tools_actor.cpp what tools
+/// ask for.
 struct broker_session_state {
   static inline const char* name = "broker_session";
 
@@ -135,6 +141,12 @@ struct broker_session_state {
   send_pipeline<send_ticket> sends{broker};
   /// What the client was asked, by our numbers.
   std::map<std::int32_t, caf::typed_response_promise<client_reply>> asked;
+
+  client_memberships memberships; ///< only with `parts->forwarding`
+  bool has_used_broker = false;
+  forwarder_handle forwarder; ///< null: nothing was forwarded lately
+  forwarding_state::time_point last_forwarded{};
+  caf::actor_id direct_session = 0; ///< that this tunnel's session passes its input to
 };
 
 void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
@@ -180,6 +192,23 @@ template <class Operation>
   if (why) refuse(self, to, why);
   return !why;
 }
+
+/// A repeated long poll has used up some of its client's timeout.
+inline std::chrono::milliseconds suspend_of(const answer_slip& to,
+                                            std::chrono::milliseconds wanted) {
+  return to.is_repeated ? std::min(wanted, std::chrono::milliseconds{1'000}) : wanted;
+}
+
+// Requests for another master.
+/// True: the request is forwarded. Otherwise `to` keeps it, if a refusal may have to forward it.
+bool forward_or_keep(session_pointer self, const command& request, answer_slip& to);
+/// True: the master gets the request, and the client does not get the error.
+bool forward_refused(session_pointer self, const answer_slip& to, const caf::error& why);
+void end_idle_forwarder(session_pointer self);
+/// A consumer has a connection to each replica, and two sessions with its client id would replace
+/// each other in its groups. So the session of its own connection serves what its former master
+/// forwards. True: another session has the input now.
+bool pass_between_sessions(session_pointer self, const client_input& input);
 
 // Pulls, and the queues that they come from.
 void take_pull(session_pointer self, const remoting::command& request, const request_context& to);

@@ -3,9 +3,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "actors/gateway/caller.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -18,9 +20,12 @@ namespace cafmq::gateway {
 /// What a request takes in memory beside its bytes, about.
 inline constexpr std::size_t request_overhead = 1'024;
 
+struct tunnel_origin;
+
 /// Whole frames of the client, one behind another.
 struct client_input {
   std::vector<char> frames;
+  std::shared_ptr<const tunnel_origin> tunnel{}; ///< null: they come from a socket
 };
 
 /// Frames for the client.
@@ -40,6 +45,15 @@ struct client_place {
   /// The peer may use the native protocol, too: by its certificate, or by its address.
   bool is_trusted = true;
   std::string host{}; ///< the address as text, also IPv6; empty: `address`
+  client_transport transport = client_transport::clear_text;
+};
+
+/// Of frames that a proxy or a former master has passed on.
+struct tunnel_origin {
+  caf::strong_actor_ptr connection; ///< the tunnel, a `client_connection`
+  client_place place;
+  bool is_repeated = false; ///< as in `tunnel_input`, like the next
+  client_id client{};
 };
 
 /// Makes the session of a new connection.

@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/session_facts.hpp"
@@ -88,16 +89,21 @@ void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
 /// The retry topic of a group is made when its first member comes, which asks for the route before
 /// that. An answer that there is none would hold up what it fails with for half a minute.
 void find_route(pointer self, const answer_slip& to, const get_topic_route& query) {
+  const auto body_of = [=](ordered_route found) {
+    if (const auto& proxy = self->state.parts.proxy_address; !proxy.empty())
+      found.route = through_proxy(std::move(found.route), proxy);
+    return remoting::route_body(found);
+  };
   make_request(self, local_name_server(self), caf::infinite, get_ordered_route{query.topic})
-    .then([=](const ordered_route& found) { reply(self, to, {}, remoting::route_body(found)); },
+    .then([=](ordered_route& found) { reply(self, to, {}, body_of(std::move(found))); },
           [=](const caf::error& why) {
             if (cafmq::code_of(why) == errc::topic_not_exist && is_retry_topic(query.topic))
-              return ask<cluster_info>(self, to, get_cluster_info{}, [](const cluster_info& all) {
+              return ask<cluster_info>(self, to, get_cluster_info{}, [=](const cluster_info& all) {
                 topic_route route;
                 route.brokers = all.brokers;
                 for (const auto& broker : all.brokers)
                   route.queues.push_back({broker.broker, 1, 1, permission::read_write});
-                return remoting::route_body(route);
+                return body_of({std::move(route), std::nullopt});
               });
             refuse(self, to, why);
           });

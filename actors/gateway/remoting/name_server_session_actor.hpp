@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/actor_system.hpp>
+#include <string>
 
 #include "actors/gateway/remoting/client_link.hpp"
 
@@ -11,6 +12,7 @@ struct name_server_session_parts {
   name_server_handle name_server;
   caf::execution_unit* home = nullptr;
   client_place place{};
+  std::string proxy_address{}; ///< that routes name for all brokers; empty: their own
 };
 
 /// Serves one RocketMQ client at a name server. It ends with `client`.

@@ -19,9 +19,14 @@ bool read_requests(const client_input& input, Settle settle, Serve serve) {
       log::warn("client-not-understood", "a client is disconnected: ", sentence(request.error()));
       return false;
     }
-    const remoting::answer_slip to{request->format, request->opaque,
-                                   request->is_oneway() || request->is_answer(),
-                                   request->frame_bytes + request_overhead};
+    // The sender of a tunnel repeats even a one-way request until it has a response.
+    remoting::answer_slip to{request->format, request->opaque,
+                             (request->is_oneway() && !input.tunnel) || request->is_answer(),
+                             request->frame_bytes + request_overhead};
+    if (input.tunnel) {
+      to.is_repeated = input.tunnel->is_repeated;
+      to.via = input.tunnel->connection;
+    }
     if (request->is_answer())
       settle(*request, to);
     else

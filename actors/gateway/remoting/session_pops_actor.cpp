@@ -16,6 +16,7 @@ void take_pop(session_pointer self, const command& request, const request_contex
   auto pop = read_pop(request);
   if (!pop) return refuse(self, to, pop.error());
   pop->client = self->state.client;
+  pop->suspend = suspend_of(to, pop->suspend);
   const auto invisible = pop->invisible;
   const auto purpose = pop->purpose;
   ask_broker(self, to, std::move(*pop), [=](const popped_messages& popped) {

@@ -97,6 +97,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
   if (!filter) return refuse(self, to, filter.error());
   auto& letter = pull->letter;
   letter.client = session.client;
+  letter.suspend = suspend_of(to, letter.suspend);
   letter.filter = std::move(*filter);
   const auto member = session.consumers.find(letter.group);
   const bool broadcasts =

@@ -6,6 +6,7 @@
 #include <set>
 #include <thread>
 
+#include "messages/tunnel.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/net/tls_dial.hpp"
@@ -20,6 +21,8 @@ using node_result = local_cluster::node_result;
 /// A slave may have much to copy.
 constexpr std::chrono::seconds catch_up_limit{120};
 constexpr std::chrono::seconds controller_limit{20};
+/// A client may never poll its routes.
+constexpr std::chrono::seconds forwarding_limit{120};
 constexpr std::chrono::milliseconds restart_look_interval{50};
 
 /// A client of this cluster. It must be gone before a node is started: it has threads.
@@ -116,18 +119,34 @@ bool await_controllers(const local_cluster& of, std::ptrdiff_t count) {
   return true;
 }
 
+/// Official clients use a former master until their next route poll. Without any, it does not wait.
+void await_new_routes(admin& cluster, const broker_info& broker) {
+  const auto deadline = std::chrono::steady_clock::now() + forwarding_limit;
+  for (; std::chrono::steady_clock::now() < deadline;
+       std::this_thread::sleep_for(restart_look_interval)) {
+    const auto status = cluster.status(broker); // the name servers may not list it just now
+    if (status && status.value().replication.duty == broker_duty::pausing) continue;
+    const auto said = cluster.access(broker, {tunnel_probe_code});
+    if (!said || said.value().remark != tunnel_probe_forwarding) return;
+  }
+}
+
 /// A master that can hand over does. Where no slave is in sync, it is restarted all the same: its
 /// clients wait for it.
-void hand_over(const local_cluster& of, const std::string& address) {
-  auto cluster = open(of);
-  const auto member = find(cluster, address);
-  if (!member || member->status.controllers.empty()
-      || member->status.replication.duty != broker_duty::leading)
-    return;
-  const auto current = reign_of(cluster, *member);
+void hand_over(admin& cluster, const found_broker& member) {
+  if (member.status.replication.duty != broker_duty::leading) return;
+  const auto current = reign_of(cluster, member);
   if (!current) return;
   for (const auto successor : current->in_sync)
-    if (successor != current->master && cluster.promote(member->broker.name, successor)) return;
+    if (successor != current->master && cluster.promote(member.broker.name, successor)) return;
+}
+
+void release_clients(const local_cluster& of, const std::string& address) {
+  auto cluster = open(of);
+  const auto member = find(cluster, address);
+  if (!member || member->status.controllers.empty()) return;
+  hand_over(cluster, *member);
+  await_new_routes(cluster, member->broker);
 }
 
 /// Name servers, then slaves, then masters.
@@ -142,7 +161,7 @@ void sort_by_duty(const local_cluster& of, std::vector<trial_node>& nodes) {
 
 node_result restart(const local_cluster& cluster, const trial_node& one) {
   const auto controllers = one.is_broker ? 0 : controllers_at_work(cluster);
-  if (one.is_broker) hand_over(cluster, one.address);
+  if (one.is_broker) release_clients(cluster, one.address);
   auto result = cluster.stop(one);
   if (result.what != local_cluster::outcome::stopped) return result;
   result = cluster.start(one);

@@ -18,6 +18,11 @@ bool uses_remoting(const client_role& client) {
   return setting(client.settings, "protocol") == "ROCKETMQ";
 }
 
+std::string broker_served_by(const story& of, std::string_view process) {
+  const bool is_proxy = of.proxies && std::ranges::count(of.name_servers, process) > 0;
+  return is_proxy ? broker_name_of(of.brokers.front()) : broker_name_of(of, process);
+}
+
 bool is_long_running(const story& of) {
   const auto needs_ledger = [](const client_role& client) {
     if (const auto* member = std::get_if<member_role>(&client.does))

@@ -220,6 +220,8 @@ struct story {
   std::chrono::milliseconds lasts{10'000};
   std::vector<group_expectation> groups{};
   std::vector<sender_expectation> senders{};
+  /// Remoting clients reach the broker through the name servers' proxies, behind a load balancer.
+  bool proxies = false;
 
   bool operator==(const story&) const = default;
 };
@@ -247,6 +249,9 @@ std::vector<std::string> controllers_of(const story& of);
 const std::string& broker_name_of(const broker_role& broker);
 /// The same for a process of the story; empty: it is no broker.
 std::string broker_name_of(const story& of, std::string_view process);
+/// The broker name whose remoting clients lose their connections when this process exits: its own,
+/// or for a proxy the one behind it. Empty: none.
+std::string broker_served_by(const story& of, std::string_view process);
 /// Until all delayed messages have come, also by clocks that were set back; 0: none are delayed.
 std::chrono::milliseconds longest_delay(const story& of);
 /// All broker names, in the order of the story.

@@ -48,6 +48,9 @@ public:
       fault("nameServers", "is empty, but brokers and clients need a name server");
     if (of_.brokers.empty())
       fault("brokers", R"(has no broker; a story needs one, such as "broker-a": {})");
+    if (of_.proxies && broker_names(of_).size() > 1)
+      fault("proxies",
+            "need a single broker name, because CafMQ's client names no broker in its requests");
     for (const auto& broker : of_.brokers) {
       check_settings("brokers." + broker.name, broker.settings, {"broker", "store"});
       check_role("brokers." + broker.name + ".", broker);

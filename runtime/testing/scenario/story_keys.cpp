@@ -45,6 +45,7 @@ std::vector<story_key> keys_of(story& of) {
   return {{"says", &of.says},
           {"nameServers", &of.name_servers},
           {"controllers", &of.controllers, optional, 0, controllers_max},
+          {"proxies", &of.proxies},
           {"lasts", &of.lasts, optional, 1'000, duration_max}};
 }
 

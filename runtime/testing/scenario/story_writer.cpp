@@ -204,6 +204,7 @@ std::string write_story(const story& what) {
     file.add("nameServers", value_writer{}(&what.name_servers));
   file.add("brokers", brokers.lines());
   if (what.controllers != 0) file.add("controllers", value_writer{}(&what.controllers));
+  if (what.proxies) file.add("proxies", value_writer{}(&what.proxies));
   return file.add("topics", topics.lines())
     .add("clients", clients.lines())
     .add("steps", steps_of(what))

@@ -112,12 +112,14 @@ remote::line_maker line_to(caf::actor_system& system, const caf::actor& listener
 }
 
 remote::dialer_handle::behavior_type remoting_dialer(remote::dialer_handle::pointer self,
-                                                     const connector_handle& network) {
+                                                     const connector_handle& network,
+                                                     const load_balancer& balance) {
   make_safe(self);
   return {[=](const remote::dial_line& to) -> caf::result<remote::line_dialed> {
     auto promise = self->make_response_promise<remote::line_dialed>();
+    const auto address = balance ? balance(to.address) : to.address;
     // The simulated connector returns the actor at an endpoint without checking its type.
-    make_request(self, network, caf::infinite, connect_broker{remoting_endpoint(to.address)})
+    make_request(self, network, caf::infinite, connect_broker{remoting_endpoint(address)})
       .then(
         [=](const broker_link& link) mutable {
           promise.deliver(
@@ -137,8 +139,9 @@ caf::actor spawn_remoting_listener(caf::actor_system& system, gateway::session_m
 }
 
 remote::dialer_handle spawn_remoting_dialer(caf::actor_system& system,
-                                            const connector_handle& network) {
-  return system.spawn(remoting_dialer, network);
+                                            const connector_handle& network,
+                                            const load_balancer& balance) {
+  return system.spawn(remoting_dialer, network, balance);
 }
 
 } // namespace cafmq::simulation

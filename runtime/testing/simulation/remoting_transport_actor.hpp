@@ -2,6 +2,7 @@
 
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
+#include <functional>
 #include <string>
 
 #include "actors/client/remoting/remoting_connector_actor.hpp"
@@ -21,8 +22,12 @@ std::string remoting_endpoint(const std::string& address);
 /// Accepts connections, and creates a session for each. Spawn it inside the server's process.
 caf::actor spawn_remoting_listener(caf::actor_system& system, gateway::session_maker sessions);
 
+/// Gets the address that a client dials, and returns the address of the node that answers.
+using load_balancer = std::function<std::string(const std::string&)>;
+
 /// Dials listeners through `network`, the simulated connector of the client's process.
 remote::dialer_handle spawn_remoting_dialer(caf::actor_system& system,
-                                            const connector_handle& network);
+                                            const connector_handle& network,
+                                            const load_balancer& balance = nullptr);
 
 } // namespace cafmq::simulation

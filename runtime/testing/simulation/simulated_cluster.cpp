@@ -138,11 +138,19 @@ void simulated_cluster::add_client(const std::string& name, const client_config&
 /// Only in a cluster with remoting clients: each additional actor changes the schedule of a seed.
 void simulated_cluster::listen_for_remoting(machine& one) {
   gateway::session_maker sessions;
-  if (const auto* node = std::get_if<broker_machine>(&one.role))
+  const auto* node = std::get_if<broker_machine>(&one.role);
+  if (node != nullptr && has_proxies)
+    sessions = inside(one.name, [&] {
+      return tunneling_broker_sessions(system.system(), node->parts.broker(),
+                                       node->parts.config()->get(), clock(one.name),
+                                       network.spawn_connector(one.process), one.address());
+    });
+  else if (node != nullptr)
     sessions =
       broker_sessions(system.system(), node->parts.broker(), node->config, clock(one.name));
   else if (const auto* server = std::get_if<name_server_machine>(&one.role))
-    sessions = name_server_sessions(system.system(), server->handle);
+    sessions =
+      (has_proxies ? proxy_sessions : name_server_sessions)(system.system(), server->handle);
   else
     return;
   const auto listener =
@@ -150,10 +158,21 @@ void simulated_cluster::listen_for_remoting(machine& one) {
   network.publish(remoting_endpoint(one.address()), one.process, listener);
 }
 
+/// The name servers that run take turns. Without one, it is an address that refuses connections.
+std::string simulated_cluster::next_proxy() {
+  std::vector<std::string> running;
+  for (const auto& [name, one] : machines_)
+    if (one->runs && std::holds_alternative<name_server_machine>(one->role))
+      running.push_back(one->address());
+  return running.empty() ? proxy_address : running[proxy_turn_++ % running.size()];
+}
+
 connector_handle simulated_cluster::spawn_client_connector(machine& one) {
   auto native = network.spawn_connector(one.process);
   if (std::get<client_machine>(one.role).config.protocol == client_protocol::native) return native;
-  const auto dialer = spawn_remoting_dialer(system.system(), native);
+  const auto dialer = spawn_remoting_dialer(system.system(), native, [this](const std::string& to) {
+    return to == proxy_address ? next_proxy() : to;
+  });
   return remote::spawn_remoting_connector(system.system(),
                                           {id_of(one.name), {}, [dialer] { return dialer; }});
 }

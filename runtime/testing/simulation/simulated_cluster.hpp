@@ -97,6 +97,9 @@ public:
   simulated_network network;
   /// Disks that lose their power have some of the sectors that were never synced.
   bool keeps_sectors = false;
+  /// Remoting clients reach brokers through the name servers, behind a load balancer. Set it before
+  /// a process starts.
+  bool has_proxies = false;
   event_port tell = log_event; ///< of clients that are started from now on
 
 private:
@@ -110,11 +113,13 @@ private:
   void start_controller(machine& one);
   connector_handle spawn_client_connector(machine& one);
   void listen_for_remoting(machine& one);
+  std::string next_proxy();
   static faulty_directory* disk_of(machine& one);
   std::vector<std::string> name_servers() const;
   std::vector<std::string> controllers() const;
 
   bool has_remoting_clients_ = false;
+  std::size_t proxy_turn_ = 0;
   random_source random_ = system.random();
   std::map<std::string, std::shared_ptr<machine>> machines_;
 };

@@ -4,28 +4,53 @@
 #include <memory>
 
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
+#include "actors/gateway/remoting/proxy_session_actor.hpp"
+#include "actors/gateway/remoting/tunnel_host_actor.hpp"
 
 namespace cafmq::simulation {
 
-gateway::session_maker broker_sessions(caf::actor_system& system, const broker_handle& broker,
-                                       const broker_config& config, const wall_clock& clock) {
+gateway::session_maker
+broker_sessions(caf::actor_system& system, const broker_handle& broker, const broker_config& config,
+                const wall_clock& clock,
+                const std::shared_ptr<gateway::forwarding_state>& forwarding) {
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
   facts.broker_address = 0x7F000001;
   facts.broker_port = config.listen_port;
   const auto clients = std::make_shared<gateway::client_registry>();
-  return [=, &system, count = std::uint32_t{0}](const gateway::client_connection& client,
-                                                const gateway::client_place& peer) mutable {
+  const auto count = std::make_shared<std::uint32_t>(0);
+  return [=, &system](const gateway::client_connection& client,
+                      const gateway::client_place& peer) mutable {
     facts.client_address = peer.address;
     facts.client_port = peer.port;
     return gateway::spawn_broker_session(system, {.client = client,
                                                   .broker = broker,
                                                   .facts = facts,
                                                   .clock = clock,
-                                                  .keys = {facts.broker_address, 0, ++count, 0},
-                                                  .clients = clients});
+                                                  .keys = {facts.broker_address, 0, ++*count, 0},
+                                                  .clients = clients,
+                                                  .forwarding = forwarding,
+                                                  .place = peer});
   };
+}
+
+gateway::session_maker
+tunneling_broker_sessions(caf::actor_system& system, const broker_handle& broker,
+                          const broker_config& config, const wall_clock& clock,
+                          const connector_handle& connector, const std::string& address) {
+  const auto forwarding =
+    config.controller_addr.empty() ? nullptr : std::make_shared<gateway::forwarding_state>();
+  auto sessions = broker_sessions(system, broker, config, clock, forwarding);
+  gateway::spawn_tunnel_host(system,
+                             {broker,
+                              {config.broker_name},
+                              address,
+                              connector,
+                              {"node.tlsServerMode=PERMISSIVE", "node.tlsServerTrustCertPath="},
+                              sessions,
+                              forwarding});
+  return sessions;
 }
 
 gateway::session_maker name_server_sessions(caf::actor_system& system,
@@ -33,6 +58,13 @@ gateway::session_maker name_server_sessions(caf::actor_system& system,
   return [=, &system](const gateway::client_connection& client, const gateway::client_place&) {
     return gateway::spawn_name_server_session(system,
                                               {.client = client, .name_server = name_server});
+  };
+}
+
+gateway::session_maker proxy_sessions(caf::actor_system& system,
+                                      const name_server_handle& name_server) {
+  return [=, &system](const gateway::client_connection& client, const gateway::client_place& peer) {
+    return gateway::spawn_proxy_session(system, {client, name_server, proxy_address, peer});
   };
 }
 

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <caf/actor_system.hpp>
+#include <memory>
+#include <string>
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "config/broker_config.hpp"
@@ -8,10 +10,25 @@
 namespace cafmq::simulation {
 
 /// Creates the gateway sessions of a simulated broker. They do not authenticate clients.
-gateway::session_maker broker_sessions(caf::actor_system& system, const broker_handle& broker,
-                                       const broker_config& config, const wall_clock& clock);
+gateway::session_maker
+broker_sessions(caf::actor_system& system, const broker_handle& broker, const broker_config& config,
+                const wall_clock& clock,
+                const std::shared_ptr<gateway::forwarding_state>& forwarding = nullptr);
+
+/// The same for a broker that also accepts tunnels, and with controllers forwards requests. Call it
+/// inside the broker's process.
+gateway::session_maker
+tunneling_broker_sessions(caf::actor_system& system, const broker_handle& broker,
+                          const broker_config& config, const wall_clock& clock,
+                          const connector_handle& connector, const std::string& address);
 
 gateway::session_maker name_server_sessions(caf::actor_system& system,
                                             const name_server_handle& name_server);
+
+/// The load balancer in front of the proxies. Their routes name it.
+inline constexpr const char* proxy_address = "proxy:8080";
+
+gateway::session_maker proxy_sessions(caf::actor_system& system,
+                                      const name_server_handle& name_server);
 
 } // namespace cafmq::simulation

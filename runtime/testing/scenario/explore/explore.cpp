@@ -274,6 +274,25 @@ void use_remoting(story& of, dice random) {
       client->settings.emplace_back("protocol=ROCKETMQ");
 }
 
+/// Puts at least two proxies before a single broker name, and kills some, often during a broker's
+/// fault. Name servers that are killed forget the slaves, which a lost disk needs.
+void use_proxies(story& of, dice random) {
+  if (broker_names(of).size() > 1 || has_step(of, {deed::wipe_disk})) return;
+  of.proxies = true;
+  if (of.name_servers.size() == 1) of.name_servers.emplace_back("name-server-2");
+  for (auto kills = random.between(1, 3); kills > 0; --kills) {
+    story_time at = milliseconds{random.between(50, of.lasts.count() * 8 / 10)};
+    if (!of.steps.empty() && random.chance(50))
+      at = random.one_of(of.steps).at + milliseconds{random.between(0, 40)};
+    const auto proxy = random.one_of(of.name_servers);
+    const auto back = at + milliseconds{random.between(1, 4'000)};
+    if (at < of.lasts) of.steps.push_back({.at = at, .what = deed::kill, .who = {proxy}});
+    if (back < of.lasts) of.steps.push_back({.at = back, .what = deed::start, .who = {proxy}});
+  }
+  std::ranges::stable_sort(of.steps, {}, &step::at);
+  of = without_senseless_steps(std::move(of));
+}
+
 } // namespace
 
 story invent(std::uint64_t seed) {
@@ -282,6 +301,7 @@ story invent(std::uint64_t seed) {
   // Two seeds of five. 5 is coprime to the periods of the other features, so all combinations
   // occur.
   if (seed % 5 == 0 || seed % 5 == 4) use_remoting(result, dice{seed * 31});
+  if (seed % 5 == 4) use_proxies(result, dice{seed * 41});
   return result;
 }
 

@@ -102,6 +102,11 @@ story without_name_servers(story of, std::size_t begin, std::size_t end) {
   return of;
 }
 
+story without_proxies(story of) {
+  of.proxies = false;
+  return of;
+}
+
 story without_controllers(story of) {
   const auto controllers = controllers_of(of);
   of.controllers = 0;
@@ -258,6 +263,7 @@ private:
     for (std::size_t i = 0; i < best_.brokers.size() && best_.brokers.size() > 1;)
       if (!has_other_masters(best_, i) || !attempt(without_brokers(best_, i, i + 1))) ++i;
     attempt(without_controllers(best_));
+    if (best_.proxies) attempt(without_proxies(best_));
     for (std::size_t i = 0; i < best_.name_servers.size() && best_.name_servers.size() > 1;)
       if (!attempt(without_name_servers(best_, i, i + 1))) ++i;
     name_set touched;

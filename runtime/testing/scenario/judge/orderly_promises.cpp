@@ -46,7 +46,7 @@ private:
     if (event.what == happening::stopped || event.what == happening::killed
         || event.what == happening::lost_power || event.what == happening::leads
         || event.what == happening::stands_in)
-      ended_at_[broker_name_of(seen_.of, seen_.processes[event.process])] = event.at;
+      ended_at_[broker_served_by(seen_.of, seen_.processes[event.process])] = event.at;
     const auto client = static_cast<std::size_t>(event.process);
     if (client >= seen_.audience_of.size() || seen_.audience_of[client] == unknown) return;
     const auto group = static_cast<std::size_t>(seen_.audience_of[client]);

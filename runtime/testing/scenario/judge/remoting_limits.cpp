@@ -21,7 +21,7 @@ bool has_remoting_consumer(const evidence& seen, const audience& group) {
 bool interrupts_sends(const evidence& seen, const seen_event& event) {
   return (event.what == happening::killed || event.what == happening::stopped
           || event.what == happening::lost_power || event.what == happening::leads)
-         && !broker_name_of(seen.of, seen.processes[event.process]).empty();
+         && !broker_served_by(seen.of, seen.processes[event.process]).empty();
 }
 
 } // namespace

@@ -34,6 +34,7 @@ std::string needs_virtual_time(const step& what) {
 caf::error check(const story& of) {
   if (of.controllers > 0 || broker_names(of).size() < of.brokers.size())
     return no_such_deed("slaves and controllers only work on virtual time; leave out --real");
+  if (of.proxies) return no_such_deed("proxies only work on virtual time; leave out --real");
   for (const auto& one : of.steps)
     if (const auto why = needs_virtual_time(one); !why.empty())
       return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + why);

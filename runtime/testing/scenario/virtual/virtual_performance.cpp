@@ -20,13 +20,20 @@ namespace {
 
 using namespace std::chrono_literals;
 
+std::span<const char> frames_for_client_in(const caf::message& what) {
+  if (what.match_elements<tunnel_output>()) return what.get_as<tunnel_output>(0).frames;
+  if (!what.match_elements<remote::frames_received>()) return {};
+  return what.get_as<remote::frames_received>(0).frames;
+}
+
 /// The acknowledgements in a network message of either protocol.
 std::vector<send_receipt> receipts_in(const caf::message& what) {
   if (what.match_elements<send_receipt>()) return {what.get_as<send_receipt>(0)};
-  if (!what.match_elements<remote::frames_received>()) return {};
+  auto rest = frames_for_client_in(what);
+  if (rest.empty()) return {};
   std::vector<send_receipt> receipts;
   remoting::command_reader reader;
-  for (std::span<const char> rest{what.get_as<remote::frames_received>(0).frames}; !rest.empty();) {
+  while (!rest.empty()) {
     const auto frame = reader.read(rest);
     if (!frame) break;
     if (frame->is_answer() && frame->find("msgId") != nullptr)
@@ -89,6 +96,7 @@ void virtual_performance::tell(event what) {
 caf::error virtual_performance::open(const story& of) {
   const log::redirection logging{log_};
   story_ = of;
+  cluster_.has_proxies = of.proxies;
   begun_ = cluster_.system.now();
   for (const auto step : {&virtual_performance::add_nodes, &virtual_performance::add_clients,
                           &virtual_performance::start_nodes, &virtual_performance::make_topics})

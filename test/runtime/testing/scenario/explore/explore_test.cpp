@@ -93,4 +93,17 @@ TEST_CASE("generated scenarios: at least a third have remoting clients, many bes
   }
 }
 
+TEST_CASE("generated scenarios: some have proxies, and kill them") {
+  int with_kills = 0;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    const auto invented = invent(seed);
+    const auto kills_proxy = [&](const step& one) {
+      return one.what == deed::kill
+             && std::ranges::count(invented.name_servers, one.who.front()) > 0;
+    };
+    if (invented.proxies && std::ranges::any_of(invented.steps, kills_proxy)) ++with_kills;
+  }
+  CHECK(with_kills >= 10);
+}
+
 } // namespace explore_test

@@ -1,0 +1,274 @@
+#include "actors/gateway/remoting/proxy_session_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <map>
+#include <utility>
+
+#include "actors/gateway/remoting/name_server_session_actor.hpp"
+#include "actors/gateway/remoting/proxy_table.hpp"
+#include "actors/gateway/remoting/session_input.hpp"
+#include "actors/support/hosted_actor.hpp"
+#include "actors/support/request_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/remoting/tunnel_host.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::gateway {
+
+/// A reminder to itself.
+struct proxy_due {};
+
+} // namespace cafmq::gateway
+
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::proxy_due)
+
+namespace cafmq::gateway::proxy {
+
+namespace {
+
+/// For each of the two steps that open a tunnel.
+constexpr std::chrono::seconds opening_limit{2};
+
+struct state {
+  static inline const char* name = "proxy_session";
+
+  forwarder_parts parts;
+  std::string address; ///< empty: it is a forwarder
+  client_id forwarded_client;
+  proxy_table table;
+  std::map<proxy_table::tunnel_id, tunnel_handle> tunnels; ///< the open ones, all monitored
+  client_session routes;                                   ///< null until it is needed
+  bool is_asking_directory = false;
+  bool asks_directory_again = false;
+  proxy_table::time_point reminder = proxy_table::time_point::max();
+};
+
+using inbox = extended_handle<client_session, void(forward_request), void(tunnel_output),
+                              void(topic_route_changed), void(proxy_due)>;
+using pointer = inbox::stateful_pointer<state>;
+
+void act(pointer self);
+
+/// Each broker has a topic of its own name, whose route changes with its master.
+void ask_directory(pointer self) {
+  auto& session = self->state;
+  session.asks_directory_again = std::exchange(session.is_asking_directory, true);
+  if (session.asks_directory_again) return;
+  subscribe_routes wanted;
+  for (auto& broker : session.table.brokers())
+    wanted.topics.push_back({std::move(broker)});
+  const auto subscribed = wanted.topics.size();
+  self->send(session.parts.directory, std::move(wanted)); // first, so that no change is missed
+  make_request(self, session.parts.directory, caf::infinite, get_cluster_info{})
+    .then(
+      [=](const cluster_info& cluster) {
+        auto& later = self->state;
+        later.is_asking_directory = false;
+        later.table.take_directory(cluster, self->clock().now());
+        if (later.asks_directory_again || later.table.brokers().size() != subscribed)
+          ask_directory(self);
+        act(self);
+      },
+      [=](const caf::error&) { self->state.is_asking_directory = false; });
+}
+
+void fail_opening(pointer self, proxy_table::tunnel_id id, const caf::error& why, bool is_final) {
+  self->state.table.open_failed(id, why, is_final, self->clock().now());
+  act(self);
+}
+
+/// Nothing of the client has been sent yet, so no error may look like an unknown outcome.
+caf::error unreachable(const std::string& address, const std::string& why) {
+  return make_error(errc::service_not_available,
+                    "the broker at " + address + " cannot be reached: " + why);
+}
+
+void open_at(pointer self, const proxy_table::opening& wanted, const tunnel_broker_handle& broker) {
+  const auto& place = self->state.parts.place;
+  open_tunnel request{place.address,
+                      place.port,
+                      place.host,
+                      place.is_trusted,
+                      place.transport != client_transport::clear_text,
+                      place.transport == client_transport::certified};
+  make_request(self, broker, opening_limit, std::move(request))
+    .then(
+      [=](const tunnel_opened&) {
+        const auto tunnel = caf::actor_cast<tunnel_handle>(self->current_sender());
+        if (!self->state.table.opened(wanted.tunnel, self->clock().now()))
+          return self->send(tunnel, close_tunnel{});
+        self->monitor(tunnel);
+        self->state.tunnels.emplace(wanted.tunnel, tunnel);
+        act(self);
+      },
+      [=](const caf::error& why) {
+        if (code_of(why) == errc::no_permission)
+          return fail_opening(self, wanted.tunnel, why, true);
+        fail_opening(self, wanted.tunnel, unreachable(wanted.address, sentence(why)), false);
+      });
+}
+
+/// Version 1.0 answers the probe with an error code, or without users with no_permission.
+void probe(pointer self, const proxy_table::opening& wanted, const tunnel_broker_handle& broker) {
+  const auto too_old = [=] {
+    fail_opening(self, wanted.tunnel,
+                 unreachable(wanted.address, "its version serves no proxy; upgrade it"), true);
+  };
+  make_request(self, broker, opening_limit, access_request{tunnel_probe_code})
+    .then(
+      [=](const access_answer& said) {
+        said.code == 0 ? open_at(self, wanted, broker) : too_old();
+      },
+      [=](const caf::error& why) {
+        if (code_of(why) == errc::no_permission) return too_old();
+        fail_opening(self, wanted.tunnel, unreachable(wanted.address, sentence(why)), false);
+      });
+}
+
+void find_and_open(pointer self, const proxy_table::opening& wanted) {
+  const auto take = [=](const responsible_brokers& found) {
+    if (!found.brokers.empty())
+      return probe(self, wanted, caf::actor_cast<tunnel_broker_handle>(found.brokers.front()));
+    fail_opening(self, wanted.tunnel,
+                 unreachable(wanted.address, "no CafMQ broker is connected from there"), false);
+  };
+  make_request(self, self->state.parts.directory, caf::infinite,
+               find_registered_broker{wanted.address})
+    .then(take, [=](const caf::error&) { take({}); });
+}
+
+void act(pointer self) {
+  auto& session = self->state;
+  const auto now = self->clock().now();
+  auto effects = session.table.advance(now);
+  for (auto& one : effects.batches)
+    if (const auto tunnel = session.tunnels.find(one.tunnel); tunnel != session.tunnels.end())
+      self->send(tunnel->second,
+                 tunnel_input{std::move(one.frames), one.is_repeated, session.forwarded_client});
+  for (const auto id : effects.closes) {
+    const auto tunnel = session.tunnels.extract(id);
+    if (tunnel.empty()) continue;
+    self->demonitor(tunnel.mapped().address());
+    self->send(tunnel.mapped(), close_tunnel{});
+  }
+  for (const auto& one : effects.opens)
+    find_and_open(self, one);
+  if (!effects.output.frames.empty() || effects.output.settled_bytes > 0)
+    self->send(session.parts.client, std::move(effects.output));
+  if (effects.wants_directory) ask_directory(self);
+  // Reminders cannot be taken back, so one is only added where it is the earliest.
+  if (const auto due = session.table.due(); due < session.reminder) {
+    session.reminder = std::max(due, now);
+    self->delayed_send(self, session.reminder - now, proxy_due{});
+  }
+}
+
+void pass_to_name_server(pointer self, const remoting::command& request) {
+  auto& session = self->state;
+  const auto& parts = session.parts;
+  if (!session.routes)
+    session.routes = spawn_name_server_session(
+      self->system(), {parts.client, caf::actor_cast<name_server_handle>(parts.directory),
+                       parts.home, parts.place, session.address});
+  self->send(session.routes, client_input{{request.frame.begin(), request.frame.end()}});
+  session.table.expect_brokers();
+}
+
+void take_input(pointer self, const client_input& input) {
+  auto& table = self->state.table;
+  const auto now = self->clock().now();
+  const bool is_readable = read_requests(
+    input,
+    [&](const remoting::command& reply, const remoting::answer_slip& to) {
+      table.take_reply(reply, to);
+    },
+    [&](const remoting::command& request, const remoting::answer_slip& to) {
+      auto route = route_of(request);
+      if (route.target == request_target::name_server) return pass_to_name_server(self, request);
+      table.take_request(request, std::move(route), to, now);
+    });
+  act(self);
+  if (!is_readable) self->quit();
+}
+
+void take_forwarded(pointer self, const forward_request& forwarded) {
+  self->state.forwarded_client = forwarded.client;
+  thread_local remoting::command_reader reader;
+  const auto request = reader.read(forwarded.frame);
+  if (!request) return; // its session has read it before
+  auto route = route_of(*request);
+  route.broker.clear(); // there is only one
+  self->state.table.take_request(*request, std::move(route), forwarded.to, self->clock().now());
+  act(self);
+}
+
+/// 0: it is none of the open tunnels.
+proxy_table::tunnel_id tunnel_at(const state& session, const caf::actor_addr& who) {
+  for (const auto& [id, tunnel] : session.tunnels)
+    if (tunnel.address() == who) return id;
+  return 0;
+}
+
+void take_down(pointer self, const caf::actor_addr& who) {
+  auto& session = self->state;
+  if (who == session.parts.client.address()) return self->quit();
+  const auto id = tunnel_at(session, who);
+  if (session.tunnels.erase(id) == 0) return;
+  session.table.closed(id, self->clock().now());
+  act(self);
+}
+
+void take_output(pointer self, const tunnel_output& output) {
+  const auto id = tunnel_at(self->state, caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  if (id == 0) return;
+  self->state.table.take_output(id, output.frames, self->clock().now());
+  act(self);
+}
+
+inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
+                                   const std::string& address) {
+  make_safe(self);
+  self->set_down_handler([=](const caf::down_msg& down) { take_down(self, down.source); });
+  self->monitor(parts.client);
+  if (address.empty()) self->state.table = proxy_table{std::exchange(parts.memberships, {})};
+  self->state.parts = std::move(parts);
+  self->state.address = address;
+  return {
+    [=](const client_input& input) { take_input(self, input); },
+    [=](const forward_request& forwarded) { take_forwarded(self, forwarded); },
+    [=](const tunnel_output& output) { take_output(self, output); },
+    [=](const topic_route_changed&) { ask_directory(self); },
+    [=](proxy_due) {
+      if (self->clock().now() < self->state.reminder) return;
+      self->state.reminder = proxy_table::time_point::max();
+      act(self);
+    },
+  };
+}
+
+} // namespace
+
+} // namespace cafmq::gateway::proxy
+
+namespace cafmq::gateway {
+
+client_session spawn_proxy_session(caf::actor_system& system, proxy_session_parts parts) {
+  forwarder_parts own{std::move(parts.client),
+                      caf::actor_cast<broker_directory>(parts.name_server),
+                      {},
+                      std::move(parts.place),
+                      parts.home};
+  return caf::actor_cast<client_session>(
+    spawn_in(parts.home, system, proxy::proxy_session, std::move(own), std::move(parts.address)));
+}
+
+forwarder_handle spawn_forwarder(caf::actor_system& system, forwarder_parts parts) {
+  auto* home = parts.home;
+  return caf::actor_cast<forwarder_handle>(
+    spawn_in(home, system, proxy::proxy_session, std::move(parts), std::string{}));
+}
+
+} // namespace cafmq::gateway

@@ -1,0 +1,445 @@
+#include "actors/gateway/remoting/proxy_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/gateway/proxy_routing.hpp"
+#include "messages/codec/big_endian.hpp"
+#include "messages/remoting/bodies.hpp"
+#include "messages/remoting/client_bodies.hpp"
+#include "messages/remoting/native_request.hpp"
+
+namespace cafmq::gateway {
+
+namespace {
+
+constexpr std::chrono::milliseconds tunnel_pause_step{10};
+constexpr int tunnel_pause_steps_max = 10;
+/// After this many, only a request makes it try again.
+constexpr int tunnel_failures_max = 20;
+constexpr std::chrono::seconds overdue_time{5};
+/// It also renews the route subscription.
+constexpr std::chrono::seconds directory_period{30};
+constexpr std::chrono::milliseconds directory_period_while_holding{100};
+constexpr std::size_t open_questions_max = 64;
+
+/// Clients try another broker after this code, and CafMQ's read the exact error from it.
+remoting::answer unavailable(const caf::error& why) {
+  auto result = remoting::native_failure(why);
+  if (result.code != remoting::response_code::no_permission)
+    result.code = remoting::response_code::service_not_available;
+  return result;
+}
+
+std::vector<char> refusal_frame(const remoting::answer_slip& to, const caf::error& why) {
+  std::vector<char> result;
+  remoting::append_answer(result, to, unavailable(why));
+  return result;
+}
+
+remoting::command_fields copied_fields(const remoting::command& from) {
+  remoting::command_fields result;
+  result.reserve(from.fields.size());
+  for (const auto& [name, value] : from.fields)
+    result.emplace_back(name, value);
+  return result;
+}
+
+/// A session names the exact error in each refusal that it sends through a tunnel.
+errc exact_error_in(const remoting::command& response) {
+  if (response.code == 0 || response.find("errc") == nullptr) return errc::none;
+  return code_of(remoting::error_in_native(response));
+}
+
+} // namespace
+
+// -- the client -----------------------------------------------------------------------------------
+
+void proxy_table::take_request(const remoting::command& request, request_route route,
+                               const remoting::answer_slip& to, time_point now) {
+  const auto id = ++last_request_;
+  const auto target = route.target;
+  const bool may_be_stored = to.is_repeated && route.repeats == repetition::deduplicated;
+  const time_point limit = may_be_stored ? now + doubt_limit : now + hold_limit;
+  requests_.emplace(
+    id,
+    open_request{to, std::move(route), {request.frame.begin(), request.frame.end()}, limit, limit});
+  if (target == request_target::heartbeat && repeats_heartbeat(request, now))
+    return respond(id, remoting::answer{});
+  if (target == request_target::farewell) heartbeat_accepted_.reset();
+  memberships_.note(request);
+  expiry_due_ = std::min(expiry_due_, limit);
+  if (listed_ > 0) return dispatch(id);
+  directory_due_ = now;
+}
+
+/// A client sends each heartbeat once per broker, and here all brokers have one address.
+bool proxy_table::repeats_heartbeat(const remoting::command& request, time_point now) {
+  constexpr std::chrono::seconds one_round{1};
+  if (heartbeat_accepted_ && now - *heartbeat_accepted_ < one_round && request.body == heartbeat_)
+    return true;
+  heartbeat_ = request.body;
+  heartbeat_accepted_.reset();
+  return false;
+}
+
+void proxy_table::dispatch(request_id id) {
+  auto& one = requests_.at(id);
+  if (!one.is_for_one()) {
+    const auto has_address = [](const auto& known) { return !known.second.address.empty(); };
+    const bool any_has_address = std::ranges::any_of(links_, has_address);
+    for (auto& known : links_) {
+      if (!known.second.is_listed || (any_has_address && !has_address(known))) continue;
+      known.second.held.insert(id);
+      ++one.parts;
+    }
+    return;
+  }
+  if (one.route.broker.empty()) {
+    if (listed_ > 1)
+      return respond(id, remoting::native_failure(make_error(
+                           errc::invalid_parameter,
+                           "the request names no broker, and this proxy serves several; use a "
+                           "Java client of version 5, or the name server's own port")));
+    one.route.broker = brokers().front();
+  }
+  const auto [link, is_new] = links_.try_emplace(one.route.broker);
+  if (is_new) effects_.wants_directory = true;
+  link->second.held.insert(id);
+  one.parts = 1;
+}
+
+void proxy_table::take_reply(const remoting::command& reply, const remoting::answer_slip& to) {
+  effects_.output.settled_bytes += to.request_bytes;
+  const auto asked = questions_.extract(reply.opaque);
+  if (asked.empty() || link_of(asked.mapped().tunnel) == nullptr) return;
+  remoting::append_answer(frames_for(asked.mapped().tunnel, false),
+                          {reply.format, asked.mapped().opaque},
+                          {static_cast<remoting::response_code>(reply.code),
+                           std::string{reply.remark}, copied_fields(reply)},
+                          reply.body);
+}
+
+/// A request that names no broker must not go to the only known one when there are two.
+void proxy_table::expect_brokers() {
+  if (listed_ == 1) effects_.wants_directory = true;
+}
+
+void proxy_table::respond(request_id id, std::string_view frame) {
+  const auto ended = requests_.extract(id);
+  auto& output = effects_.output;
+  if (!ended.mapped().to.is_oneway)
+    output.frames.insert(output.frames.end(), frame.begin(), frame.end());
+  output.settled_bytes += ended.mapped().to.request_bytes;
+}
+
+void proxy_table::respond(request_id id, const remoting::answer& what, std::string_view body) {
+  std::vector<char> frame;
+  remoting::append_answer(frame, requests_.at(id).to, what, body);
+  respond(id, std::string_view{frame.data(), frame.size()});
+}
+
+/// No more responses will come.
+void proxy_table::give_up(request_id id) {
+  const auto& one = requests_.at(id);
+  if (one.members)
+    return respond(id, remoting::answer{},
+                   remoting::members_body({one.members->begin(), one.members->end()}));
+  const auto who = one.route.broker.empty() ? "the cluster" : "broker " + one.route.broker;
+  if (one.is_in_doubt())
+    return respond(
+      id, unavailable(make_error(errc::outcome_unknown,
+                                 who + " did not respond; the request may have been carried out")));
+  if (!one.refusal.empty())
+    return respond(id, std::string_view{one.refusal.data(), one.refusal.size()});
+  respond(id, unavailable(make_error(errc::service_not_available,
+                                     who + " has no reachable master; try again")));
+}
+
+void proxy_table::fail_part(request_id id) {
+  if (--requests_.at(id).parts == 0) give_up(id);
+}
+
+// -- brokers --------------------------------------------------------------------------------------
+
+std::vector<std::string> proxy_table::brokers() const {
+  std::vector<std::string> result;
+  for (const auto& [name, link] : links_)
+    if (link.is_listed) result.push_back(name);
+  return result;
+}
+
+void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
+  const auto list = [this](const broker_name& name) {
+    if (!std::exchange(links_[name.value].is_listed, true)) ++listed_;
+  };
+  std::map<std::string_view, std::string_view> addresses;
+  bool any_has_address = false;
+  for (const auto& broker : cluster.brokers) {
+    list(broker.broker);
+    const auto use = broker.acting == 0 ? replica_use::master : replica_use::reader;
+    any_has_address |= !(addresses[broker.broker.value] = address_of(broker, use)).empty();
+  }
+  for (const auto& broker : cluster.missing)
+    list(broker.broker);
+  std::vector<request_id> unrouted;
+  for (const auto& [id, one] : requests_)
+    if (one.parts == 0 && listed_ > 0) unrouted.push_back(id);
+  for (auto& [name, link] : links_) {
+    const auto found = addresses.find(name);
+    const auto address = found == addresses.end() ? std::string_view{} : found->second;
+    if (address != link.address) {
+      if (link.tunnel != 0) effects_.closes.push_back(link.tunnel);
+      lose_tunnel(link, now);
+      link.address = address;
+      link.failures = 0;
+      link.retry_at = link.overdue_until = {};
+    }
+    // No replica is left that could take over, and the client has other brokers to turn to.
+    if (found == addresses.end() && any_has_address) {
+      link.overdue_until = now + overdue_time;
+      fail_held(link, {}, false);
+    }
+  }
+  for (const auto id : unrouted)
+    dispatch(id);
+  directory_due_ = now + directory_period;
+}
+
+proxy_table::broker_tunnel* proxy_table::link_of(tunnel_id tunnel) {
+  for (auto& [name, link] : links_)
+    if (link.tunnel == tunnel) return &link;
+  return nullptr;
+}
+
+bool proxy_table::opened(tunnel_id tunnel, time_point now) {
+  auto* link = link_of(tunnel);
+  if (link == nullptr) return false;
+  link->is_open = true;
+  link->failures = 0;
+  if (std::exchange(link->is_replacement, true) || follows_failover_)
+    link->rejoined_at = now + rejoin_time;
+  if (const auto& frames = memberships_.frames(); !frames.empty())
+    effects_.batches.push_back({tunnel, false, frames});
+  return true;
+}
+
+void proxy_table::open_failed(tunnel_id tunnel, const caf::error& why, bool is_final,
+                              time_point now) {
+  auto* link = link_of(tunnel);
+  if (link == nullptr) return;
+  link->tunnel = 0;
+  link->failures =
+    is_final ? tunnel_failures_max : std::min(link->failures + 1, tunnel_failures_max);
+  link->retry_at = now + tunnel_pause_step * std::min(link->failures, tunnel_pause_steps_max);
+  if (is_final || now < link->overdue_until) fail_held(*link, why, !is_final);
+}
+
+void proxy_table::closed(tunnel_id tunnel, time_point now) {
+  auto* link = link_of(tunnel);
+  if (link == nullptr) return;
+  lose_tunnel(*link, now);
+  link->retry_at = now + tunnel_pause_step;
+}
+
+void proxy_table::lose_tunnel(broker_tunnel& link, time_point now) {
+  link.tunnel = 0;
+  link.is_open = false;
+  for (const auto& [opaque, id] : std::exchange(link.sent, {}))
+    if (requests_.contains(id)) doubt(link, id, now);
+}
+
+/// The attempt in flight has an unknown outcome.
+void proxy_table::doubt(broker_tunnel& link, request_id id, time_point now) {
+  auto& one = requests_.at(id);
+  if (!std::exchange(one.to.is_repeated, true))
+    one.held_until = one.is_in_doubt() ? now + doubt_limit : now + hold_limit;
+  if (one.route.repeats == repetition::never) return fail_part(id);
+  hold(link, id, now);
+}
+
+void proxy_table::hold(broker_tunnel& link, request_id id, time_point now) {
+  link.held.insert(id);
+  link.retry_at = now + tunnel_pause_step; // later requests wait too, and so stay in order
+  if (auto& one = requests_.at(id); one.is_for_one()) {
+    one.deadline = one.held_until;
+    expiry_due_ = std::min(expiry_due_, one.deadline);
+  }
+}
+
+/// `why` may be empty.
+void proxy_table::fail_held(broker_tunnel& link, const caf::error& why, bool spares_doubted) {
+  for (const auto id : std::exchange(link.held, {})) {
+    const auto found = requests_.find(id);
+    if (found == requests_.end()) continue;
+    if (spares_doubted && found->second.is_in_doubt()) {
+      link.held.insert(id);
+      continue;
+    }
+    if (why) found->second.refusal = refusal_frame(found->second.to, why);
+    fail_part(id);
+  }
+}
+
+// -- what brokers send ----------------------------------------------------------------------------
+
+void proxy_table::take_output(tunnel_id tunnel, std::span<const char> frames, time_point now) {
+  thread_local remoting::command_reader reader;
+  auto* link = link_of(tunnel);
+  while (link != nullptr && !frames.empty()) {
+    const auto frame = reader.read(frames);
+    const auto bytes = frames.first(
+      std::size_t{4}
+      + load_big_endian<std::uint32_t>(reinterpret_cast<const std::uint8_t*>(frames.data())));
+    if (!frame) // the properties of a reply need not be UTF-8
+      effects_.output.frames.insert(effects_.output.frames.end(), bytes.begin(), bytes.end());
+    else if (frame->is_answer())
+      take_response(*link, *frame, now);
+    else
+      pass_to_client(tunnel, *frame);
+    frames = frames.subspan(bytes.size());
+  }
+}
+
+void proxy_table::take_response(broker_tunnel& link, const remoting::command& response,
+                                time_point now) {
+  const auto sent = link.sent.lower_bound(response.opaque);
+  if (sent == link.sent.end() || sent->first != response.opaque) return; // to a replayed heartbeat
+  const auto id = sent->second;
+  link.sent.erase(sent);
+  const auto found = requests_.find(id);
+  if (found == requests_.end()) return;
+  auto& one = found->second;
+  const auto error = exact_error_in(response);
+  if (error == errc::none && one.is_for_one()) return respond(id, response.frame);
+  if (response.code == 0) {
+    if (one.route.target == request_target::member_list) return take_members(id, response, now);
+    if (one.route.target == request_target::heartbeat) heartbeat_accepted_ = now;
+    return respond(id, response.frame);
+  }
+  one.refusal.assign(response.frame.begin(), response.frame.end());
+  if (error != errc::is_slave && error != errc::outcome_unknown) return fail_part(id);
+  if (now >= link.overdue_until)
+    return error == errc::is_slave ? hold(link, id, now) : doubt(link, id, now);
+  link.overdue_until = now + overdue_time;
+  one.to.is_repeated |= error == errc::outcome_unknown;
+  fail_part(id);
+}
+
+void proxy_table::take_members(request_id id, const remoting::command& response, time_point now) {
+  auto& one = requests_.at(id);
+  if (!one.members) one.members.emplace();
+  for (auto& member : remoting::read_members(response.body))
+    one.members->insert(std::move(member));
+  one.deadline = std::min<time_point>(one.deadline, now + rejoin_time); // a broker may be frozen
+  expiry_due_ = std::min(expiry_due_, one.deadline);
+  fail_part(id);
+}
+
+/// Each session counts its opaques from 1, so a request that expects a response gets a new one.
+void proxy_table::pass_to_client(tunnel_id tunnel, const remoting::command& request) {
+  auto& frames = effects_.output.frames;
+  if (request.is_oneway()) {
+    frames.insert(frames.end(), request.frame.begin(), request.frame.end());
+    return;
+  }
+  if (questions_.size() == open_questions_max) questions_.erase(std::prev(questions_.end()));
+  questions_[--last_question_] = {tunnel, request.opaque};
+  remoting::append_request(frames, request.format,
+                           static_cast<remoting::request_code>(request.code), last_question_, 0,
+                           copied_fields(request), request.body);
+}
+
+// -- time -----------------------------------------------------------------------------------------
+
+proxy_table::effects proxy_table::advance(time_point now) {
+  if (now >= expiry_due_) expire(now);
+  if (now >= directory_due_) {
+    effects_.wants_directory = true;
+    directory_due_ = now + directory_period;
+  }
+  if (listed_ == 0 && !requests_.empty())
+    directory_due_ = std::min<time_point>(directory_due_, now + directory_period_while_holding);
+  links_due_ = time_point::max();
+  for (auto& [name, link] : links_)
+    serve(link, now);
+  std::erase_if(
+    links_, [](const auto& known) { return !known.second.is_listed && known.second.held.empty(); });
+  return std::exchange(effects_, {});
+}
+
+proxy_table::time_point proxy_table::due() const {
+  return std::min({expiry_due_, links_due_, directory_due_});
+}
+
+void proxy_table::wake_by(time_point when) { links_due_ = std::min(links_due_, when); }
+
+void proxy_table::expire(time_point now) {
+  expiry_due_ = time_point::max();
+  for (auto next = requests_.begin(); next != requests_.end();) {
+    auto& [id, one] = *next++;
+    if (one.deadline > now) {
+      expiry_due_ = std::min(expiry_due_, one.deadline);
+      continue;
+    }
+    if (const auto link = links_.find(one.route.broker); link != links_.end()) {
+      if (link->second.held.contains(id))
+        link->second.overdue_until = now + overdue_time;
+      else if (one.parts > 0)
+        one.to.is_repeated = true; // it is in flight
+    }
+    give_up(id);
+  }
+  const auto has_ended = [this](request_id id) { return !requests_.contains(id); };
+  for (auto& [name, link] : links_) {
+    std::erase_if(link.held, has_ended);
+    std::erase_if(link.sent, [&](const auto& sent) { return has_ended(sent.second); });
+  }
+}
+
+void proxy_table::serve(broker_tunnel& link, time_point now) {
+  const bool is_member = !memberships_.frames().empty() && link.failures < tunnel_failures_max;
+  if (link.held.empty() && (link.tunnel != 0 || !is_member)) return;
+  if (link.address.empty()) {
+    if (link.held.empty()) return;
+    link.is_replacement = true;
+    // Route changes are pushed, unless the name server is at its limit.
+    directory_due_ = std::min<time_point>(directory_due_, now + directory_period_while_holding);
+    if (now >= link.overdue_until) return;
+    link.overdue_until = now + overdue_time;
+    return fail_held(link, {}, true);
+  }
+  if (now < link.retry_at) return wake_by(link.retry_at);
+  if (link.is_open) return send_held(link, now);
+  if (link.tunnel != 0) return;
+  link.tunnel = ++last_tunnel_;
+  effects_.opens.push_back({link.tunnel, link.address});
+}
+
+void proxy_table::send_held(broker_tunnel& link, time_point now) {
+  for (const auto id : std::exchange(link.held, {})) {
+    const auto found = requests_.find(id);
+    if (found == requests_.end()) continue;
+    auto& one = found->second;
+    if (one.route.target == request_target::member_list && now < link.rejoined_at) {
+      link.held.insert(id);
+      wake_by(link.rejoined_at);
+      continue;
+    }
+    const bool may_be_resent =
+      one.route.repeats == repetition::deduplicated && now < link.rejoined_at;
+    auto& frames = frames_for(link.tunnel, one.to.is_repeated || may_be_resent);
+    frames.insert(frames.end(), one.frame.begin(), one.frame.end());
+    link.sent.emplace(one.to.opaque, id);
+    if (one.is_for_one()) one.deadline = now + response_limit;
+  }
+}
+
+std::vector<char>& proxy_table::frames_for(tunnel_id tunnel, bool is_repeated) {
+  auto& all = effects_.batches;
+  if (all.empty() || all.back().tunnel != tunnel || all.back().is_repeated != is_repeated)
+    all.push_back({tunnel, is_repeated});
+  return all.back().frames;
+}
+
+} // namespace cafmq::gateway

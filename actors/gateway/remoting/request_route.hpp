@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "messages/remoting/command.hpp"
+
+namespace cafmq::gateway {
+
+/// Who serves a request that reaches a proxy.
+enum class request_target : std::uint8_t {
+  name_server,
+  one_broker,
+  heartbeat,   ///< all brokers; the first success is the response
+  farewell,    ///< likewise
+  any_broker,  ///< likewise
+  member_list, ///< all brokers; the response is the union of theirs
+};
+
+/// Whether a request may be sent again after an attempt with an unknown outcome.
+enum class repetition : std::uint8_t {
+  never, ///< administration
+  harmless,
+  deduplicated, ///< a send
+};
+
+struct request_route {
+  request_target target = request_target::one_broker;
+  repetition repeats = repetition::never;
+  std::string broker{}; ///< for `one_broker`; empty: the client has not named it
+};
+
+request_route route_of(const remoting::command& request);
+
+/// `route_of(request).repeats`, from the code alone.
+repetition repetition_of(remoting::request_code code);
+
+} // namespace cafmq::gateway

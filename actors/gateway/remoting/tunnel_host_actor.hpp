@@ -1,0 +1,30 @@
+#pragma once
+
+#include <caf/actor_system.hpp>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "actors/gateway/remoting/client_link.hpp"
+#include "actors/gateway/remoting/forwarding_state.hpp"
+#include "messages/client.hpp"
+
+namespace cafmq::gateway {
+
+struct tunnel_host_parts {
+  broker_handle broker;
+  broker_name name;
+  std::string address;
+  connector_handle connector;
+  std::vector<std::string> client_settings; ///< as `terms_of` reads them
+  session_maker sessions;
+  std::shared_ptr<forwarding_state> forwarding{}; ///< null: the broker has no controllers
+  caf::execution_unit* home = nullptr;
+};
+
+/// Gives each tunnel to this broker a session, and closes all tunnels when the broker stops serving
+/// groups. It also tells the forwarders of this broker's sessions where the master is. Call it
+/// before any session is made. It ends with the broker.
+void spawn_tunnel_host(caf::actor_system& system, tunnel_host_parts parts);
+
+} // namespace cafmq::gateway

@@ -1,0 +1,230 @@
+#include <doctest/doctest.h>
+#include <map>
+#include <optional>
+#include <span>
+
+#include "messages/remoting/bodies.hpp"
+#include "messages/remoting/command.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
+#include "runtime/testing/simulation/simulated_sessions.hpp"
+
+namespace cafmq::remoting_failover_test {
+
+using namespace std::chrono_literals;
+using remoting::request_code;
+using remoting::response_code;
+
+constexpr const char* consumer_heartbeat =
+  R"({"clientID":"c1","consumerDataSet":[{"groupName":"billing","messageModel":"CLUSTERING",
+      "subscriptionDataSet":[{"topic":"orders","subString":"*"}]}]})";
+
+/// A client that writes JSON headers, as Apache's do, and never polls a route again.
+struct connection {
+  simulation::probe socket;
+  gateway::client_session session;
+};
+
+struct response {
+  response_code code = response_code::system_error;
+  std::string remark{};
+  std::string body{};
+};
+
+/// The broker name "a" has the replicas "a", its master, and "a-2".
+struct replicated_cluster : simulation::simulated_cluster {
+  replicated_cluster() {
+    add_name_server("names");
+    add_controller("controller");
+    REQUIRE_FALSE(start("names"));
+    REQUIRE_FALSE(start("controller"));
+    broker_config config;
+    config.store = simulation::small_store();
+    config.broker_name = "a";
+    config.broker_role = broker_role_type::sync_master;
+    for (const std::string name : {"a", "a-2"}) {
+      ++config.broker_id;
+      add_broker(name, config);
+      REQUIRE_FALSE(start(name));
+      sessions[name] = inside(name, [&] {
+        return simulation::tunneling_broker_sessions(
+          system.system(), broker(name), with_controllers(config), clock(name),
+          network.spawn_connector(process(name)), address(name));
+      });
+      system.advance(10s);
+    }
+    sessions["names"] = simulation::proxy_sessions(system.system(), name_server("names"));
+    topic_config orders;
+    orders.topic.value = "orders";
+    REQUIRE(system.await<topic_changed>(broker("a"), update_topic{orders, true}, 1s));
+    system.advance(5s);
+  }
+
+  broker_config with_controllers(broker_config config) const {
+    config.controller_addr = {address("controller")};
+    return config;
+  }
+
+  connection connect(const std::string& node) {
+    const auto socket = system.spawn_probe();
+    return {socket, inside(node, [&] {
+              return sessions.at(node)(socket.as<gateway::client_connection>(),
+                                       {.address = 0x7F000001, .port = 50'000});
+            })};
+  }
+
+  std::int32_t ask(const connection& at, request_code code, remoting::command_fields fields,
+                   std::string_view body = {}) {
+    fields.emplace_back("bname", "a");
+    gateway::client_input input;
+    remoting::append_request(input.frames, remoting::header_format::json, code, ++last_opaque, 0,
+                             fields, body);
+    system.send(at.session, std::move(input));
+    return last_opaque;
+  }
+
+  std::int32_t send(const connection& at, const std::string& text) {
+    return ask(at, request_code::send_message_v2,
+               {{"a", "shop"},
+                {"b", "orders"},
+                {"e", "0"},
+                {"f", "0"},
+                {"g", std::to_string(system.wall_now())},
+                {"h", "0"},
+                {"i", "UNIQ_KEY\001" + text + "\002"}},
+               text);
+  }
+
+  std::int32_t pull(const connection& at, std::int64_t from) {
+    return ask(at, request_code::pull_message,
+               {{"consumerGroup", "billing"},
+                {"topic", "orders"},
+                {"queueId", "0"},
+                {"queueOffset", std::to_string(from)},
+                {"maxMsgNums", "32"},
+                {"sysFlag", "2"},
+                {"commitOffset", "0"},
+                {"suspendTimeoutMillis", "15000"}});
+  }
+
+  /// Lets time pass until the response is there.
+  response await(const connection& at, std::int32_t opaque, std::chrono::milliseconds limit) {
+    std::optional<response> found;
+    const auto has_come = [&] {
+      remoting::command_reader reader;
+      for (const auto& output : at.socket.received<gateway::client_output>())
+        for (std::span<const char> rest{output.frames}; !rest.empty();) {
+          const auto frame = *reader.read(rest);
+          if (frame.is_answer() && frame.opaque == opaque)
+            found = response{static_cast<response_code>(frame.code), std::string{frame.remark},
+                             std::string{frame.body}};
+          rest = rest.subspan(frame.frame_bytes);
+        }
+      return found.has_value();
+    };
+    system.advance_until(has_come, limit);
+    return found.value_or(response{response_code::client_silent, "no response"});
+  }
+
+  std::string success(const connection& at, std::int32_t opaque,
+                      std::chrono::milliseconds limit = 500ms) {
+    const auto got = await(at, opaque, limit);
+    REQUIRE_MESSAGE(got.code == response_code::success, got.remark);
+    return got.body;
+  }
+
+  void promote(std::int64_t replica) {
+    system.request_then(controller("controller"), promote_member{{"a"}, replica}, [] {});
+  }
+
+  std::int64_t stored_at(const std::string& master) {
+    return system.await<queue_bounds>(broker(master), get_queue_bounds{{"orders"}, {0}}, 1s)
+      ->max.value;
+  }
+
+  bool is_forwarding(const std::string& replica) {
+    return system.ask<access_answer>(broker(replica), access_request{tunnel_probe_code})->remark
+           == tunnel_probe_forwarding;
+  }
+
+  std::map<std::string, gateway::session_maker> sessions;
+  std::int32_t last_opaque = 0;
+};
+
+TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: its routes name no broker's address") {
+  const auto proxy = connect("names");
+  const auto route =
+    success(proxy, ask(proxy, request_code::get_topic_route, {{"topic", "orders"}}));
+  CHECK(route.find(simulation::proxy_address) != std::string::npos);
+  CHECK(route.find(":10911") == std::string::npos);
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: a send whose response died with the master "
+                                      "is acknowledged, and stored once") {
+  const auto proxy = connect("names");
+  success(proxy, ask(proxy, request_code::heart_beat, {}, consumer_heartbeat));
+  network.loses = [](auto, auto, const caf::message& what) {
+    return what.match_elements<tunnel_output>();
+  };
+  const auto opaque = send(proxy, "first");
+  system.advance(100ms);
+  REQUIRE(stored_at("a") == 1);
+  network.loses = nullptr;
+  kill("a");
+  success(proxy, opaque, 1s);
+  CHECK(stored_at("a-2") == 1);
+  CHECK(success(proxy, pull(proxy, 0)).find("first") != std::string::npos);
+  const auto list = ask(proxy, request_code::get_consumer_list, {{"consumerGroup", "billing"}});
+  CHECK(success(proxy, list, 1s) == remoting::members_body({{"c1"}}));
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: a frozen master's sends go to its "
+                                      "successor, and it stores none of them when it wakes") {
+  const auto proxy = connect("names");
+  success(proxy, send(proxy, "first"));
+  freeze("a");
+  success(proxy, send(proxy, "second"), 3'500ms);
+  freeze("a", false);
+  system.advance(10s);
+  CHECK(stored_at("a-2") == 2);
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "remoting clients: no send fails in two switchovers, with a "
+                                      "proxy or without, and a restart can wait for new routes") {
+  std::string node;
+  SUBCASE("proxy") { node = "names"; }
+  SUBCASE("direct") { node = "a"; }
+  const auto client_at = connect(node);
+  std::int64_t count = 0;
+  for (const std::int64_t replica : {2, 1}) {
+    promote(replica);
+    for (const auto end = system.now() + 1s; system.now() < end; system.advance(2ms))
+      success(client_at, send(client_at, "message-" + std::to_string(++count)));
+    system.advance(10s);
+    CHECK(stored_at(replica == 2 ? "a-2" : "a") == count);
+    if (replica == 2) CHECK(is_forwarding("a") == (node == "a"));
+  }
+  promote(2);
+  system.advance(40s);
+  CHECK_FALSE(is_forwarding("a"));
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "former master: a consumer that has a connection to each "
+                                      "replica goes on, before and after its next heartbeat") {
+  const auto former = connect("a");
+  const auto next = connect("a-2");
+  for (const auto& at : {former, next})
+    success(at, ask(at, request_code::heart_beat, {}, consumer_heartbeat));
+  const auto waiting = pull(former, 0);
+  promote(2);
+  system.advance(500ms);
+  success(next, send(next, "first"));
+  CHECK(success(former, waiting).find("first") != std::string::npos);
+  success(next, ask(next, request_code::heart_beat, {}, consumer_heartbeat));
+  success(next, send(next, "second"));
+  CHECK(success(former, pull(former, 1)).find("second") != std::string::npos);
+  success(next, send(next, "third"));
+  CHECK(success(next, pull(next, 2)).find("third") != std::string::npos); // it has new routes
+}
+
+} // namespace cafmq::remoting_failover_test
