@@ -145,6 +145,7 @@ struct update_group {
   attribute_changes attributes{};
   std::map<topic_name, request_mode> request_modes{}; ///< those of other topics stay
   bool is_implicit = false; ///< an unknown group is created only with autoCreateSubscriptionGroup
+  std::int32_t consume_orderly = -1; ///< as `consume_enable`
 };
 CAFMQ_INSPECT(update_group, group, retry_times_max, consume_enable)
 

@@ -106,6 +106,23 @@ struct group_settings {
 CAFMQ_INSPECT(group_settings, consume_enable, consume_broadcast_enable, retry_queues,
               retry_times_max)
 
+// Attributes of a lite group (RocketMQ: SubscriptionGroupAttributes.java).
+inline constexpr const char* lite_parent_attribute = "lite.bind.topic";
+inline constexpr const char* lite_model_attribute = "lite.sub.model";
+inline constexpr const char* lite_model_shared = "Shared";
+inline constexpr const char* lite_model_exclusive = "Exclusive";
+
+/// As `update_group`, with settings that it cannot carry. Release 1.0 does not know it, so tools
+/// send it only if an operator names one of these.
+struct configure_group {
+  group_name group;
+  std::int32_t retry_times_max = -1; ///< below 0: stays; likewise the next two
+  std::int32_t consume_enable = -1;
+  std::int32_t consume_orderly = -1;
+  std::map<std::string, std::string> attributes{}; ///< an empty value removes one
+};
+CAFMQ_INSPECT(configure_group, group, retry_times_max, consume_enable, consume_orderly, attributes)
+
 /// A consumer joins its group on a broker; repeated, it is its heartbeat. The sender is monitored:
 /// its death frees its queues at once; silence frees them after channelExpiredTimeout (120 s).
 /// Clustering members are told their queues by `queue_assignment`. Strategy NONE (assign/seek

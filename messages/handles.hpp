@@ -9,6 +9,7 @@
 #include "messages/controlling.hpp"
 #include "messages/copying.hpp"
 #include "messages/groups.hpp"
+#include "messages/lite.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"
@@ -168,9 +169,12 @@ using broker_handle = typed_handle<
   access_answer(access_request)>;
 
 /// What a broker does for operators besides, and for a broker that is drained into it.
-using operations_handle =
-  typed_handle<settings_changed(change_settings), drain_status(get_drain_status),
-               send_receipt(adopt_messages), group_updated(adopt_group)>;
+using operations_handle = typed_handle<settings_changed(change_settings),
+                                       drain_status(get_drain_status), send_receipt(adopt_messages),
+                                       group_updated(adopt_group), group_updated(configure_group)>;
+
+/// What a broker, and each of its consumer groups, does for lite consumers besides.
+using lite_handle = typed_handle<lite_topics_synced(sync_lite_topics), popped_lite(pop_lite)>;
 
 /// The broker, as the actor that delivers its delayed messages addresses it.
 using delay_host_handle = typed_handle<pulled_messages(pull_messages), send_receipt(deliver_due)>;

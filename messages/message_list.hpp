@@ -44,6 +44,7 @@
   X(commit_position)                                                                               \
   X(commit_wanted)                                                                                 \
   X(committed_offsets)                                                                             \
+  X(configure_group)                                                                               \
   X(connect_broker)                                                                                \
   X(connect_controller)                                                                            \
   X(connect_name_server)                                                                           \
@@ -141,6 +142,7 @@
   X(level_used)                                                                                    \
   X(list_groups)                                                                                   \
   X(list_transactions)                                                                             \
+  X(lite_topics_synced)                                                                            \
   X(load_local_offsets)                                                                            \
   X(load_offsets)                                                                                  \
   X(local_offsets)                                                                                 \
@@ -166,7 +168,9 @@
   X(open_transactions)                                                                             \
   X(open_tunnel)                                                                                   \
   X(poll_routes)                                                                                   \
+  X(pop_lite)                                                                                      \
   X(pop_messages)                                                                                  \
+  X(popped_lite)                                                                                   \
   X(popped_messages)                                                                               \
   X(popped_settled)                                                                                \
   X(producer_closed)                                                                               \
@@ -227,6 +231,7 @@
   X(subscribe_routes)                                                                              \
   X(suspend_consuming)                                                                             \
   X(sync_files)                                                                                    \
+  X(sync_lite_topics)                                                                              \
   X(sync_log)                                                                                      \
   X(take_metadata)                                                                                 \
   X(take_reply)                                                                                    \

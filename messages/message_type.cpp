@@ -5,19 +5,21 @@
 #include <utility>
 
 #include "messages/codec/properties.hpp"
+#include "messages/lite.hpp"
 #include "messages/message.hpp"
 
 namespace cafmq {
 
 namespace {
 
-constexpr std::array<std::pair<std::string_view, message_type>, 7> names{{
+constexpr std::array<std::pair<std::string_view, message_type>, 8> names{{
   {"MIXED", message_type::any},
   {"NORMAL", message_type::normal},
   {"FIFO", message_type::fifo},
   {"DELAY", message_type::delay},
   {"TRANSACTION", message_type::transaction},
   {"PRIORITY", message_type::priority},
+  {"LITE", message_type::lite},
   {"UNSPECIFIED", message_type::any},
 }};
 
@@ -47,15 +49,17 @@ message_type type_of(const topic_config& topic) {
 
 message_type type_of(std::string_view properties, bool half) {
   if (half) return message_type::transaction;
-  bool is_delayed = false, has_group = false, has_priority = false;
+  bool is_delayed = false, has_group = false, has_priority = false, is_lite = false;
   for_each_property(properties, [&](std::string_view name, std::string_view) {
     is_delayed |= name == property::delay || name.starts_with(property::timer_prefix);
     has_group |= name == property::sharding_key;
     has_priority |= name == property::priority;
+    is_lite |= name == lite_topic_property;
   });
   if (is_delayed) return message_type::delay;
   if (has_group) return message_type::fifo;
-  return has_priority ? message_type::priority : message_type::normal;
+  if (has_priority) return message_type::priority;
+  return is_lite ? message_type::lite : message_type::normal;
 }
 
 } // namespace cafmq

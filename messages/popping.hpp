@@ -98,7 +98,14 @@ enum class pop_outcome : std::uint8_t {
   again = 1,    ///< it comes again after `after`, counted from now
   untried = 2,  ///< it comes again at once, as if it had not been given out
   hopeless = 3, ///< nobody can ever do it: a dead letter
+  /// As `again`, but the next delivery has the same number. Release 1.0 does not know it.
+  suspended = 4,
 };
+
+/// Whether the message stays invisible for `settle_popped::after`.
+constexpr bool hides(pop_outcome outcome) {
+  return outcome == pop_outcome::again || outcome == pop_outcome::suspended;
+}
 
 /// A member says what became of messages. Answer: `popped_settled`. Errors: group_not_exist,
 /// invalid_parameter.
@@ -107,6 +114,9 @@ struct settle_popped {
   std::vector<pop_receipt> receipts;
   pop_outcome outcome = pop_outcome::done;
   std::chrono::milliseconds after{0};
+
+  topic_name
+    lite_parent{}; ///< of a lite group; the broker fills it in, and it stays in the process
 };
 CAFMQ_INSPECT(settle_popped, group, receipts, outcome, after)
 

@@ -15,6 +15,7 @@
 #include "messages/copying.hpp"
 #include "messages/figures.hpp"
 #include "messages/groups.hpp"
+#include "messages/lite.hpp"
 #include "messages/message.hpp"
 #include "messages/message_list.hpp"
 #include "messages/name_server.hpp"

@@ -1,5 +1,6 @@
 #include "actors/gateway/attribute_check.hpp"
 
+#include "actors/rules/lite_rules.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 #include "messages/topic_retention.hpp"
@@ -12,18 +13,23 @@ caf::error check_attributes(const attribute_changes& changes) {
                                                       {"cleanup.policy", "DELETE"}};
   for (const auto& [name, value] : changes) {
     if (value && name == message_type_attribute && !parse_message_type(*value))
+      return make_error(
+        errc::invalid_parameter,
+        "message.type must be NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, LITE or MIXED; " + *value
+          + " is not supported");
+    if (value && name == lite_expiration_attribute && !parse_lite_expiration(*value))
       return make_error(errc::invalid_parameter,
-                        "message.type must be NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY or MIXED; "
-                          + *value + " is not supported");
+                        name + " must be a number of minutes of at most 30 days, or -1");
     // Exported metadata holds the broker's own attributes, too.
     if (!value || name == message_type_attribute || name == retention_attribute
-        || name.starts_with("cafmq."))
+        || name == lite_expiration_attribute || name.starts_with("cafmq."))
       continue;
     const auto known = fixed.find(name);
     if (known == fixed.end())
-      return make_error(errc::invalid_parameter,
-                        "the topic attribute " + name
-                          + " is not supported; only message.type and reserve.time are");
+      return make_error(
+        errc::invalid_parameter,
+        "the topic attribute " + name
+          + " is not supported; only message.type, reserve.time and lite.topic.expiration are");
     if (*value != known->second)
       return make_error(errc::invalid_parameter, "the topic attribute " + name + " must be "
                                                    + known->second + "; " + *value

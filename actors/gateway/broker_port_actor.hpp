@@ -84,6 +84,11 @@ public:
     else if constexpr (administrative_change<Request>)
       change(who, caf::actor_cast<whole_broker>(broker_), message, std::move(done),
              std::move(failed));
+    else if constexpr (std::is_same_v<Request,
+                                      pop_lite> || std::is_same_v<Request, sync_lite_topics>)
+      make_request(session_, caf::actor_cast<lite_handle>(broker_), caf::infinite,
+                   std::move(message))
+        .then(std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, get_drain_status>)
       make_request(session_, caf::actor_cast<operations_handle>(broker_), caf::infinite, message)
         .then(std::move(done), std::move(failed));

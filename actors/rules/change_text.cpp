@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "actors/rules/group_rules.hpp"
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "messages/codec/group_json.hpp"
@@ -30,6 +31,9 @@ std::string change_text(const update_group& request) {
     settings += " retryMaxTimes=" + std::to_string(request.retry_times_max);
   if (request.consume_enable >= 0)
     settings += request.consume_enable > 0 ? " consumeEnable=true" : " consumeEnable=false";
+  if (request.consume_orderly >= 0)
+    settings +=
+      request.consume_orderly > 0 ? " consumeMessageOrderly=true" : " consumeMessageOrderly=false";
   if (request.settings) {
     nlohmann::json now, usual;
     put_group_settings(now, request.group, *request.settings);
@@ -44,6 +48,8 @@ std::string change_text(const update_group& request) {
   return "create or update group " + request.group.value + (settings.empty() ? "" : " with")
          + settings;
 }
+
+std::string change_text(const configure_group& request) { return change_text(update_of(request)); }
 
 std::string change_text(const delete_group& request) {
   return "delete group " + request.group.value

@@ -14,6 +14,7 @@ namespace cafmq {
 std::string change_text(const update_topic& request);
 std::string change_text(const delete_topic& request);
 std::string change_text(const update_group& request);
+std::string change_text(const configure_group& request);
 std::string change_text(const delete_group& request);
 std::string change_text(const reset_offsets& request);
 std::string change_text(const promote_member& request);

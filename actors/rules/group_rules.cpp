@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "messages/errors.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 
@@ -43,13 +44,23 @@ std::string problem_in_settings(const group_settings& settings) {
   return {};
 }
 
+std::string problem_in_attribute(const std::string& name, const std::string& value) {
+  if (name == priority_factor_attribute)
+    return percentage_in(value) ? "" : "priority.factor must be a number from 0 to 100";
+  if (name == lite_parent_attribute)
+    return check_name(topic_name{value}) ? "" : "lite.bind.topic must be the name of a topic";
+  if (name == lite_model_attribute)
+    return value == lite_model_shared || value == lite_model_exclusive
+             ? ""
+             : "lite.sub.model must be Shared or Exclusive";
+  return "the attribute " + name
+         + " is not supported; only priority.factor, lite.bind.topic and lite.sub.model are";
+}
+
 std::string problem_in_attributes(const attribute_changes& changes) {
-  for (const auto& [name, value] : changes) {
-    if (!value) continue;
-    if (name != priority_factor_attribute)
-      return "the attribute " + name + " is not supported; only priority.factor is";
-    if (!percentage_in(*value)) return "priority.factor must be a number from 0 to 100";
-  }
+  for (const auto& [name, value] : changes)
+    if (auto problem = value ? problem_in_attribute(name, *value) : std::string{}; !problem.empty())
+      return problem;
   return {};
 }
 
@@ -67,6 +78,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   result.request_modes = before.request_modes;
   if (change.retry_times_max >= 0) result.retry_times_max = change.retry_times_max;
   if (change.consume_enable >= 0) result.consume_enable = change.consume_enable > 0;
+  if (change.consume_orderly >= 0) result.consume_orderly = change.consume_orderly > 0;
   for (const auto& [name, value] : change.attributes)
     if (value)
       result.attributes[name] = *value;
@@ -74,6 +86,14 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
       result.attributes.erase(name);
   for (const auto& [topic, mode] : change.request_modes)
     result.request_modes[topic] = mode;
+  return result;
+}
+
+update_group update_of(const configure_group& change) {
+  update_group result{change.group, change.retry_times_max, change.consume_enable};
+  result.consume_orderly = change.consume_orderly;
+  for (const auto& [name, value] : change.attributes)
+    result.attributes[name] = value.empty() ? std::nullopt : std::optional{value};
   return result;
 }
 

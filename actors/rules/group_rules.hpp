@@ -12,6 +12,8 @@ namespace cafmq {
 caf::expected<group_settings> changed_settings(const group_settings& before,
                                                const update_group& change);
 
+update_group update_of(const configure_group& change);
+
 /// The wait of a message that was retried this often before (RocketMQ: RetryPolicy.java); nothing
 /// if the group has no policy of its own.
 std::optional<std::chrono::milliseconds> retry_delay(const retry_policy& policy,

@@ -69,6 +69,9 @@ access_needs needs_of(const pull_messages& x) {
 access_needs needs_of(const pop_messages& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
 }
+access_needs needs_of(const sync_lite_topics& x) {
+  return consumer_needs(x.group, x.topic, may_subscribe);
+}
 access_needs needs_of(const query_assignment& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
 }
@@ -123,6 +126,7 @@ access_needs needs_of(const delete_topic& x) { return {topic_need(x.topic, may_d
 access_needs needs_of(const update_group& x) {
   return {group_need(x.group, may_create | may_update)};
 }
+access_needs needs_of(const configure_group& x) { return needs_of(update_group{x.group}); }
 access_needs needs_of(const delete_group& x) { return {group_need(x.group, may_delete)}; }
 access_needs needs_of(const reset_group& x) {
   return {topic_need(x.topic, reads), group_need(x.group, may_update)};

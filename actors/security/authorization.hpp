@@ -10,6 +10,7 @@
 #include "messages/controlling.hpp"
 #include "messages/group_target.hpp"
 #include "messages/groups.hpp"
+#include "messages/lite.hpp"
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
@@ -64,7 +65,8 @@ access_needs needs_of(const leave_producer_group&);
 
 // Consuming.
 access_needs needs_of(const pull_messages&);
-access_needs needs_of(const pop_messages&);
+access_needs needs_of(const pop_messages&); ///< also a `pop_lite`
+access_needs needs_of(const sync_lite_topics&);
 access_needs needs_of(const query_assignment&);
 access_needs needs_of(const join_consumer_group&);
 access_needs needs_of(const settle_popped&);
@@ -101,6 +103,7 @@ access_needs needs_of(const inspect_broker&);
 access_needs needs_of(const update_topic&);
 access_needs needs_of(const delete_topic&);
 access_needs needs_of(const update_group&);
+access_needs needs_of(const configure_group&);
 access_needs needs_of(const delete_group&);
 access_needs needs_of(const reset_group&);
 access_needs needs_of(const reset_offsets&);

@@ -171,6 +171,10 @@ struct deleted_group {
 struct group_alteration {
   std::optional<std::int32_t> retries{}; ///< how often a failed message comes again
   std::optional<bool> may_consume{};     ///< false: its members get nothing
+  // Brokers of release 1.0 do not take these.
+  std::optional<bool> is_fifo{};           ///< consumeMessageOrderly
+  std::optional<topic_name> lite_parent{}; ///< empty: it is not a lite group
+  std::optional<bool> has_exclusive_lite_topics{};
 };
 
 /// What was changed, or would be.

@@ -5,7 +5,9 @@
 #include <map>
 #include <utility>
 
+#include "actors/rules/group_rules.hpp"
 #include "messages/names.hpp"
+#include "runtime/admin/operation_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 
 namespace cafmq::administration {
@@ -136,12 +138,20 @@ group_settings settings_of(const cluster_questions& cluster, const group_name& g
 
 group_settings update_group(const cluster_questions& cluster, const group_name& group,
                             const group_alteration& change) {
-  cafmq::update_group request{group};
+  configure_group request{group};
   if (change.retries) request.retry_times_max = *change.retries;
   if (change.may_consume) request.consume_enable = *change.may_consume ? 1 : 0;
+  if (change.is_fifo) request.consume_orderly = *change.is_fifo ? 1 : 0;
+  if (change.lite_parent) request.attributes[lite_parent_attribute] = change.lite_parent->value;
+  if (const auto& is_exclusive = change.has_exclusive_lite_topics)
+    request.attributes[lite_model_attribute] =
+      *is_exclusive ? lite_model_exclusive : lite_model_shared;
+  const bool is_for_any_release = !change.is_fifo && request.attributes.empty();
   group_settings settings;
   for (const auto& broker : cluster.masters())
-    settings = cluster.ask_broker<group_updated>(broker, request).settings;
+    settings = is_for_any_release
+                 ? cluster.ask_broker<group_updated>(broker, update_of(request)).settings
+                 : configure_group_on(cluster, broker, request).settings;
   return settings;
 }
 

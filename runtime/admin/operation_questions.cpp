@@ -29,6 +29,11 @@ broker_name choose_target(const cluster_questions& cluster, const broker_info& d
 
 } // namespace
 
+group_updated configure_group_on(const cluster_questions& cluster, const broker_info& broker,
+                                 const configure_group& request) {
+  return operate<group_updated>(cluster, broker, request);
+}
+
 changed_replicas change_settings_on(const cluster_questions& cluster, const change_settings& wanted,
                                     const broker_choice& where, const std::string& address) {
   const auto known = cluster.info();

@@ -12,6 +12,8 @@ namespace cafmq::administration {
 
 changed_replicas change_settings_on(const cluster_questions& cluster, const change_settings& wanted,
                                     const broker_choice& where, const std::string& address = {});
+group_updated configure_group_on(const cluster_questions& cluster, const broker_info& broker,
+                                 const configure_group& request);
 broker_name begin_drain(const cluster_questions& cluster, const broker_name& broker,
                         const broker_name& target);
 drain_status drain_progress(const cluster_questions& cluster, const broker_name& broker);

@@ -54,6 +54,7 @@ class Player:
         self.server, self.prefix, self.mixes = server, f"{case}{seed}", mixes
         self.random = random.Random(self.prefix)
         self.connections, self.observed, self.codes, self.count = [], [], set(), 0
+        self.closers = []  # of gRPC clients
         self.line = self.connect()
 
     def connect(self, port=None):
@@ -61,6 +62,8 @@ class Player:
         return self.connections[-1]
 
     def close(self):
+        for close in reversed(self.closers):
+            close()
         for one in self.connections:
             if one.socket.fileno() >= 0:
                 one.close()

@@ -22,6 +22,8 @@ message_type type_with(std::initializer_list<std::string_view> names, bool half 
 TEST_CASE("message_type: a message has the first type that fits, as with RocketMQ") {
   CHECK(type_with({}) == message_type::normal);
   CHECK(type_with({property::tags}) == message_type::normal);
+  CHECK(type_with({"__LITE_TOPIC"}) == message_type::lite);
+  CHECK(type_with({"__LITE_TOPIC", property::priority}) == message_type::priority);
   CHECK(type_with({property::priority}) == message_type::priority);
   CHECK(type_with({property::priority, property::sharding_key}) == message_type::fifo);
   CHECK(type_with({property::sharding_key, property::delay}) == message_type::delay);
@@ -34,13 +36,14 @@ TEST_CASE("message_type: topics have RocketMQ's names, and take everything witho
   CHECK(type_of(topic) == message_type::any);
   topic.attributes[message_type_attribute] = "FIFO";
   CHECK(type_of(topic) == message_type::fifo);
-  topic.attributes[message_type_attribute] = "LITE"; // of a newer broker
+  topic.attributes[message_type_attribute] = "FUTURE"; // of a newer broker
   CHECK(type_of(topic) == message_type::any);
   CHECK(parse_message_type("priority") == message_type::priority);
   CHECK(parse_message_type("Mixed") == message_type::any);
   CHECK_FALSE(parse_message_type("fif"));
-  for (const auto type : {message_type::any, message_type::normal, message_type::fifo,
-                          message_type::delay, message_type::transaction, message_type::priority})
+  for (const auto type :
+       {message_type::any, message_type::normal, message_type::fifo, message_type::delay,
+        message_type::transaction, message_type::priority, message_type::lite})
     CHECK(parse_message_type(name_of(type)) == type);
 }
 

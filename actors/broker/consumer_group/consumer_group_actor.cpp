@@ -10,6 +10,7 @@
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
+#include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/broker/consumer_group/group_resets_actor.hpp"
 #include "actors/broker/consumer_group/group_views_actor.hpp"
@@ -134,6 +135,8 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
     state.owners.remove(who, how);
     settle_commit(self, who);
     forget_pops_of(self, who.client);
+    lite::forget_pops(self, who.client);
+    if (how == farewell::left) state.lite.subscriptions.remove(who.client);
   }
   state.is_deserted = how == farewell::silent;
   save_soon(self);
@@ -267,6 +270,16 @@ bool commit(pointer self, const group_member& who, const std::vector<queue_posit
   return has_room;
 }
 
+caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request) {
+  const auto who = hear(self, request.client);
+  const auto has_room = commit(self, who, request.positions);
+  settle_commit(self, who);
+  if (has_room) return offsets_committed{};
+  return make_error(errc::system_busy, "group " + request.group.value + " keeps offsets of "
+                                         + std::to_string(offset_table::queues_max)
+                                         + " queues and no more");
+}
+
 /// The allocation skips claimed queues, so it has to run again when a claim ends.
 void release_claims(pointer self, const group_member& who, std::vector<local_queue> queues) {
   auto& owners = self->state.owners;
@@ -371,6 +384,9 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
 void stop(pointer self, caf::error why) {
   save(self);
   save_pops(self);
+  lite::refuse_waiting(
+    self, make_error(errc::service_not_available,
+                     "group " + self->state.parts.group.value + " has stopped at this broker"));
   self->state.parts.cold_reader = nullptr; // who looks at the group is answered at once
   end_round(self);
   self->state.parts = {};        // the host holds this actor
@@ -390,15 +406,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const join_consumer_group& request) { return join(self, request); },
     [=](const leave_consumer_group& request) { return leave(self, request); },
     [=](const release_queues& notice) { release(self, notice); },
-    [=](const commit_offsets& request) -> caf::result<offsets_committed> {
-      const auto who = hear(self, request.client);
-      const auto has_room = commit(self, who, request.positions);
-      settle_commit(self, who);
-      if (has_room) return offsets_committed{};
-      return make_error(errc::system_busy, "group " + request.group.value + " keeps offsets of "
-                                             + std::to_string(offset_table::queues_max)
-                                             + " queues and no more");
-    },
+    [=](const commit_offsets& request) { return take_commit(self, request); },
     [=](const fetch_offsets& query) -> caf::result<committed_offsets> {
       committed_offsets result;
       for (const auto& queue : query.queues)
@@ -429,6 +437,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](expire_silent) {
       expire(self);
       keep_popped_queues(self);
+      lite::tend(self);
       self->delayed_send(self, scan, expire_silent{});
     },
     [=](rebalance) { share_out(self); },
@@ -442,6 +451,9 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const look_at_popped& reminder) { look_at_pops(self, reminder); },
     [=](const claim_queue& wanted) { return take_claim(self, wanted); },
     [=](const choose_queues& wanted) { return choose(self, wanted); },
+    [=](look_at_lite) { lite::serve(self); },
+    [=](const sync_lite_topics& request) { return lite::take_sync(self, request); },
+    [=](pop_lite& wanted) { return lite::take_pop(self, wanted); },
   };
 }
 

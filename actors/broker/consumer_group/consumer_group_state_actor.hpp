@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <caf/actor_addr.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -16,6 +17,8 @@
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
 #include "actors/broker/consumer_group/former_owners.hpp"
 #include "actors/broker/consumer_group/group_membership.hpp"
+#include "actors/broker/consumer_group/lite_queue.hpp"
+#include "actors/broker/consumer_group/lite_subscriptions.hpp"
 #include "actors/broker/consumer_group/offset_table.hpp"
 #include "actors/broker/consumer_group/ownership_table.hpp"
 #include "actors/broker/consumer_group/popped_queue.hpp"
@@ -33,6 +36,7 @@ struct take_overdue {};     ///< some queue is not released in time
 struct save_changes {};     ///< offsets to the metadata store
 struct end_commit_round {}; ///< who looks at the group has waited long enough
 struct save_popped_soon {}; ///< what is popped, to the metadata store
+struct look_at_lite {};     ///< some deliveries of lite topics, or waits for them, are over
 struct look_at_popped {     ///< some deliveries in this topic, or waits for messages, are over
   topic_name topic;
   caf::actor_clock::time_point at;
@@ -47,13 +51,15 @@ CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_changes)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_commit_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_popped_soon)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_popped)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_lite)
 
 namespace cafmq::consumers {
 
 using inbox =
   extended_handle<consumer_group_handle, void(expire_silent), void(rebalance), void(take_overdue),
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
-                  void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues)>;
+                  void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
+                  void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite)>;
 
 /// An operator waits until the group has been moved in these queues.
 struct group_reset {
@@ -96,9 +102,39 @@ struct popped_state {
   std::chrono::milliseconds retention{0}; ///< fileReservedTime
 };
 
+/// The lite topics of a lite group, and the pops that wait for their messages.
+struct lite_state {
+  struct reader {
+    bool is_busy = false;
+    lite_queue::time_point rests_until{};
+  };
+  struct one_queue {
+    lite_queue content;
+    std::uint64_t number = 0;        ///< as in `popped_state`
+    std::array<reader, 3> readers{}; ///< by `lite_queue::reading`
+  };
+  struct waiting_pop {
+    pop_lite wanted;
+    caf::typed_response_promise<popped_lite> promise;
+    lite_queue::time_point until;
+  };
+
+  // As of the last request.
+  topic_name topic;
+  std::int32_t queue_count = 0;
+  std::int32_t deliveries_max = 0;
+  std::chrono::milliseconds expiration{0};
+
+  lite_subscriptions subscriptions;
+  std::map<local_queue, one_queue> queues;
+  std::deque<waiting_pop> waiting; ///< the oldest first
+  std::int64_t turn = 0;           ///< which queue comes first
+  lite_queue::time_point reminder{};
+};
+
 /// The inside of a consumer group actor. consumer_group_actor.cpp has members, queues and offsets,
 /// group_pops_actor.cpp messages that are given out one by one, group_views_actor.cpp what is shown
-/// of all that, group_resets_actor.cpp what operators change.
+/// of all that, group_resets_actor.cpp what operators change, group_lite_actor.cpp lite topics.
 struct consumer_group_state {
   static inline const char* name = "consumer_group";
 
@@ -125,6 +161,7 @@ struct consumer_group_state {
   std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
   std::vector<group_reset> waiting_resets;
   popped_state pops;
+  lite_state lite;
   commit_round round;
   /// Those who look at the group, and wait for the members' commits.
   std::vector<std::function<void(const group_description&)>> onlookers;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/rules/lite_rules.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq::consumers {
@@ -15,13 +16,6 @@ namespace {
 constexpr std::chrono::milliseconds save_delay{100};
 /// Thousands of messages may be popped at a time, and all are told.
 constexpr std::chrono::seconds popped_save_delay{1};
-
-void tell_offsets(pointer self) {
-  auto& state = self->state;
-  if (!state.offsets.has_changes()) return;
-  self->send(state.parts.metadata_store,
-             save_offsets{state.parts.group, state.offsets.take_changes()});
-}
 
 /// For the next leader of the group. When all members are lost at once, it is more likely that this
 /// broker is cut off: they go on elsewhere, with the queues that they had.
@@ -40,6 +34,13 @@ void tell_owners(pointer self) {
 }
 
 } // namespace
+
+void tell_offsets(pointer self) {
+  auto& state = self->state;
+  if (!state.offsets.has_changes()) return;
+  self->send(state.parts.metadata_store,
+             save_offsets{state.parts.group, state.offsets.take_changes()});
+}
 
 void save_soon(pointer self) {
   if (std::exchange(self->state.is_save_due, true)) return;
@@ -82,7 +83,9 @@ void merge(pointer self, const merge_progress& theirs) {
       end_popping(self, position.queue);
     }
     for (const auto& popped : one.popped) // as the metadata store has it now
-      if (!state.pops.queues.contains(popped.queue)) state.parts.popped.push_back(popped);
+      if (!state.pops.queues.contains(popped.queue)
+          && !state.lite.queues.contains(stored_queue_of(popped.queue)))
+        state.parts.popped.push_back(popped);
   }
   if (state.offsets.has_changes()) save_soon(self);
 }

@@ -13,6 +13,8 @@ void save_soon(pointer self);
 /// once.
 void note_pop(pointer self, popped_state::one_queue& of, const popped_messages& given);
 void save(pointer self);
+/// Changed offsets go to the metadata store now.
+void tell_offsets(pointer self);
 
 /// The queues of former members wait for them, each for a limited time.
 void await_former_owners(pointer self, const broker_config& config);

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
+#include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/pop_selection_actor.hpp"
+#include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/rules/pop_rules.hpp"
-#include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "messages/short_epoch.hpp"
 
@@ -17,12 +17,6 @@ namespace cafmq::consumers {
 namespace {
 
 using time_point = popped_queue::time_point;
-
-/// Members that pop have no queues of their own; they are shown as their owner together.
-const group_member& popping_members() {
-  static const group_member who{{"members that pop"}, 0};
-  return who;
-}
 
 constexpr const char* reader_of_new = "pops";
 constexpr const char* reader_of_returned = "pops again";
@@ -42,37 +36,13 @@ void note_change(pointer self, popped_state::one_queue& of) {
   save_soon(self);
 }
 
-/// How far the group is, by its offsets and by what was popped there before.
-pop_progress progress_in(consumer_group_state& state, const local_queue& queue, consume_from from) {
-  const auto committed = state.offsets.find(queue).offset;
-  auto& last = state.pops.last_since;
-  last = std::max(last + 1, state.parts.clock()); // no two are alike
-  pop_progress begin{queue, last, last, committed};
-  if (committed == no_offset) {
-    const auto bounds = state.parts.bounds(queue);
-    const auto is_young = bounds.min.value <= 0; // as for all other members
-    begin.next = from == consume_from::first_offset || is_young ? bounds.min : bounds.max;
-    begin.next = std::max(begin.next, queue_offset{0});
-    return begin;
-  }
-  for (auto known : state.parts.popped) {
-    last = std::max(last, known.since);
-    if (known.queue != queue || known.committed() > committed) continue;
-    known.advance(committed);
-    return known;
-  }
-  return begin;
-}
-
 /// Null while another member has the queue: it is asked to give it back.
 popped_state::one_queue* open(pointer self, const local_queue& queue, consume_from from) {
   auto& state = self->state;
-  if (state.resets.contains(queue)) return nullptr;
-  const auto claimed = state.owners.claim(popping_members(), queue, self->clock().now());
-  if (!claimed.told.empty()) tell(self, claimed.told);
-  if (!claimed.is_granted) return nullptr;
+  if (!claim_for_pops(self, queue)) return nullptr;
   if (const auto known = state.pops.queues.find(queue); known != state.pops.queues.end())
     return &known->second;
+  lite::forget_queue(state, queue); // it may have been a lite group until now
   const auto begin = progress_in(state, queue, from);
   auto& made = state.pops.queues
                  .emplace(queue, popped_state::one_queue{popped_queue{begin, self->clock().now(),
@@ -85,29 +55,12 @@ popped_state::one_queue* open(pointer self, const local_queue& queue, consume_fr
 
 // -- dead letters ---------------------------------------------------------------------------------
 
-void bury(pointer self, const local_queue& queue, const popped_messages& dead) {
-  const auto offset = check_record(dead.records.span()).record.offset;
-  const auto delivery = dead.deliveries.front();
-  return_messages letter;
-  letter.group = self->state.parts.group;
-  letter.records = dead.records;
-  letter.failures = delivery - 1; // this delivery is ours
-  letter.delay_level = -1;
-  const settle_popped done{letter.group, {{queue, dead.history, dead.since, offset, delivery}}};
-  make_request(self, self->state.parts.host, caf::infinite, std::move(letter))
-    .then([=](const send_receipt&) { settle_pops(self, done); },
-          [=](const caf::error& why) { // it is tried again
-            log::warn("dead-letter-not-stored", "a message of group ", done.group,
-                      " that failed too often is not with its dead letters yet: ", sentence(why));
-          });
-}
-
 void bury_all(pointer self, const local_queue& queue, popped_state::one_queue& of,
               std::int32_t deliveries_max) {
   const auto now = self->clock().now();
   for (auto dead = of.content.give_dead(deliveries_max, now); dead.count > 0;
        dead = of.content.give_dead(deliveries_max, now))
-    bury(self, queue, dead);
+    store_dead_letter(self, queue, dead);
 }
 
 // -- reading --------------------------------------------------------------------------------------
@@ -126,14 +79,6 @@ pull_messages question(pointer self, const local_queue& queue, const popped_queu
   else
     pull.history = self->state.offsets.find(queue).history;
   return pull;
-}
-
-void refuse_all(pointer self, const topic_name& topic, const caf::error& why) {
-  auto& waiting = self->state.pops.waiting;
-  const auto found = waiting.extract(topic);
-  if (found.empty()) return;
-  for (auto& one : found.mapped())
-    one.promise.deliver(why);
 }
 
 /// Calls `use` with what was read, unless the queue was given up meanwhile.
@@ -160,7 +105,7 @@ void read(pointer self, const local_queue& queue, const pull_messages& pull, Use
         auto* of = find();
         if (of == nullptr) return;
         use(*of, nullptr);
-        refuse_all(self, queue.topic, why);
+        refuse_pops(self, queue.topic, why);
       });
 }
 
@@ -281,6 +226,10 @@ void serve(pointer self, const topic_name& topic) {
 caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
   auto& pops = self->state.pops;
   if (auto refused = check_pop(wanted)) return refused;
+  if (!self->state.lite.waiting.empty())
+    lite::refuse_waiting(self,
+                         make_error(errc::invalid_parameter,
+                                    "group " + wanted.group.value + " is no longer a lite group"));
   if (auto known = answer_without_reading(self->state, wanted)) return std::move(*known);
   if (pops.waiting[wanted.topic].size() >= waiting_max)
     return make_error(errc::system_busy, "group " + wanted.group.value + " has "
@@ -331,6 +280,19 @@ bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
   return past.settle(receipt.queue, behind, epoch) == behind;
 }
 
+/// False: the receipt came too late.
+bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_popped& request) {
+  if (!is_sound(self->state, receipt)) return false;
+  if (receipt.queue.topic == request.lite_parent) return lite::settle(self, receipt, request);
+  auto* of = open(self, receipt.queue, consume_from::last_offset);
+  if (of == nullptr
+      || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),
+                             self->clock().now()))
+    return false;
+  note_change(self, *of);
+  return true;
+}
+
 } // namespace
 
 caf::result<popped_settled> settle_pops(pointer self, const settle_popped& request) {
@@ -338,20 +300,15 @@ caf::result<popped_settled> settle_pops(pointer self, const settle_popped& reque
   std::set<topic_name> touched;
   std::int32_t at = 0;
   for (const auto& receipt : request.receipts) {
-    auto* of = is_sound(self->state, receipt) ? open(self, receipt.queue, consume_from::last_offset)
-                                              : nullptr;
-    if (of == nullptr
-        || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),
-                               self->clock().now())) {
-      result.late.push_back(at++);
-      continue;
-    }
+    if (settle_receipt(self, receipt, request))
+      touched.insert(receipt.queue.topic);
+    else
+      result.late.push_back(at);
     ++at;
-    note_change(self, *of);
-    touched.insert(receipt.queue.topic);
   }
   for (const auto& topic : touched) // others of their groups may be next
     serve(self, topic);
+  lite::serve(self);
   return result;
 }
 
@@ -369,6 +326,7 @@ void forget_pops_of(pointer self, const client_id& client) {
 void wake_pops(pointer self) {
   for (const auto& [topic, waiting] : self->state.pops.waiting)
     self->send(self, look_at_popped{topic, self->clock().now()});
+  if (!self->state.lite.waiting.empty()) self->send(self, look_at_lite{});
 }
 
 void look_at_pops(pointer self, const look_at_popped& reminder) {
@@ -384,12 +342,7 @@ void commit_pops(pointer self) {
   for (auto& [queue, of] : state.pops.queues) {
     if (!std::exchange(of.is_changed, false)) continue;
     state.pops.is_unsaved = true;
-    const auto committed = of.content.committed();
-    auto before = state.offsets.find(queue);
-    if (before.offset == committed) continue;
-    const auto history = of.content.history();
-    state.offsets.commit({queue, committed, history.log_epoch != 0 ? history : before.history});
-    state.progress.consumed(queue, before.offset, committed, self->clock().now());
+    commit_popped(self, queue, of.content.committed(), of.content.history());
   }
 }
 
@@ -401,6 +354,7 @@ void save_pops(pointer self) {
     all.popped.push_back(of.content.progress(queue, self->clock().now(), state.parts.clock()));
   for (const auto& known : state.parts.popped) // nobody has popped there since
     if (!state.pops.queues.contains(known.queue)) all.popped.push_back(known);
+  lite::save_progress(self, all.popped);
   std::ranges::sort(all.popped, {}, &pop_progress::queue);
   self->send(state.parts.metadata_store, std::move(all));
 }
@@ -425,6 +379,8 @@ void forget_progress(consumer_group_state& state, const local_queue& queue) {
 
 void end_popping(pointer self, const local_queue& queue) {
   forget_progress(self->state, queue);
+  if (lite::forget_queue(self->state, queue))
+    tell(self, self->state.owners.release(popping_members(), {queue}));
   give_back(self, queue);
 }
 
@@ -434,6 +390,8 @@ void forget_popped(pointer self, const topic_name& topic, std::int32_t from) {
     if (queue->id.value >= from) gone.push_back(*queue);
   for (const auto& known : self->state.parts.popped)
     if (known.queue.topic == topic && known.queue.id.value >= from) gone.push_back(known.queue);
+  for (const auto& queue : lite::known_queues(self->state))
+    if (queue.topic == topic && queue.id.value >= from) gone.push_back(queue);
   for (const auto& queue : gone)
     end_popping(self, queue);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
+#include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/support/log.hpp"
 #include "messages/errors.hpp"
@@ -40,9 +41,10 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
     wanted.open.insert(position.queue);
   }
   state.waiting_resets.push_back(std::move(wanted));
+  const auto lite_queues = lite::known_queues(state);
   for (const auto& position : request.positions) {
     const auto& earlier = state.parts.popped;
-    if (state.pops.queues.contains(position.queue)
+    if (state.pops.queues.contains(position.queue) || lite_queues.contains(position.queue)
         || std::ranges::find(earlier, position.queue, &pop_progress::queue) != earlier.end())
       end_popping(self, position.queue);
     // Its member hears of it, and claims the queue again to go on there.

@@ -170,7 +170,8 @@ void popped_queue::hand_out(giving& to, queue_offset offset, const place& record
   held_.emplace(mine.visible_at, offset);
   given_end_ = std::max(given_end_, offset + 1);
   ++to.messages.count;
-  to.messages.deliveries.push_back(++mine.count);
+  if (!std::exchange(mine.is_suspended, false)) ++mine.count;
+  to.messages.deliveries.push_back(mine.count);
 }
 
 void popped_queue::give_again(giving& to) {
@@ -252,7 +253,7 @@ popped_messages popped_queue::give_dead(std::int32_t deliveries_max, time_point 
   giving to{wanted, now};
   const auto dead = std::ranges::find_if(again_, [&](queue_offset offset) {
     const auto& one = open_.at(offset);
-    return (one.count >= deliveries_max && !one.was_done) || one.is_hopeless;
+    return (one.count >= deliveries_max && !one.was_done && !one.is_suspended) || one.is_hopeless;
   });
   if (dead == again_.end()) return finished(std::move(to));
   const auto offset = *dead;
@@ -317,8 +318,9 @@ bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
   one.has_failed = outcome != pop_outcome::hopeless;
   one.was_done = outcome == pop_outcome::done;
   one.is_hopeless = outcome == pop_outcome::hopeless;
+  one.is_suspended = outcome == pop_outcome::suspended;
   lie_ready(receipt.offset);
-  if (outcome != pop_outcome::again || after.count() <= 0) return true;
+  if (!hides(outcome) || after.count() <= 0) return true;
   again_.erase(receipt.offset);
   unread_.erase(receipt.offset);
   one.record = {};

@@ -96,6 +96,7 @@ private:
     bool is_hopeless = false;  ///< a member says so
     bool has_failed = false;   ///< for the last member that had it, or one before it has
     bool was_done = false;     ///< it comes again only since one before it has failed
+    bool is_suspended = false; ///< the next delivery has the same number; this is not saved
     std::uint32_t attempt = 0; ///< of the member that had it last, which may ask once more
     place record{};            ///< only while it waits to be given out again
   };

@@ -6,11 +6,13 @@
 
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
+#include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
@@ -88,20 +90,22 @@ void await_group(pointer self, const group_name& group,
 /// Gives the request to the group's actor, which is made first where there is none.
 template <class Reply, class Request>
 caf::result<Reply> to_group(pointer self, const Request& request) {
+  using whole_group = consumer_group_handle::extend_with<lite_handle>;
   auto& broker = self->state;
   if (!broker.groups->entries.contains(request.group)
       && broker.groups->entries.size() >= groups_max)
     return too_many(broker, "groups");
   auto& entry = broker.groups->entries[request.group];
   if (entry.is_closed) return being_deleted(broker, request.group);
-  if (entry.consumers) return self->delegate(entry.consumers, request);
+  if (entry.consumers)
+    return self->delegate(caf::actor_cast<whole_group>(entry.consumers), request);
   if (entry.waiting.size() >= static_cast<std::size_t>(broker.config.group_members_max))
     return too_many(broker, "requests waiting for group " + request.group.value);
   auto promise = self->make_response_promise<Reply>();
   await_group(self, request.group,
               [promise, request](const caf::expected<consumer_group_handle>& group) mutable {
                 if (group)
-                  promise.delegate(*group, std::move(request));
+                  promise.delegate(caf::actor_cast<whole_group>(*group), std::move(request));
                 else
                   promise.deliver(group.error());
               });
@@ -113,6 +117,24 @@ const consumer_group_handle* living(const state& broker, const group_name& group
   return found == broker.groups->entries.end() || !found->second.consumers
            ? nullptr
            : &found->second.consumers;
+}
+
+/// The same rules hold for pops and pulls.
+caf::expected<const topic_config*> topic_to_pop(const state& broker, const group_name& group,
+                                                const topic_name& name, queue_id queue = {}) {
+  pull_messages first;
+  first.group = group;
+  first.topic = name;
+  first.queue = queue;
+  if (auto refused = check_pull_group(broker.config, settings_of(broker, group), first))
+    return refused;
+  const auto* topic = open_topic(broker, name);
+  if (auto refused = check_pull_topic(broker.config, topic, first)) return refused;
+  return topic;
+}
+
+std::int32_t deliveries_max_of(const group_settings& group) {
+  return std::min(group.retry_times_max, INT32_MAX - 1) + 1;
 }
 
 } // namespace
@@ -219,17 +241,15 @@ caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& req
 caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   const auto& broker = self->state;
   const auto* settings = settings_of(broker, request.group);
-  pull_messages first; // the same rules hold for both
-  first.group = request.group;
-  first.topic = request.topic;
-  first.queue.value = std::max(request.queue.value, 0);
-  if (auto refused = check_pull_group(broker.config, settings, first)) return refused;
-  const auto* topic = open_topic(broker, request.topic);
-  if (auto refused = check_pull_topic(broker.config, topic, first)) return refused;
+  const auto found =
+    topic_to_pop(broker, request.group, request.topic, {std::max(request.queue.value, 0)});
+  if (!found) return found.error();
+  if (auto refused = check_not_lite_group(request.group, settings)) return refused;
+  const auto* topic = *found;
   request.queues = topic->read_queues;
   static const group_settings usual;
   const auto& group = settings != nullptr ? *settings : usual;
-  request.deliveries_max = std::min(group.retry_times_max, INT32_MAX - 1) + 1;
+  request.deliveries_max = deliveries_max_of(group);
   if (group.consume_orderly && request.order == pop_order::none)
     request.order = pop_order::one_by_one;
   request.is_by_priority = type_of(*topic) == message_type::priority;
@@ -245,9 +265,39 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   return to_group<popped_messages>(self, request);
 }
 
-caf::result<popped_settled> take_settling(pointer self, const settle_popped& request) {
+caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request) {
+  if (auto refused = check_lite_sync(request)) return refused;
+  const auto topic = topic_to_pop(self->state, request.group, request.topic);
+  if (!topic) return topic.error();
+  const auto* settings = settings_of(self->state, request.group);
+  if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
+  request.queues = (*topic)->read_queues;
+  request.is_exclusive = has_exclusive_lite_topics(*settings);
+  return to_group<lite_topics_synced>(self, request);
+}
+
+caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
+  if (request.filter != message_filter{})
+    return make_error(errc::invalid_parameter, "a lite consumer cannot have a filter");
+  const auto topic = topic_to_pop(self->state, request.group, request.topic);
+  if (!topic) return topic.error();
+  const auto* settings = settings_of(self->state, request.group);
+  if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
+  request.queues = (*topic)->read_queues;
+  request.deliveries_max = deliveries_max_of(*settings);
+  request.expiration = lite_expiration_of(**topic);
+  return to_group<popped_lite>(self, request);
+}
+
+caf::result<group_updated> take_group_configuration(pointer self, const configure_group& request) {
+  return change_group(self, update_of(request));
+}
+
+caf::result<popped_settled> take_settling(pointer self, settle_popped& request) {
   const auto& broker = self->state;
-  if (settings_of(broker, request.group) == nullptr) return no_group(broker, request.group);
+  const auto* settings = settings_of(broker, request.group);
+  if (settings == nullptr) return no_group(broker, request.group);
+  request.lite_parent = lite_parent_of(*settings);
   for (const auto& receipt : request.receipts) {
     const auto* topic = open_topic(broker, receipt.queue.topic);
     if (auto missing = check_queue(broker.config, topic, receipt.queue.topic, receipt.queue.id))

@@ -21,7 +21,10 @@ caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& req
 caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& request);
 caf::result<locked_queues> take_lock(pointer self, const lock_queues& request);
 caf::result<popped_messages> take_pop(pointer self, pop_messages& request);
-caf::result<popped_settled> take_settling(pointer self, const settle_popped& request);
+caf::result<popped_settled> take_settling(pointer self, settle_popped& request);
+caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request);
+caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request);
+caf::result<group_updated> take_group_configuration(pointer self, const configure_group& request);
 caf::result<group_joined> join_producers(pointer self, const join_producer_group& request);
 caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request);
 caf::result<group_description> describe(pointer self, const describe_group& request);

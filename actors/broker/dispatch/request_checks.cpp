@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -110,7 +111,13 @@ caf::error check_type(const topic_config& topic, const send_batch& batch) {
   caf::error refused;
   for_each_record(batch.drafts.span(), [&](const record_view& draft) {
     const auto type = type_of(draft.properties, batch.half);
-    if (refused || type == wanted) return;
+    if (refused) return;
+    if (type == wanted) {
+      if (type != message_type::lite) return;
+      if (const auto why = check_lite_name(find_property(draft.properties, lite_topic_property)))
+        refused = make_error(errc::message_illegal, sentence(why));
+      return;
+    }
     refused = make_error(errc::message_illegal,
                          "topic " + topic.topic.value + " takes messages of type "
                            + std::string{name_of(wanted)} + ", not " + std::string{name_of(type)}
@@ -173,6 +180,8 @@ caf::error check_join(const broker_config& config, const group_settings* known,
                       "the joining of group " + request.group.value + " has an unknown mode");
   if (auto refused = check_readable(config)) return refused;
   if (auto refused = check_group(config, known, request.group)) return refused;
+  if (request.sharing.strategy != popping_strategy)
+    if (auto refused = check_not_lite_group(request.group, known)) return refused;
   return request.model == message_model::broadcasting ? check_broadcasting(known, request.group)
                                                       : caf::error{};
 }

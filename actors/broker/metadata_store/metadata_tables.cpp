@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/rules/lite_rules.hpp"
 #include "messages/delay.hpp"
 #include "messages/topic_retention.hpp"
 
@@ -90,11 +91,11 @@ std::size_t metadata_tables::settle(const log_past& past) {
   }
   for (auto& [group, queues] : popped_) {
     std::erase_if(queues, [&topics = offsets_[group]](const pop_progress& one) {
-      const auto known = topics.find(one.queue.topic);
+      const auto known = topics.find(stored_queue_of(one.queue).topic);
       return known == topics.end() || !known->second.contains(one.queue.id);
     });
     for (auto& one : queues)
-      one.cut(settled(one.queue, {INT64_MAX}));
+      one.cut(settled(stored_queue_of(one.queue), {INT64_MAX}));
   }
   std::erase_if(popped_, [](const auto& one) { return one.second.empty(); });
   return changed;
@@ -273,7 +274,7 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
     (is_newer || !knows_owners) && set_owners({theirs.group, theirs.owners});
   auto popped = progress_of(theirs.group).popped;
   for (auto one : theirs.popped) {
-    one.cut(past.settle(one.queue, {INT64_MAX}, epoch_of(theirs)));
+    one.cut(past.settle(stored_queue_of(one.queue), {INT64_MAX}, epoch_of(theirs)));
     const auto mine = std::ranges::lower_bound(popped, one.queue, {}, &pop_progress::queue);
     if (mine == popped.end() || mine->queue != one.queue)
       popped.insert(mine, std::move(one));

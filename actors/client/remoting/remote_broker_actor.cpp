@@ -337,6 +337,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     [=](const route_polled& polled) { update_route(self, polled.route); },
     natively<change_settings>(self),
     natively<get_drain_status>(self),
+    natively<configure_group>(self),
   };
 }
 

@@ -127,10 +127,7 @@ constexpr method methods[] = {
   {"Heartbeat", [](pointer self, const call& to, const std::string&) { take_heartbeat(self, to); }},
   {"NotifyClientTermination",
    [](pointer self, const call& to, const std::string&) { take_farewell(self, to); }},
-  {"SyncLiteSubscription",
-   [](pointer self, const call& to, const std::string&) {
-     respond(self, to, {pb::NOT_IMPLEMENTED, "lite topics are not supported"});
-   }},
+  {"SyncLiteSubscription", parse_and<pb::SyncLiteSubscriptionRequest, take_lite_sync>},
 };
 
 const method* find_method(std::string_view path) {

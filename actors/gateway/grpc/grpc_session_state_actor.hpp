@@ -13,6 +13,7 @@
 #include "actors/gateway/grpc/client_handles.hpp"
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/grpc/http2_transport.hpp"
+#include "actors/gateway/grpc/lite_translation.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
 #include "messages/choosing_members.hpp"
 
@@ -68,11 +69,14 @@ struct member {
   std::optional<group_settings> group;       ///< as a broker has reported them last
   std::int32_t body_bytes_max = draft_limits{}.body_bytes_max;
   std::map<renewal_key, renewal> renewals;
+  pb::ClientType type = pb::CLIENT_TYPE_UNSPECIFIED; ///< as its settings say
+  lite_topic_set lite_topics;
+  std::uint32_t broker_turn = 0;
 };
 
 /// The inside of a session. grpc_session_actor.cpp has calls and routes, session_members_actor.cpp
-/// settings and group membership, session_sends_actor.cpp what producers do, and
-/// session_receives_actor.cpp what consumers do.
+/// settings and group membership, session_sends_actor.cpp what producers do,
+/// session_receives_actor.cpp what consumers do, and session_lite_actor.cpp lite subscriptions.
 struct session_state {
   static inline const char* name = "grpc_session";
 
@@ -103,6 +107,8 @@ relay_request request_for(pointer self, const call& to, topic_name topic, replic
                           broker_name broker = {});
 
 // Members.
+/// Null: it has left.
+member* find_member(pointer self, const member_key& key);
 void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command);
 void take_heartbeat(pointer self, const call& to);
 void take_farewell(pointer self, const call& to);
@@ -133,5 +139,12 @@ void give_back(pointer self, const call& from, const broker_name& broker, settle
 void renew_messages(pointer self);
 /// The messages of a member that has gone come again soon.
 void release_messages(pointer self, const member_key& key, const member& gone);
+
+// Lite consumers.
+bool is_lite_consumer(const member& who);
+void take_lite_sync(pointer self, const call& to, pb::SyncLiteSubscriptionRequest& request);
+/// It gives the broker the member's set if that lacks it, and tells the member what it has lost.
+void pop_lite_topics(pointer self, const relay_attempt& attempt, const pop_messages& wanted,
+                     const on_reply<popped_messages>& done);
 
 } // namespace cafmq::gateway::grpc

@@ -8,6 +8,7 @@
 #include <zlib.h>
 
 #include "actors/gateway/grpc/http2_transport.hpp"
+#include "actors/gateway/grpc/lite_translation.hpp"
 #include "messages/codec/compression.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/digest.hpp"
@@ -93,7 +94,7 @@ verdict check_system_properties(const pb::SystemProperties& own) {
   if (has_control(own.trace_context()) || has_control(own.born_host()))
     return {pb::BAD_REQUEST, "trace context and born host must not contain a control character"};
   if (own.priority() < 0) return {pb::BAD_REQUEST, "a priority must not be negative"};
-  if (!own.lite_topic().empty()) return {pb::NOT_IMPLEMENTED, "lite topics are not supported"};
+  if (!own.lite_topic().empty()) return check_lite_topic(own.lite_topic());
   return {};
 }
 
@@ -126,6 +127,7 @@ std::string properties_of(const pb::Message& message, std::string_view peer) {
   add(property::tags, own.tag());
   add(property::keys, keys);
   add(property::sharding_key, own.message_group());
+  add(lite_topic_property, own.lite_topic());
   add(trace_context_property, own.trace_context());
   add(born_host_property, own.born_host().empty() ? peer : own.born_host());
   if (own.has_born_timestamp())
@@ -142,10 +144,16 @@ std::string properties_of(const pb::Message& message, std::string_view peer) {
   return block;
 }
 
+/// Messages with the same one go to the same queue.
+const std::string& order_key_of(const pb::SystemProperties& own) {
+  return own.message_group().empty() ? own.lite_topic() : own.message_group();
+}
+
 verdict add_message(pb::Message& message, std::string_view peer, checked_send& to) {
   const auto& own = message.system_properties();
-  if (message.topic().name() != to.topic.value || own.message_group() != to.message_group)
-    return {pb::MESSAGE_CORRUPTED, "the messages of a request need one topic and message group"};
+  if (message.topic().name() != to.topic.value || order_key_of(own) != to.message_group)
+    return {pb::MESSAGE_CORRUPTED,
+            "the messages of a request need one topic, and one message group or lite topic"};
   if (auto found = check_system_properties(own); !found.is_ok()) return found;
   if (auto found = check_user_properties(message); !found.is_ok()) return found;
   auto body = std::move(*message.mutable_body());
@@ -169,6 +177,7 @@ pb::MessageType wire_type_of(const record_view& record) {
     case message_type::delay: return pb::DELAY;
     case message_type::transaction: return pb::TRANSACTION;
     case message_type::priority: return pb::PRIORITY;
+    case message_type::lite: return pb::LITE;
     default: return pb::NORMAL;
   }
 }
@@ -184,6 +193,7 @@ void write_property(pb::Message& to, std::string_view name, std::string_view val
   if (name == property::keys)
     for_each_key(value, [&](std::string_view key) { own.add_keys(valid_text(key)); });
   if (name == property::sharding_key) own.set_message_group(valid_text(value));
+  if (name == lite_topic_property) own.set_lite_topic(valid_text(value));
   if (name == trace_context_property) own.set_trace_context(valid_text(value));
   if (name == born_host_property) own.set_born_host(valid_text(value));
   if (name == property::deliver_at)
@@ -232,14 +242,14 @@ verdict read_send(pb::SendMessageRequest& request, std::string_view peer, checke
   result.topic.value = first.topic().name();
   if (is_retry_topic(result.topic))
     return {pb::ILLEGAL_TOPIC, "topic " + result.topic.value + " takes only retries of its group"};
-  result.message_group = first.system_properties().message_group();
+  result.message_group = order_key_of(first.system_properties());
   result.born = time_of(first.system_properties().born_timestamp());
   for (auto& message : *request.mutable_messages()) {
     if (auto found = add_message(message, peer, result); !found.is_ok()) return found;
     if (count == 1) break;
     const auto type = type_of(result.messages.back().properties,
                               message.system_properties().message_type() == pb::TRANSACTION);
-    if (type != message_type::normal && type != message_type::fifo)
+    if (type != message_type::normal && type != message_type::fifo && type != message_type::lite)
       return {pb::BAD_REQUEST, "send each message of type " + std::string{name_of(type)}
                                  + " in a request of its own"};
   }

@@ -24,7 +24,7 @@ struct checked_send {
   };
 
   topic_name topic;
-  std::string message_group;
+  std::string message_group; ///< or the lite topic
   wall_time_ms born = 0;
   std::vector<one_message> messages;
   std::size_t bytes = 0; ///< of bodies and properties

@@ -45,11 +45,6 @@ caf::error enter_member(pointer self, const call& to, const member_key& key,
   return {};
 }
 
-member* find_member(pointer self, const member_key& key) {
-  const auto found = self->state.members.find(key);
-  return found == self->state.members.end() ? nullptr : &found->second;
-}
-
 std::vector<member_key> roles_of(pointer self, const client_id& client) {
   std::vector<member_key> result;
   const auto& all = self->state.members;
@@ -190,6 +185,11 @@ void answer_settings(pointer self, const call& to, const member_key& key, pb::Se
 
 } // namespace
 
+member* find_member(pointer self, const member_key& key) {
+  const auto found = self->state.members.find(key);
+  return found == self->state.members.end() ? nullptr : &found->second;
+}
+
 call own_call(pointer self, const member_key& key, const member& who) {
   return {0, key.first, who.from, self->clock().now() + own_call_limit};
 }
@@ -213,6 +213,7 @@ void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command)
     return refuse_settings(self, to, verdict_of(why));
   auto& mine = self->state.members.at(key);
   mine.telemetry = to.stream;
+  mine.type = settings->client_type();
   join(self, to, key, topics_of(mine), [=](const caf::error& why) {
     // A topic may be created later. The calls that use it say that it is missing.
     if (why && code_of(why) != errc::topic_not_exist)

@@ -29,6 +29,8 @@ constexpr std::size_t renewals_max = 100'000;
 constexpr milliseconds polling_max = 30s;
 /// An empty response must arrive before the deadline.
 constexpr milliseconds polling_margin = 500ms;
+/// How long a lite simple consumer waits at one of several brokers.
+constexpr milliseconds lite_polling_max = 1s;
 /// Beyond it a connection gets no more messages until it has read the earlier ones.
 constexpr std::size_t unread_messages_bytes_max = unsent_bytes_max / 2;
 
@@ -139,6 +141,14 @@ void pop(pointer self, const std::shared_ptr<receive>& wanted) {
     request_for(self, wanted->to, wanted->pop.topic, replica_use::reader, wanted->broker);
   request.bytes = wanted->pop.filter.properties.size();
   request.failed = [=](const caf::error& why) { refuse_receive(self, *wanted, verdict_of(why)); };
+  // Its SDK names only the first broker, but its lite topics are spread over all.
+  if (auto* mine = find_member(self, {wanted->to.client, wanted->pop.group});
+      mine != nullptr && mine->type == pb::LITE_SIMPLE_CONSUMER)
+    request.choose = [=, turn = mine->broker_turn++](const topic_route& route) {
+      if (route.brokers.size() > 1)
+        wanted->until = std::min<time_point>(wanted->until, self->clock().now() + lite_polling_max);
+      return message_queue{route.topic, broker_in_turn(route, turn), {}};
+    };
   request.run = [=](const relay_attempt& attempt) {
     const auto known = self->state.members.find({wanted->to.client, wanted->pop.group});
     if (known == self->state.members.end() || !self->state.transport.is_open(wanted->to.stream))
@@ -146,12 +156,14 @@ void pop(pointer self, const std::shared_ptr<receive>& wanted) {
     auto message = wanted->pop;
     message.suspend =
       std::max(std::chrono::ceil<milliseconds>(wanted->until - self->clock().now()), 0ms);
+    const auto popped = [=](const popped_messages& found) {
+      deliver(self, *wanted, attempt, found);
+    };
+    if (is_lite_consumer(known->second)) return pop_lite_topics(self, attempt, message, popped);
     // Go's push consumer goes on with a run while a failed message of it waits for its retry.
     if (const auto& group = known->second.group; group && group->consume_orderly)
       message.order = wanted->renews ? pop_order::one_by_one : pop_order::in_runs;
-    attempt.port().request(
-      attempt.who(), std::move(message),
-      [=](const popped_messages& popped) { deliver(self, *wanted, attempt, popped); }, attempt);
+    attempt.port().request(attempt.who(), std::move(message), popped, attempt);
   };
   self->state.relay->submit(std::move(request));
 }
@@ -340,7 +352,8 @@ void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationReques
   const auto after = duration_of(request.invisible_duration());
   if (after < 0ms || after > invisible_limit)
     return respond(self, to, {pb::ILLEGAL_INVISIBLE_TIME, "the invisible time must be 0 to 12 h"});
-  settle_one(self, to, request, pop_outcome::again, after, [=](delivery what, bool is_late) {
+  const auto outcome = request.suspend() ? pop_outcome::suspended : pop_outcome::again;
+  settle_one(self, to, request, outcome, after, [=](delivery what, bool is_late) {
     if (is_late) return respond(self, to, void_handle());
     what.visible_at = self->state.parts->clock() + after.count();
     pb::ChangeInvisibleDurationResponse response;

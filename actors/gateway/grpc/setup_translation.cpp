@@ -4,6 +4,7 @@
 
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/subscription_expression.hpp"
+#include "messages/lite.hpp"
 #include "messages/popping.hpp"
 
 namespace cafmq::gateway::grpc {
@@ -37,6 +38,7 @@ std::vector<pb::MessageType> accepted_types(message_type type) {
     case message_type::delay: return {pb::DELAY};
     case message_type::transaction: return {pb::TRANSACTION};
     case message_type::priority: return {pb::PRIORITY};
+    case message_type::lite: return {pb::LITE};
     default: return {pb::NORMAL, pb::FIFO, pb::DELAY, pb::TRANSACTION};
   }
 }
@@ -100,9 +102,6 @@ subscription subscription_of(const pb::Resource& topic, const pb::FilterExpressi
 }
 
 verdict check_settings(const pb::Settings& settings) {
-  if (settings.client_type() == pb::LITE_PUSH_CONSUMER
-      || settings.client_type() == pb::LITE_SIMPLE_CONSUMER)
-    return {pb::NOT_IMPLEMENTED, "lite topics are not supported"};
   for (const auto& topic : settings.publishing().topics())
     if (auto found = check_topic(topic); !found.is_ok()) return found;
   if (settings.has_publishing()) return {};
@@ -134,6 +133,8 @@ void complete_for_consumer(pb::Settings& settings, const group_settings& group) 
   auto& own = *settings.mutable_subscription();
   own.set_fifo(group.consume_orderly);
   own.set_receive_batch_size(receive_count_max);
+  own.set_lite_subscription_quota(static_cast<std::int32_t>(lite_subscriptions_max));
+  own.set_max_lite_topic_size(static_cast<std::int32_t>(lite_topic_bytes_max));
   write(*own.mutable_long_polling_timeout(), 20s);
   auto& policy = *settings.mutable_backoff_policy();
   policy.Clear();

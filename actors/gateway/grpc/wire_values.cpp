@@ -23,10 +23,18 @@ pb::Code code_of_illegal(std::string_view reason) {
   return names(" properties ") ? pb::MESSAGE_PROPERTIES_TOO_LARGE : pb::BAD_REQUEST;
 }
 
+/// Likewise.
+pb::Code code_of_busy(std::string_view reason) {
+  if (reason.find(" lite subscriptions") != reason.npos)
+    return pb::LITE_SUBSCRIPTION_QUOTA_EXCEEDED;
+  return reason.find(" lite topics of ") != reason.npos ? pb::LITE_TOPIC_QUOTA_EXCEEDED
+                                                        : pb::TOO_MANY_REQUESTS;
+}
+
 pb::Code code_of_error(errc code, std::string_view reason) {
   switch (code) {
     case errc::none: return pb::OK;
-    case errc::system_busy: return pb::TOO_MANY_REQUESTS;
+    case errc::system_busy: return code_of_busy(reason);
     case errc::message_illegal: return code_of_illegal(reason);
     case errc::no_permission: return pb::UNAUTHORIZED;
     case errc::topic_not_exist: return pb::TOPIC_NOT_FOUND;

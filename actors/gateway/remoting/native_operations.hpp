@@ -17,7 +17,7 @@ using native_operations =
                  describe_group, update_group, delete_group, reset_offsets, list_transactions,
                  get_broker_status, get_traffic, get_settings, access_request,
                  get_controller_status, promote_member, change_settings, get_drain_status,
-                 get_controller_set, change_controllers, forget_reign>;
+                 get_controller_set, change_controllers, forget_reign, configure_group>;
 
 template <class Request, class... Others>
 inline constexpr bool is_one_of = (std::is_same_v<Request, Others> || ...);

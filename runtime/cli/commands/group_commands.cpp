@@ -28,6 +28,10 @@ struct group_options : client_options {
   bool dry_run = false;
   std::optional<std::int32_t> retries;
   std::string consuming;
+  std::string fifo;
+  std::string lite_parent;
+  bool no_lite_parent = false;
+  std::string lite_model;
 };
 
 wall_time_ms wall_now() { return system_wall_clock()(); }
@@ -133,21 +137,42 @@ exit_code reset_group(const group_options& options) {
   return exit_code::ok;
 }
 
-exit_code set_group(const group_options& options) {
+group_alteration alteration_of(const group_options& options) {
   group_alteration change{options.retries, std::nullopt};
   if (!options.consuming.empty()) change.may_consume = options.consuming == "on";
+  if (!options.fifo.empty()) change.is_fifo = options.fifo == "on";
+  if (!options.lite_parent.empty()) change.lite_parent = topic_name{options.lite_parent};
+  if (options.no_lite_parent) change.lite_parent = topic_name{};
+  if (!options.lite_model.empty())
+    change.has_exclusive_lite_topics = options.lite_model == "exclusive";
+  return change;
+}
+
+/// The broker's response has only the first two settings; the others are shown if they were named.
+exit_code set_group(const group_options& options) {
+  const auto change = alteration_of(options);
   const auto now = value_or_fail(open_admin(options).update_group({options.group}, change));
-  if (options.json)
-    print(json_line{}
-            .text("group", options.group)
-            .number("retries", now.retry_times_max)
-            .flag("consuming", now.consume_enable)
-            .str()
-          + "\n");
-  else
-    print("group " + options.group + ": a failed message comes again "
-          + grouped(now.retry_times_max) + " times"
-          + (now.consume_enable ? "" : "; it gets no messages now") + "\n");
+  json_line line;
+  line.text("group", options.group)
+    .number("retries", now.retry_times_max)
+    .flag("consuming", now.consume_enable);
+  auto text = "group " + options.group + ": a failed message comes again "
+              + grouped(now.retry_times_max) + " times"
+              + (now.consume_enable ? "" : "; it gets no messages now");
+  if (change.is_fifo) {
+    line.flag("fifo", *change.is_fifo);
+    text += "; FIFO consumption is " + options.fifo;
+  }
+  if (change.lite_parent) {
+    const auto& parent = change.lite_parent->value;
+    line.text("liteParent", parent);
+    text += parent.empty() ? "; it is not a lite group" : "; it consumes lite topics of " + parent;
+  }
+  if (!options.lite_model.empty()) {
+    line.text("liteModel", options.lite_model);
+    text += "; lite subscriptions are " + options.lite_model;
+  }
+  print((options.json ? line.str() : text) + "\n");
   return exit_code::ok;
 }
 
@@ -164,6 +189,35 @@ exit_code remove_group(const group_options& options) {
   }
   return end_with(deleted.unreachable, "it may still have the group; delete it again when the "
                                        "broker is back");
+}
+
+void add_set_options(CLI::App& set, group_options& options) {
+  set.add_option("GROUP", options.group, "The group")->required();
+  set
+    .add_option("--retries", options.retries,
+                "How often a failed message comes again before it is a dead letter; 16 at first")
+    ->check(zero_or_more);
+  set.add_option("--consuming", options.consuming, "off: its members get no messages")
+    ->check(CLI::IsMember({"on", "off"}));
+  set
+    .add_option("--fifo", options.fifo,
+                "on: gRPC and pop consumers get each message group in order")
+    ->check(CLI::IsMember({"on", "off"}));
+  auto* parent = set
+                   .add_option("--lite-parent", options.lite_parent,
+                               "The group takes only lite consumers of this topic")
+                   ->type_name("TOPIC")
+                   ->check([](const std::string& name) -> std::string {
+                     return name.empty() ? "it needs a topic; --no-lite-parent removes it" : "";
+                   });
+  set
+    .add_flag("--no-lite-parent", options.no_lite_parent,
+              "The group takes ordinary consumers again")
+    ->excludes(parent);
+  set
+    .add_option("--lite-model", options.lite_model,
+                "exclusive: a new subscriber of a lite topic displaces the former one")
+    ->check(CLI::IsMember({"shared", "exclusive"}));
 }
 
 } // namespace
@@ -210,13 +264,7 @@ void add_group_commands(CLI::App& app, action& chosen) {
   reset->callback([&chosen, options] { chosen = [options] { return reset_group(*options); }; });
 
   auto* set = group->add_subcommand("set", "Create a consumer group, or change its settings");
-  set->add_option("GROUP", options->group, "The group")->required();
-  set
-    ->add_option("--retries", options->retries,
-                 "How often a failed message comes again before it is a dead letter; 16 at first")
-    ->check(zero_or_more);
-  set->add_option("--consuming", options->consuming, "off: its members get no messages")
-    ->check(CLI::IsMember({"on", "off"}));
+  add_set_options(*set, *options);
   add_client_options(*set, *options);
   set->callback([&chosen, options] { chosen = [options] { return set_group(*options); }; });
 

@@ -63,7 +63,7 @@ topic_alteration wanted_change(const topic_options& options) {
   change.type = parse_message_type(options.type);
   if (!change.type)
     throw command_failed(exit_code::wrong_use, "--type is normal, fifo, delay, transaction, "
-                                               "priority, or mixed for all of them");
+                                               "priority, lite, or mixed for all of them");
   return change;
 }
 
@@ -360,9 +360,9 @@ void add_shape(CLI::App& command, topic_options& options) {
   command.add_option("--write-queues", options.write_queues, "Queues that can be sent to")
     ->check(count);
   command.add_option("--perm", options.permission, "r, w or rw: what clients may do");
-  command.add_option("--type", options.type,
-                     "Only messages of this type: normal, fifo, delay, transaction, priority; "
-                     "mixed: all");
+  command.add_option(
+    "--type", options.type,
+    "Only messages of this type: normal, fifo, delay, transaction, priority, lite; mixed: all");
   command
     .add_option("--retention", options.retention,
                 "How long its messages are kept, such as 12h or 90d; default: as the broker's "

@@ -33,9 +33,23 @@ TEST_CASE("group_rules: a change keeps the attributes and modes that it does not
         == 100);
 }
 
+TEST_CASE("group_rules: a configuration changes only what it names") {
+  const group_settings before{.retry_times_max = 3, .attributes = {{"priority.factor", "30"}}};
+  const auto bound =
+    changed_settings(before, update_of({{"g"}, -1, -1, 1, {{lite_parent_attribute, "t"}}}));
+  REQUIRE(bound);
+  CHECK(bound->consume_orderly);
+  CHECK(bound->attributes.at(lite_parent_attribute) == "t");
+  CHECK(changed_settings(*bound, update_of({{"g"}}))->consume_orderly);
+  CHECK(*changed_settings(*bound, update_of({{"g"}, -1, -1, 0, {{lite_parent_attribute, ""}}}))
+        == before);
+}
+
 TEST_CASE("group_rules: what the broker could not obey is refused") {
   const std::vector<update_group> changes{
-    {.group = {"g"}, .attributes = {{"lite.bind.topic", "t"}}},
+    {.group = {"g"}, .attributes = {{"lite.bind.topic", "no good"}}},
+    {.group = {"g"}, .attributes = {{"lite.sub.model", "exclusive"}}},
+    {.group = {"g"}, .attributes = {{"lite.sub.wildcard", "true"}}},
     {.group = {"g"}, .attributes = {{"priority.factor", "101"}}},
     {.group = {"g"}, .settings = group_settings{.retries = {false, {}, {-1}}}},
     {.group = {"g"}, .settings = group_settings{.slow_replica = -1}}};

@@ -8,7 +8,7 @@ import org.apache.rocketmq.client.apis.consumer.*;
 import org.apache.rocketmq.client.apis.message.*;
 import org.apache.rocketmq.client.apis.producer.*;
 
-/** The official Java SDK with its default settings. Arguments: features|failover ENDPOINT [USER PASSWORD]. */
+/** The official Java SDK with its default settings. Arguments: features|failover|send ENDPOINT [USER PASSWORD]. */
 public class Features {
   static final ClientServiceProvider SDK = ClientServiceProvider.loadService();
   static final Duration INVISIBLE = Duration.ofSeconds(30);
@@ -78,18 +78,49 @@ public class Features {
       return ConsumeResult.FAILURE;
     })) {
       expectCalls(calls, "one1", "one2");
-      try (SimpleConsumer dead = simple("dead", FilterExpression.SUB_ALL)) {
-        dead.unsubscribe("dead");
-        for (long end = System.nanoTime() + 30_000_000_000L; dead.getSubscriptionExpressions().isEmpty(); ) {
-          try {
-            dead.subscribe("%DLQ%push", FilterExpression.SUB_ALL);
-          } catch (ClientException missing) { // the first dead letter creates the topic
-            expect(calls.poll(200, TimeUnit.MILLISECONDS), null);
-            if (System.nanoTime() > end) throw missing;
-          }
+    }
+  }
+
+  static void deadLetters() throws Exception {
+    BlockingQueue<String> calls = new LinkedBlockingQueue<>();
+    producer.send(message("doomed", "one").build());
+    try (PushConsumer consumer = push("doomed", view -> {
+      calls.add(body(view));
+      return ConsumeResult.FAILURE;
+    }); SimpleConsumer dead = simple("dead", FilterExpression.SUB_ALL)) {
+      expectCalls(calls, "one");
+      dead.unsubscribe("dead");
+      for (long end = System.nanoTime() + 30_000_000_000L; dead.getSubscriptionExpressions().isEmpty(); ) {
+        try {
+          dead.subscribe("%DLQ%doomed", FilterExpression.SUB_ALL);
+        } catch (ClientException missing) { // the first dead letter creates the topic
+          expect(calls.poll(200, TimeUnit.MILLISECONDS), null);
+          if (System.nanoTime() > end) throw missing;
         }
-        expect(body(next(dead)), "one");
       }
+      expect(body(next(dead)), "one");
+    }
+  }
+
+  /** The listener suspends its first message. */
+  static void liteTopics() throws Exception {
+    for (String body : List.of("a1", "b1", "a2")) producer.send(message("lite", body).setLiteTopic("room-" + body.charAt(0)).build());
+    BlockingQueue<String> calls = new LinkedBlockingQueue<>();
+    Semaphore suspensions = new Semaphore(1);
+    try (LitePushConsumer consumer = SDK.newLitePushConsumerBuilder().setClientConfiguration(config).setConsumerGroup("lite")
+        .bindTopic("lite").setMessageListener(view -> {
+          calls.add(body(view));
+          return suspensions.tryAcquire() ? ConsumeResultSuspend.of(Duration.ofMillis(100)) : ConsumeResult.SUCCESS;
+        }).build()) {
+      consumer.subscribeLite("room-a");
+      expectCalls(calls, "a1", "a1", "a2");
+      consumer.subscribeLite("room-b");
+      expectCalls(calls, "b1");
+    }
+    try (LiteSimpleConsumer consumer = SDK.newLiteSimpleConsumerBuilder().setClientConfiguration(config).setConsumerGroup("lite-simple")
+        .bindTopic("lite").setAwaitDuration(Duration.ofSeconds(20)).build()) {
+      consumer.subscribeLite("room-a", OffsetOption.ofTailN(1));
+      expect(body(consumer.receive(1, INVISIBLE).get(0)), "a2");
     }
   }
 
@@ -149,6 +180,8 @@ public class Features {
     Map<String, Callable<Void>> all = new LinkedHashMap<>();
     all.put("simple consumer", () -> { simpleConsumer(); return null; });
     all.put("push consumer", () -> { pushConsumer(); return null; });
+    all.put("dead letters", () -> { deadLetters(); return null; });
+    all.put("lite topics", () -> { liteTopics(); return null; });
     all.put("FIFO", () -> { fifo(); return null; });
     all.put("delay and recall", () -> { delay(); return null; });
     all.put("transactions", () -> { transaction(); return null; });
@@ -205,7 +238,12 @@ public class Features {
     config = builder.build();
     producer = SDK.newProducerBuilder().setClientConfiguration(config).setTransactionChecker(view -> TransactionResolution.COMMIT).build();
     if (arguments[0].equals("failover")) failover();
-    features();
+    if (arguments[0].equals("features")) {
+      features();
+    } else {
+      producer.send(message("orders", "one").build());
+      System.out.println("ok send");
+    }
     producer.close();
     System.exit(0);
   }

@@ -1,16 +1,21 @@
-// The official Node SDK with its default settings. Arguments: features ENDPOINT USER PASSWORD.
+// The official Node SDK with its default settings. Arguments: features|failover|send ENDPOINT USER PASSWORD.
 const assert = require('node:assert');
-const { ConsumeResult, Producer, PushConsumer, SimpleConsumer } = require('rocketmq-client-nodejs');
+const readline = require('node:readline');
+const { setTimeout: pause } = require('node:timers/promises');
+const {
+  ConsumeResult, ConsumeResultSuspend, FilterExpression, LitePushConsumerBuilder, Producer, PushConsumer, SimpleConsumer,
+} = require('rocketmq-client-nodejs');
 
-const [endpoints, accessKey, accessSecret] = process.argv.slice(3);
+const [mode, endpoints, accessKey, accessSecret] = process.argv.slice(2);
 const config = { endpoints, namespace: '', sessionCredentials: { accessKey, accessSecret } };
 const COMMIT = 1;
-const producer = new Producer({ ...config, topic: 'transaction', checker: { check: async () => COMMIT } });
+const SQL = 2;
+const producer = new Producer({ ...config, topic: mode === 'features' ? 'transaction' : 'orders', checker: { check: async () => COMMIT } });
 const send = (topic, body, more = {}, transaction = undefined) => producer.send({ topic, body: Buffer.from(body), ...more }, transaction);
-const subscribing = topic => ({ ...config, consumerGroup: topic, subscriptions: new Map([[topic, '*']]) });
+const subscribing = (topic, filter = '*') => ({ ...config, consumerGroup: topic, subscriptions: new Map([[topic, filter]]) });
 
-async function consumerOf(topic) {
-  const consumer = new SimpleConsumer({ ...subscribing(topic), awaitDuration: 1000 });
+async function consumerOf(topic, filter) {
+  const consumer = new SimpleConsumer({ ...subscribing(topic, filter), awaitDuration: 1000 });
   await consumer.startup();
   return consumer;
 }
@@ -20,11 +25,19 @@ async function next(consumer) {
   throw new Error('no message came');
 }
 
-async function expectOnly(consumer, body) {
-  const message = await next(consumer);
-  assert.ok(message.body.toString() === body);
-  await consumer.ack(message);
+async function expectOnly(consumer, ...bodies) {
+  for (const body of bodies) {
+    const message = await next(consumer);
+    assert.ok(message.body.toString() === body, `got ${message.body.subarray(0, 100)}`);
+    await consumer.ack(message);
+  }
   assert.deepEqual(await consumer.receive(1, 30000), []);
+}
+
+/** Polls for at most a minute. */
+async function eventually(condition) {
+  for (const end = Date.now() + 60000; Date.now() < end; await pause(100)) if (await condition()) return true;
+  return false;
 }
 
 /** The listener fails with the body "b". */
@@ -54,6 +67,38 @@ const features = {
     await send('push', 'b');
     await expectPushed('push', ['b', 'b']);
   },
+  'dead letters': async () => {
+    await send('doomed', 'b');
+    await expectPushed('doomed', ['b']);
+    const dead = await consumerOf('dead');
+    // The first dead letter creates the topic.
+    assert.ok(await eventually(() => dead.subscribe('%DLQ%doomed', FilterExpression.SUB_ALL).then(() => true, () => false)));
+    dead.unsubscribe('dead');
+    await expectOnly(dead, 'b');
+  },
+  priority: async () => {
+    // This SDK takes the priority 0 for none.
+    for (const priority of [1, 3, 2]) await send('priority', `p${priority}`, { priority });
+    await expectOnly(await consumerOf('priority'), 'p3', 'p2', 'p1');
+  },
+  filters: async () => {
+    for (const topic of ['tags', 'sql'])
+      for (const price of ['5', '50']) await send(topic, price, { tag: `t${price}`, properties: new Map([['price', price]]) });
+    await expectOnly(await consumerOf('tags', 't5||other'), '5');
+    await expectOnly(await consumerOf('sql', new FilterExpression('price > 10', SQL)), '50');
+  },
+  'lite topics': async () => {
+    for (const body of ['a1', 'b1', 'a2']) await send('lite', body, { liteTopic: `room-${body[0]}` });
+    const calls = [];
+    const consume = message => (calls.push(message.body.toString()) === 1 ? ConsumeResultSuspend.of(100) : ConsumeResult.SUCCESS);
+    const consumer = await new LitePushConsumerBuilder().setClientConfiguration(config).setConsumerGroup('lite').bindTopic('lite')
+      .setMessageListener({ consume }).build();
+    for (const [name, count] of [['room-a', 3], ['room-b', 4]]) {
+      await consumer.subscribeLite(name);
+      await eventually(() => calls.length >= count);
+    }
+    assert.equal(calls.join(), 'a1,a1,a2,b1', `got ${calls}`);
+  },
   FIFO: async () => {
     for (const body of 'abc') await send('fifo', body, { messageGroup: 'customer' });
     await expectPushed('fifo', ['a', 'b', 'b', 'c']);
@@ -81,8 +126,34 @@ const features = {
   },
 };
 
+/** Sends and consumes. For each line of input it goes on for 500 messages, and reports on the time since the last line. */
+async function failover() {
+  const consumed = new Set();
+  const consume = message => {
+    consumed.add(message.body.toString());
+    return ConsumeResult.SUCCESS;
+  };
+  await new PushConsumer({ ...subscribing('orders'), messageListener: { consume } }).startup();
+  let lines = 1;
+  readline.createInterface({ input: process.stdin }).on('line', () => lines++).on('close', () => process.exit(0));
+  for (let sent = 0; ;) {
+    let [failed, pauseMs, last] = [0, 0, Date.now()];
+    for (let left = -1; left !== 0; await pause(2)) {
+      if (await send('orders', `m${sent}`).then(() => true, () => false))
+        [sent, pauseMs, last] = [sent + 1, Math.max(pauseMs, Date.now() - last), Date.now()];
+      else failed++;
+      if (left > 0) left--;
+      else if (lines > 0) [lines, left] = [lines - 1, 500];
+    }
+    await eventually(() => consumed.size >= sent);
+    console.log(JSON.stringify({ sent, failed, consumed: consumed.size, pauseMs }));
+  }
+}
+
 producer.startup().then(async () => {
-  const results = Object.entries(features).map(([name, feature]) => feature().then(() => `ok ${name}`, why => `FAILED ${name}: ${why}`));
+  if (mode === 'failover') await failover();
+  const chosen = mode === 'send' ? { send: () => send('orders', 'one') } : features;
+  const results = Object.entries(chosen).map(([name, feature]) => feature().then(() => `ok ${name}`, why => `FAILED ${name}: ${why}`));
   for (const line of await Promise.all(results)) console.log(line);
   await producer.shutdown();
   process.exit(0);

@@ -99,6 +99,9 @@ std::vector<row> rows() {
   pb::RecallMessageRequest recall;
   *recall.mutable_topic() = popped.topic();
   recall.set_recall_handle(base64_url("v1 orders a 1 key"));
+  pb::SyncLiteSubscriptionRequest lite;
+  *lite.mutable_topic() = popped.topic();
+  lite.mutable_group()->set_name("billing");
   return {{"QueryRoute", route, {{"Topic:orders", may_publish | may_subscribe | may_get}}},
           {"QueryAssignment", assignment, consuming},
           {"SendMessage", send_of("x"), producing},
@@ -109,6 +112,7 @@ std::vector<row> rows() {
           {"ChangeInvisibleDuration", about<pb::ChangeInvisibleDurationRequest>(popped), consuming},
           {"ForwardMessageToDeadLetterQueue",
            about<pb::ForwardMessageToDeadLetterQueueRequest>(popped), consuming},
+          {"SyncLiteSubscription", lite, consuming},
           {"Telemetry", consumer_settings(), consuming},
           {"Telemetry", producer_settings(), {}}, // each transaction check needs PUB
           {"Heartbeat", pb::Status{}, consuming},
@@ -131,7 +135,6 @@ bool is_refused(cluster_with_users& stage, const std::string& user, const row& w
 TEST_CASE("authorization: each gRPC method, from each kind of client") {
   const auto served = gateway::grpc::served_methods();
   std::set<std::string> without_row{served.begin(), served.end()};
-  without_row.erase("SyncLiteSubscription"); // it is never executed
   for (const auto& one : rows()) {
     without_row.erase(one.method);
     cluster_with_users stage{one.needs};

@@ -141,7 +141,6 @@ TEST_CASE_FIXTURE(stage, "grpc_session: the broker's refusals have RocketMQ's co
   CHECK(client.code_of("ReceiveMessage", wanted) == 40'010);
   const auto pull = client.start("PullMessage", nothing);
   CHECK(client.http.calls.at(pull).status() == 12);
-  CHECK(client.code_of("SyncLiteSubscription", nothing) == 50'100);
   client.headers["x-mq-client-id"] = "";
   CHECK(client.code_of("Heartbeat", nothing) == 40'017);
   CHECK(grpc_client{*this, {}, "use TLS"}.code_of("SendMessage", send_of("x")) == 40'100);
@@ -225,6 +224,24 @@ TEST_CASE_FIXTURE(stage, "grpc_session: what a cancelled receive has popped come
   client.http.cancel(id);
   client.send(send_of("x"));
   CHECK(client.receive().at(0).system_properties().delivery_attempt() == 1);
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: a suspended delivery is not counted, not even the last") {
+  set_group(false, 0);
+  client.send(send_of("x"));
+  for (int round = 0; round < 3; ++round) {
+    const auto got = client.receive().at(0);
+    CHECK(got.system_properties().delivery_attempt() == 1);
+    auto change = about<pb::ChangeInvisibleDurationRequest>(got);
+    change.mutable_invisible_duration()->set_seconds(5);
+    change.set_suspend(round < 2);
+    for (int repetition = 0; repetition < 2; ++repetition)
+      CHECK(client.code_of("ChangeInvisibleDuration", change) == pb::OK);
+    CHECK(client.receive().empty());
+    system.advance(5s);
+  }
+  CHECK(client.receive().empty());
+  CHECK(stored("%DLQ%billing") == 1);
 }
 
 TEST_CASE_FIXTURE(stage, "grpc_session: a FIFO group gets a message group in order") {

@@ -96,7 +96,7 @@ TEST_CASE("message_translation: each invalid part has its code") {
   CHECK(code_after([](auto&, auto& s) { s.set_born_host("\2"); }) == 40'000);
   CHECK(code_after([](auto&, auto& s) { s.set_body_encoding(pb::GZIP); }) == 40'016);
   CHECK(code_after([](auto& m, auto&) { m.clear_body(); }) == 41'302);
-  CHECK(code_after([](auto&, auto& s) { s.set_lite_topic("chat"); }) == 50'100);
+  CHECK(code_after([](auto&, auto& s) { s.set_lite_topic("a chat"); }) == 40'020);
 }
 
 TEST_CASE("message_translation: a record of another protocol arrives plain, as valid text") {

@@ -166,6 +166,7 @@ row row_of(const access_request&) {
 row row_of(const get_controller_status& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const promote_member& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const change_settings& x) { return native(x, {on_cluster(may_update)}); }
+row row_of(const configure_group&) { return native(configure_group{pay}, {on_group(may_update)}); }
 row row_of(const get_drain_status& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const get_controller_set& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const change_controllers& x) { return native(x, {on_cluster(may_update)}); }

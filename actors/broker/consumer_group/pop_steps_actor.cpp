@@ -1,0 +1,83 @@
+#include "actors/broker/consumer_group/pop_steps_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq::consumers {
+
+const group_member& popping_members() {
+  static const group_member who{{"members that pop"}, 0};
+  return who;
+}
+
+bool claim_for_pops(pointer self, const local_queue& queue) {
+  if (self->state.resets.contains(queue)) return false;
+  const auto claimed = self->state.owners.claim(popping_members(), queue, self->clock().now());
+  if (!claimed.told.empty()) tell(self, claimed.told);
+  return claimed.is_granted;
+}
+
+pop_progress progress_in(consumer_group_state& state, const local_queue& queue, consume_from from) {
+  const auto committed = state.offsets.find(queue).offset;
+  auto& last = state.pops.last_since;
+  last = std::max(last + 1, state.parts.clock()); // no two are alike
+  pop_progress begin{queue, last, last, committed};
+  if (committed == no_offset) {
+    const auto bounds = state.parts.bounds(queue);
+    const auto is_young = bounds.min.value <= 0; // as for all other members
+    begin.next = from == consume_from::first_offset || is_young ? bounds.min : bounds.max;
+    begin.next = std::max(begin.next, queue_offset{0});
+    return begin;
+  }
+  for (auto known : state.parts.popped) {
+    last = std::max(last, known.since);
+    if (known.queue != queue || known.committed() > committed) continue;
+    known.advance(committed);
+    return known;
+  }
+  return begin;
+}
+
+void commit_popped(pointer self, const local_queue& queue, queue_offset committed,
+                   const queue_history& history) {
+  auto& state = self->state;
+  const auto before = state.offsets.find(queue);
+  if (before.offset == committed) return;
+  state.offsets.commit({queue, committed, history.log_epoch != 0 ? history : before.history});
+  state.progress.consumed(queue, before.offset, committed, self->clock().now());
+}
+
+void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
+                       const topic_name& lite_parent) {
+  const auto offset = check_record(dead.records.span()).record.offset;
+  const auto delivery = dead.deliveries.front();
+  return_messages letter;
+  letter.group = self->state.parts.group;
+  letter.records = dead.records;
+  letter.failures = delivery - 1; // this delivery is ours
+  letter.delay_level = -1;
+  settle_popped done{letter.group, {{queue, dead.history, dead.since, offset, delivery}}};
+  done.lite_parent = lite_parent;
+  make_request(self, self->state.parts.host, caf::infinite, std::move(letter))
+    .then([=](const send_receipt&) { settle_pops(self, done); },
+          [=](const caf::error& why) { // it is tried again
+            log::warn("dead-letter-not-stored", "a message of group ", done.group,
+                      " that failed too often is not with its dead letters yet: ", sentence(why));
+          });
+}
+
+void refuse_pops(pointer self, const topic_name& topic, const caf::error& why) {
+  auto& waiting = self->state.pops.waiting;
+  const auto found = waiting.extract(topic);
+  if (found.empty()) return;
+  for (auto& one : found.mapped())
+    one.promise.deliver(why);
+}
+
+} // namespace cafmq::consumers

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+
+namespace cafmq::consumers {
+
+// What pops of whole topics and pops of lite topics have in common.
+
+/// Members that pop have no queues of their own; they are shown as their owner together.
+const group_member& popping_members();
+
+/// False while the group is being moved there, or another member has the queue; that member is
+/// asked to release it.
+bool claim_for_pops(pointer self, const local_queue& queue);
+
+/// How far the group is, by its offsets and by what was popped there before.
+pop_progress progress_in(consumer_group_state& state, const local_queue& queue, consume_from from);
+
+/// Moves the group's offset to the oldest unfinished message.
+void commit_popped(pointer self, const local_queue& queue, queue_offset committed,
+                   const queue_history& history);
+
+/// Stores the one message in `dead` with the dead letters, and then settles it.
+void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
+                       const topic_name& lite_parent = {});
+
+/// Responds to the waiting pops of a whole topic.
+void refuse_pops(pointer self, const topic_name& topic, const caf::error& why);
+
+} // namespace cafmq::consumers

@@ -1,0 +1,50 @@
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.rocketmq.client.apis.ClientConfiguration;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
+import org.apache.rocketmq.client.apis.consumer.FilterExpression;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.producer.Producer;
+
+/**
+ * Loads a server with the official gRPC SDK at its default settings, and prints its totals each second.
+ * Arguments: ENDPOINT TOPIC BODY_BYTES SENDERS [GROUP]. With a group, a push consumer reads along.
+ */
+public class RocketMqGrpcLoad {
+  /** Senders wait while the consumer is this far behind, so that both sides consume all that they send. */
+  static final long BACKLOG_MAX = 20_000;
+
+  public static void main(String[] arguments) throws Exception {
+    ClientServiceProvider sdk = ClientServiceProvider.loadService();
+    ClientConfiguration config = ClientConfiguration.newBuilder().setEndpoints(arguments[0]).build();
+    String topic = arguments[1];
+    boolean consumes = arguments.length > 4;
+    LongAdder sent = new LongAdder(), failed = new LongAdder(), consumed = new LongAdder();
+    if (consumes)
+      sdk.newPushConsumerBuilder().setClientConfiguration(config).setConsumerGroup(arguments[4])
+          .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL)).setMessageListener(view -> {
+            consumed.increment();
+            return ConsumeResult.SUCCESS;
+          }).build();
+    Producer producer = sdk.newProducerBuilder().setClientConfiguration(config).setTopics(topic).build();
+    Message message = sdk.newMessageBuilder().setTopic(topic).setBody(new byte[Integer.parseInt(arguments[2])]).build();
+    for (int i = 0; i < Integer.parseInt(arguments[3]); i++)
+      new Thread(() -> {
+        while (true) {
+          try {
+            while (consumes && sent.sum() - consumed.sum() > BACKLOG_MAX) Thread.sleep(20);
+            producer.send(message); // each send gets an id of its own
+            sent.increment();
+          } catch (ClientException | InterruptedException problem) {
+            failed.increment();
+          }
+        }
+      }).start();
+    while (true) {
+      System.out.printf("totals sent=%d consumed=%d failed=%d%n", sent.sum(), consumed.sum(), failed.sum());
+      Thread.sleep(1_000);
+    }
+  }
+}
