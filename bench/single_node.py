@@ -23,14 +23,14 @@ class Node:
         self.console = None  # its address, while it runs
         self.child = None
 
-    def start(self):
-        """Returns after how many seconds it serves."""
+    def start(self, *settings):
+        """Returns after how many seconds it serves. A setting is KEY=VALUE."""
         begun = time.monotonic()
         ready = []
         self.child = Child(
             [self._program, "standalone", "--data", self.store, "--json",
              "--set", f"namesrv.listenPort={self._port}", "--set", f"broker.listenPort={self.broker_port}",
-             "--set", "console.listenPort=0"],
+             "--set", "console.listenPort=0", *(word for one in settings for word in ("--set", one))],
             cwd=self._directory, on_line=lambda _, line: ready.append(line) if '"ready"' in line else None)
         served = wait_until(lambda: ready, timeout_seconds=START_SECONDS, child=self.child, what="the broker")
         self.console = json.loads(ready[0])["console"]

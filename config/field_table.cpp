@@ -12,6 +12,10 @@ void add_node_fields(std::vector<config_field>& table) {
   field_builder<node_config> f{table, "node", [](settings& s) -> node_config& { return s.node; }};
   f.number("schedulerThreads", &node_config::scheduler_threads, "", 0, 1'024,
            "Threads that run actors; 0 is one a core.");
+  f.number(
+    "ioThreads", &node_config::io_threads, "", 0, 64,
+    "Threads that serve the connections of RocketMQ clients. With 1, the broker and its commit log "
+    "share that thread. 0 is one per core, at most 64, and 1 with up to two cores.");
   f.flag("trustedNetwork", &node_config::trusted_network,
          "Allows other machines to connect without a certificate. Anyone who can reach the port "
          "controls the broker, so use it only behind a firewall, or set clusterTlsMode=REQUIRED.");

@@ -70,6 +70,8 @@ struct node_config {
   cluster_tls_config cluster_tls{};
   /// A second port of the name server, where gRPC clients expect Apache's proxy; 0: none.
   std::uint16_t grpc_listen_port = 0;
+  /// Event loops for RocketMQ's clients; 0: one per core, but one in all with up to two cores.
+  std::uint32_t io_threads = 0;
 };
 
 } // namespace cafmq

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <caf/actor_addr.hpp>
+#include <cstddef>
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
@@ -13,7 +15,7 @@
 namespace cafmq::gateway {
 
 /// The RocketMQ clients of a broker, whatever their protocol: tools list them and reach them
-/// through it. A client is its id; its latest session counts. For the sockets' thread only.
+/// through it. A client is its id; its latest session counts. Thread-safe.
 class client_registry {
 public:
   struct entry {
@@ -25,27 +27,49 @@ public:
     std::map<group_name, std::pair<std::string_view, std::string_view>> styles{};
   };
 
-  void enter(const client_id& client, entry now) { clients_[client] = std::move(now); }
+  /// All clients. The registry is locked while it exists, so do not keep it or call the registry.
+  class locked_entries {
+  public:
+    explicit locked_entries(const client_registry& of) : lock_(of.mutex_), clients_(of.clients_) {}
+
+    auto begin() const { return clients_.begin(); }
+    auto end() const { return clients_.end(); }
+    std::size_t size() const { return clients_.size(); }
+
+  private:
+    std::lock_guard<std::mutex> lock_;
+    const std::map<client_id, entry>& clients_;
+  };
+
+  void enter(const client_id& client, entry now) {
+    const std::lock_guard lock{mutex_};
+    clients_[client] = std::move(now);
+  }
 
   /// Does nothing if the client has connected again since.
   void leave(const client_id& client, const caf::actor_addr& session) {
-    if (session_of(client) == session) clients_.erase(client);
+    const std::lock_guard lock{mutex_};
+    const auto known = clients_.find(client);
+    if (known != clients_.end() && known->second.session == session) clients_.erase(known);
   }
 
   void leave_producer_group(const client_id& client, const group_name& group) {
+    const std::lock_guard lock{mutex_};
     if (const auto known = clients_.find(client); known != clients_.end())
       known->second.producers.erase(group);
   }
 
   /// Null for an unknown client.
   caf::actor_addr session_of(const client_id& client) const {
+    const std::lock_guard lock{mutex_};
     const auto known = clients_.find(client);
     return known == clients_.end() ? caf::actor_addr{} : known->second.session;
   }
 
-  const std::map<client_id, entry>& all() const { return clients_; }
+  locked_entries all() const { return locked_entries{*this}; }
 
 private:
+  mutable std::mutex mutex_;
   std::map<client_id, entry> clients_;
 };
 

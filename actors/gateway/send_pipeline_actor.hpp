@@ -1,6 +1,9 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <list>
 #include <memory>
 #include <set>
 #include <utility>
@@ -13,6 +16,10 @@
 
 namespace cafmq::gateway {
 
+/// What one connection may have waiting at the broker. The broker and the log serve all connections
+/// in order of arrival, so this is how far a flooding client can get ahead of a light one.
+inline constexpr std::size_t fair_send_window_bytes = std::size_t{1024} * 1024;
+
 /// Takes the prepared sends of one session to the broker: it authorizes each, chooses a queue
 /// where the client has not, and batches what arrives together.
 ///
@@ -20,7 +27,9 @@ namespace cafmq::gateway {
 template <class Ticket>
 class send_pipeline {
 public:
-  explicit send_pipeline(const broker_port& broker) : broker_(broker) {}
+  /// Batches wait here, in order, while `window_bytes` are unanswered.
+  explicit send_pipeline(const broker_port& broker, std::size_t window_bytes = SIZE_MAX)
+      : broker_(broker), window_bytes_(window_bytes) {}
 
   void submit(const principal& who, translated_send&& send, const Ticket& to) {
     if (!held_.empty()) return held_.push_back({who, std::move(send), to});
@@ -40,6 +49,10 @@ public:
     for (auto& one : waiting_.take())
       store(std::move(one));
   }
+
+  /// Passes on all that waits for the window. A session calls it before it exits: a client may
+  /// close its connection right after one-way sends.
+  void drain() { pass_queued(SIZE_MAX); }
 
 private:
   using run = typename gathered_sends<Ticket>::run;
@@ -68,16 +81,39 @@ private:
   }
 
   void store(run sends) {
+    if (queued_.empty() && unanswered_bytes_ < window_bytes_) return pass_on(std::move(sends));
+    queued_.push_back(std::move(sends));
+  }
+
+  void pass_queued(std::size_t window_bytes) {
+    while (!queued_.empty() && unanswered_bytes_ < window_bytes) {
+      auto next = std::move(queued_.front());
+      queued_.pop_front();
+      pass_on(std::move(next));
+    }
+  }
+
+  void settle(const run& answered) {
+    unanswered_bytes_ -= answered.batch.drafts.size();
+    pass_queued(window_bytes_);
+  }
+
+  void pass_on(run sends) {
+    unanswered_bytes_ += sends.drafts.size();
     sends.batch.drafts = byte_block{std::move(sends.drafts)};
     const auto kept = std::make_shared<run>(std::move(sends));
     broker_.request(
       principal::unrestricted(), kept->batch,
-      [kept](const send_receipt& receipt) {
+      [this, kept](const send_receipt& receipt) {
+        settle(*kept);
         kept->share(receipt, [](auto& one, const send_receipt& own) {
           one.to.stored(own, std::move(one.sent));
         });
       },
-      [this, kept](const caf::error& why) { split_or_refuse(*kept, why); });
+      [this, kept](const caf::error& why) {
+        settle(*kept);
+        split_or_refuse(*kept, why);
+      });
   }
 
   /// An invalid message must not fail the others of its batch.
@@ -91,6 +127,7 @@ private:
   }
 
   void send_back(const principal& who, translated_send send, const Ticket& to) {
+    drain(); // earlier sends stay ahead
     auto& message = std::get<return_messages>(send.letter);
     message.records = byte_block{std::move(send.drafts)};
     broker_.request(
@@ -114,7 +151,10 @@ private:
   }
 
   const broker_port& broker_;
+  std::size_t window_bytes_;
+  std::size_t unanswered_bytes_ = 0;
   gathered_sends<Ticket> waiting_;
+  std::list<run> queued_; ///< bounded like `held_`; a deque would allocate for each idle session
   std::set<topic_name> known_topics_;
   std::vector<held_send> held_; ///< bounded by the connection's limit of open requests
   std::uint32_t next_queue_ = 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <caf/abstract_actor.hpp>
 #include <caf/actor_config.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/execution_unit.hpp>
@@ -8,6 +9,17 @@
 #include <utility>
 
 namespace cafmq {
+
+/// What all hosted actors have in common.
+struct hosted {
+  const caf::execution_unit* host_unit = nullptr;
+};
+
+/// Null: `actor` runs on the workers, on its own thread, or in another node.
+inline const caf::execution_unit* home_of(const caf::abstract_actor& actor) {
+  const auto* found = dynamic_cast<const hosted*>(&actor);
+  return found == nullptr ? nullptr : found->host_unit;
+}
 
 /// An actor that runs where `home` lets it run, whoever sends to it: with a middleman's multiplexer
 /// as its home, in the thread that reads and writes the sockets. A wake-up of another thread costs
@@ -18,10 +30,10 @@ namespace cafmq {
 ///
 /// A home with a function `expect` is shown each message before it comes.
 template <class Actor, class Home>
-class hosted_actor : public Actor {
+class hosted_actor : public Actor, public hosted {
 public:
   explicit hosted_actor(caf::actor_config& config)
-      : Actor(config), home_(static_cast<Home&>(*config.host)) {}
+      : Actor(config), hosted{config.host}, home_(static_cast<Home&>(*config.host)) {}
 
   using Actor::enqueue;
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) override {

@@ -32,7 +32,9 @@ using grpc_session_maker = std::function<gateway::client_session(
   const gateway::client_connection&, const gateway::client_place&, gateway::client_transport,
   const std::string& refusal)>;
 
-/// The makers run in the thread of the sockets. Without `make_grpc` the port is for remoting only.
+/// A new connection goes to the client loop that has the fewest of this port. The makers run there,
+/// one call at a time, so `home_at_sockets` puts a session beside its connection. What sessions
+/// share must be thread-safe. Without `make_grpc` the port is for remoting only.
 client_port make_client_port(caf::actor_system& system, std::shared_ptr<tls_terms> tls,
                              gateway::session_maker make, grpc_session_maker make_grpc = {});
 

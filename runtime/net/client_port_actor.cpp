@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <caf/actor_addr.hpp>
 #include <caf/actor_cast.hpp>
 #include <caf/detail/socket_guard.hpp>
@@ -8,10 +9,12 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <sys/socket.h>
 #include <utility>
+#include <vector>
 
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/support/log.hpp"
@@ -75,6 +78,7 @@ struct client_terms {
   std::shared_ptr<tls_terms> tls;
   gateway::session_maker make;
   grpc_session_maker make_grpc;
+  std::mutex making; ///< the makers may have state
   refusal_log refusals;
 };
 using client_terms_ptr = std::shared_ptr<client_terms>;
@@ -101,7 +105,7 @@ struct client_connection_state {
 using connection_actor = caf::stateful_actor<client_connection_state, io::broker>;
 using connection_pointer = connection_actor*;
 
-/// CAF's loop would look at all sockets before each message to a connection.
+/// CAF would run each connection in the main loop.
 class hosted_connection : public connection_actor {
 public:
   explicit hosted_connection(caf::actor_config& config)
@@ -195,8 +199,10 @@ gateway::client_place place_of(const client_connection_state& state) {
 
 void open_session(connection_pointer self) {
   auto& state = self->state;
-  state.session = state.terms->make(caf::actor_cast<gateway::client_connection>(caf::actor{self}),
-                                    place_of(state));
+  const auto place = place_of(state);
+  const std::lock_guard lock{state.terms->making};
+  state.session =
+    state.terms->make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
   self->monitor(state.session);
 }
 
@@ -220,8 +226,10 @@ void take_grpc_bytes(connection_pointer self, std::vector<char> said) {
       refusal = clear_text_refusal(*terms.tls, "turn it on in the client's configuration");
       terms.refusals.client_refused(state.peer, refusal);
     }
+    const auto place = place_of(state);
+    const std::lock_guard lock{terms.making};
     state.session = terms.make_grpc(caf::actor_cast<gateway::client_connection>(caf::actor{self}),
-                                    place_of(state), transport_of(state), refusal);
+                                    place, transport_of(state), refusal);
     self->monitor(state.session);
   }
   state.open_bytes += said.size();
@@ -307,9 +315,11 @@ void take_output(connection_pointer self, client_output& output) {
   adjust_reading(self);
 }
 
-caf::behavior client_connection(connection_pointer self, io::connection_handle socket,
+caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
                                 client_terms_ptr terms) {
   make_safe(self);
+  const auto socket = scribe->hdl();
+  self->add_scribe(std::move(scribe)); // here, because the acceptor runs in another thread
   auto& state = self->state;
   state.terms = std::move(terms);
   state.socket = socket;
@@ -340,35 +350,62 @@ socket_taker taker_for(const caf::actor& to) {
   };
 }
 
-caf::actor spawn_connection(caf::actor_system& system, int socket, const client_terms_ptr& terms) {
-  auto scribe = make_link_scribe(system.middleman().backend(), socket, writing::at_once);
-  caf::actor_config config{home_at_sockets(system)};
+caf::actor spawn_connection(io::network::multiplexer& loop, int socket,
+                            const client_terms_ptr& terms) {
+  caf::actor_config config{&loop};
   caf::detail::init_fun_factory<connection_actor, decltype(&client_connection)> factory;
-  config.init_fun = factory(&client_connection, scribe->hdl(), terms);
-  auto line = system.spawn_impl<hosted_connection, caf::no_spawn_options>(config);
-  static_cast<hosted_connection*>(caf::actor_cast<caf::abstract_actor*>(line))
-    ->add_scribe(std::move(scribe));
-  return line;
+  config.init_fun =
+    factory(&client_connection, make_link_scribe(loop, socket, writing::at_once), terms);
+  return loop.system().spawn_impl<hosted_connection, caf::no_spawn_options>(config);
 }
+
+/// The connections of a port, spread over the loops.
+class connection_table {
+public:
+  struct entry {
+    caf::actor connection;
+    std::size_t loop = 0;
+  };
+
+  explicit connection_table(caf::actor_system& system) : loops_(client_loops(system)) {
+    if (loops_.empty()) loops_.push_back(&system.middleman().backend());
+    counts_.resize(loops_.size());
+  }
+
+  caf::actor open(int socket, const client_terms_ptr& terms) {
+    const auto loop = static_cast<std::size_t>(std::ranges::min_element(counts_) - counts_.begin());
+    auto connection = spawn_connection(*loops_[loop], socket, terms);
+    ++counts_[loop];
+    entries_.emplace(connection.address(), entry{connection, loop});
+    return connection;
+  }
+
+  void forget(const caf::actor_addr& connection) {
+    if (const auto found = entries_.extract(connection)) --counts_[found.mapped().loop];
+  }
+
+  const std::map<caf::actor_addr, entry>& all() const { return entries_; }
+
+private:
+  std::vector<io::network::multiplexer*> loops_;
+  std::vector<std::size_t> counts_; // by loop
+  std::map<caf::actor_addr, entry> entries_;
+};
 
 /// Knows all connections: it looks after the silent ones, and ends them with itself.
 caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
   make_safe(self);
-  const auto lines = std::make_shared<std::map<caf::actor_addr, caf::actor>>();
-  self->set_down_handler([=](const caf::down_msg& down) { lines->erase(down.source); });
+  const auto lines = std::make_shared<connection_table>(self->system());
+  self->set_down_handler([=](const caf::down_msg& down) { lines->forget(down.source); });
   self->set_exit_handler([=](const caf::exit_msg& message) {
     // Anonymous: an I/O broker that has ended keeps its unread messages, and so their senders.
-    for (const auto& [address, line] : *lines)
-      caf::anon_send(line, caf::exit_msg{self->address(), message.reason});
+    for (const auto& [address, line] : lines->all())
+      caf::anon_send(line.connection, caf::exit_msg{self->address(), message.reason});
     self->quit(message.reason);
   });
   self->delayed_send(self, silence_max, look_at_client{});
   return {
-    [=](const new_client& news) {
-      const auto line = spawn_connection(self->system(), news.socket->release(), terms);
-      self->monitor(line);
-      lines->emplace(line.address(), line);
-    },
+    [=](const new_client& news) { self->monitor(lines->open(news.socket->release(), terms)); },
     [=](const more_clients& port) {
       auto& backend =
         dynamic_cast<io::network::default_multiplexer&>(self->system().middleman().backend());
@@ -377,8 +414,8 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
         caf::make_counted<link_doorman>(backend, port.listener, port_guests{take, {}, false}));
     },
     [=](look_at_client look) {
-      for (const auto& [address, line] : *lines)
-        self->send(line, look);
+      for (const auto& [address, line] : lines->all())
+        self->send(line.connection, look);
       self->delayed_send(self, silence_max, look);
     },
   };

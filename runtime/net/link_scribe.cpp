@@ -25,14 +25,55 @@ namespace {
 namespace network = caf::io::network;
 using network::rw_state;
 
+/// What a connection may read before the others of its loop have their turn. CAF would read fifty
+/// times, and a light client's request would wait for all that work. Native messages are batches.
+constexpr std::size_t client_turn_bytes = std::size_t{64} * 1024;
+constexpr std::size_t native_turn_bytes = std::size_t{256} * 1024;
+
 /// Reads ahead, because CAF asks for a header, then for what follows it, then whether there is
 /// more.
 class read_ahead : public caf::policy::tcp {
 public:
+  /// The loop has found the socket readable.
+  void begin_turn() {
+    turn_bytes_ = 0;
+    is_drained_ = false;
+  }
+
+  /// Reads nothing when the turn is over. The loop reports the socket again in its next poll.
   rw_state read_some(std::size_t& result, network::native_socket socket, void* to,
                      std::size_t size) {
-    if (tls) return tls->read_some(result, socket, to, size);
     result = 0;
+    const auto turn_max = is_direct ? client_turn_bytes : native_turn_bytes;
+    if (turn_bytes_ >= turn_max && !must_read_more(socket, size)) return rw_state::success;
+    const auto state = read_next(result, socket, to, size);
+    turn_bytes_ += result;
+    return state;
+  }
+
+  /// What was read ahead must be consumed before the loop waits for the socket again.
+  bool must_read_more(network::native_socket, std::size_t) const {
+    return tls ? tls->has_unread() : begin_ != end_;
+  }
+
+  bool is_direct = false;               ///< whoever reads takes all that there is
+  bool is_early = false;                ///< a failure now is told by the next regular write
+  std::unique_ptr<tls_transport> tls;   ///< null: clear text
+  std::shared_ptr<std::string> refusal; ///< null after the first read
+
+  rw_state write_some(std::size_t& result, network::native_socket socket, const void* from,
+                      std::size_t size) {
+    const auto state = tls ? tls->write_some(result, socket, from, size)
+                           : tcp::write_some(result, socket, from, size);
+    if (state != rw_state::failure || !is_early) return state;
+    result = 0;
+    return rw_state::success;
+  }
+
+private:
+  rw_state read_next(std::size_t& result, network::native_socket socket, void* to,
+                     std::size_t size) {
+    if (tls) return tls->read_some(result, socket, to, size);
     if (begin_ == end_) {
       if (std::exchange(is_drained_, false)) return rw_state::success;
       if (size >= ahead_bytes || is_direct) {
@@ -56,26 +97,6 @@ public:
     return rw_state::success;
   }
 
-  /// What was read ahead must be consumed before the loop waits for the socket again.
-  bool must_read_more(network::native_socket, std::size_t) const {
-    return tls ? tls->has_unread() : begin_ != end_;
-  }
-
-  bool is_direct = false;               ///< whoever reads takes all that there is
-  bool is_early = false;                ///< a failure now is told by the next regular write
-  std::unique_ptr<tls_transport> tls;   ///< null: clear text
-  std::shared_ptr<std::string> refusal; ///< null after the first read
-
-  rw_state write_some(std::size_t& result, network::native_socket socket, const void* from,
-                      std::size_t size) {
-    const auto state = tls ? tls->write_some(result, socket, from, size)
-                           : tcp::write_some(result, socket, from, size);
-    if (state != rw_state::failure || !is_early) return state;
-    result = 0;
-    return rw_state::success;
-  }
-
-private:
   bool is_refusal(std::string_view first) {
     const auto to = std::exchange(refusal, nullptr);
     if (first.starts_with(link_refusal_prefix)) *to = first;
@@ -88,6 +109,7 @@ private:
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   bool is_drained_ = false;
+  std::size_t turn_bytes_ = 0;
 };
 
 class link_stream : public network::stream {
@@ -98,6 +120,7 @@ public:
   }
 
   void handle_event(network::operation what) override {
+    if (what == network::operation::read) policy_.begin_turn();
     if (what == network::operation::write) {
       gathered_ = flushes_;
       flushes_ = 0;

@@ -76,14 +76,19 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
   return loaded;
 }
 
+auto resident_reads(const std::shared_ptr<const store_view>& view) {
+  return [view](const pull_messages& pull) { return view->read_resident(pull); };
+}
+
 auto queue_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
-                 const broker_parts& of) {
-  return [=, log = of.commit_log, cold = of.cold_reader, counters = of.counters, home = of.home](
+                 const broker_parts& of, caf::execution_unit* home,
+                 const std::shared_ptr<const pull_readers>& readers) {
+  return [=, log = of.commit_log, cold = of.cold_reader, counters = of.counters](
            caf::actor_system& in, const local_queue& queue, wall_time_ms topic_created) {
-    return spawn_message_queue(
-      in, config,
-      {queue, [view](const pull_messages& pull) { return view->read_resident(pull); }, log, cold,
-       counters, home, topic_created});
+    return spawn_message_queue(in, config,
+                               {queue, resident_reads(view), log, cold, counters, home,
+                                topic_created, readers,
+                                [view, queue] { return view->shown_max(queue); }});
   };
 }
 
@@ -153,9 +158,9 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
 }
 
 auto transactions_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
-                        const broker_parts& of,
+                        const broker_parts& of, caf::execution_unit* home,
                         const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader, home = of.home,
+  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
           counters = of.counters,
           live = of.live](caf::actor_system& in, const transaction_host_handle& broker) {
     const auto end = [view](std::string_view topic) {
@@ -163,8 +168,7 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
     };
     auto made = spawn_transactions(
       in, config,
-      {broker, metadata, cold, clock,
-       [view](const pull_messages& pull) { return view->read_resident(pull); }, end,
+      {broker, metadata, cold, clock, resident_reads(view), end,
        [view] { return view->deletions(); }, end(half_topic), due_bytes_max(config.store), home,
        [counters](const topic_name& topic) { counters->topics.of(topic)->count_rollback(); },
        [view](log_position position) {
@@ -272,9 +276,12 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
                  use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
   cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request);
-  log_source_ = spawn_log_source(
-    system, config,
-    {view, commit_log_, cold_reader_, metadata_store_, loaded.identity.members, ports.home, live});
+  if (!ports.readers.empty())
+    readers_ = std::make_shared<const pull_readers>(
+      system, ports.readers, pull_reader_parts{resident_reads(view), cold_reader_, counters});
+  log_source_ = spawn_log_source(system, config,
+                                 {view, commit_log_, cold_reader_, metadata_store_,
+                                  loaded.identity.members, ports.disk_home, live});
   broker_parts parts;
   parts.commit_log = commit_log_;
   parts.metadata_store = metadata_store_;
@@ -300,7 +307,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.topics_version = loaded.tables.topics_version();
   parts.topics = loaded.tables.topics();
   parts.groups = loaded.tables.groups();
-  parts.make_queue = queue_maker(config, view, parts);
+  parts.make_queue = queue_maker(config, view, parts, ports.disk_home, readers_);
   parts.make_consumer_group = group_maker(config, view, past, parts, owned_);
   add_stored_queues(view, parts);
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
@@ -308,7 +315,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   };
   parts.make_delays = {delay_maker(config, view, parts, owned_),
                        timer_maker(config, view, parts, owned_)};
-  parts.make_transactions = transactions_maker(config, view, parts, owned_);
+  parts.make_transactions = transactions_maker(config, view, parts, ports.disk_home, owned_);
   parts.make_drain = spawn_drain;
   broker_ = spawn_broker(system, config, std::move(parts));
   healer_ = spawn_log_healer(
@@ -327,6 +334,9 @@ bool broker_assembly::stop(const end_one& end) {
   finish(broker_, "broker");
   for (const auto& address : std::exchange(*owned_, {}))
     finish(caf::actor_cast<caf::actor>(address), "group or delay actor");
+  if (const auto readers = std::exchange(readers_, nullptr))
+    for (const auto& reader : readers->all())
+      finish(reader, "pull reader");
   finish(log_source_, "log source");
   finish(settings_keeper_, "keeper of settings");
   finish(metadata_store_, "metadata store");

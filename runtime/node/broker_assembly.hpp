@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/broker/load.hpp"
+#include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
 #include "actors/broker/store/store_directory.hpp"
@@ -54,6 +55,9 @@ struct broker_ports {
   /// The whole node's, against which changes are checked; nullopt: the broker is all there is.
   std::optional<cafmq::settings> configured{};
   std::function<void(const cafmq::settings&)> on_change{}; ///< of the settings in force
+  /// Takes the place of `home` for the actors that read the store; null: the workers.
+  caf::execution_unit* disk_home = nullptr;
+  std::vector<reader_place> readers{}; ///< empty: the queues read the log themselves
 };
 
 /// The actors of a broker, wired. A node, an embedded node and a simulated cluster all build their
@@ -81,6 +85,7 @@ private:
              const loaded_metadata& loaded, broker_ports& ports, bool is_new);
   commit_log_handle commit_log_;
   cold_reader_handle cold_reader_;
+  std::shared_ptr<const pull_readers> readers_; ///< null: there are none
   log_source_handle log_source_;
   metadata_store_handle metadata_store_;
   broker_handle broker_;

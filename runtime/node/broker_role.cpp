@@ -169,6 +169,13 @@ auto log_level_follower(const settings& configured) {
   };
 }
 
+std::vector<reader_place> reader_places(caf::actor_system& system) {
+  std::vector<reader_place> result;
+  for (auto* loop : client_loops(system))
+    result.push_back({loop, disk_home_of(*loop)});
+  return result;
+}
+
 /// So that the store can go back to Apache's broker.
 void hand_back_timers(const std::string& root) {
   const auto hidden = write_apache_timers(root, system_wall_clock()());
@@ -223,7 +230,8 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   inside.address = host + ":" + std::to_string(inside.port);
   const auto& root = config.store.store_path_root_dir;
   inside.directory = make_directory(root);
-  inside.log = std::make_shared<log_host>(system, true);
+  // With several I/O threads the main loop is the serial part, and the log takes no time from it.
+  inside.log = std::make_shared<log_host>(system, client_loops(system).empty());
   keep_until_end(system, inside.log);
   const auto metadata = root.empty() ? files_in_memory() : files_in_directory(root + "/config");
   if (config.authenticates()) {
@@ -252,7 +260,9 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .settings = {terms.client_settings},
      .access = inside.access ? inside.access->handle : access_keeper_handle{},
      .configured = configured,
-     .on_change = log_level_follower(configured)});
+     .on_change = log_level_follower(configured),
+     .disk_home = disk_home_of(system.middleman().backend()),
+     .readers = reader_places(system)});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);

@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -14,7 +15,7 @@ namespace cafmq {
 log_host::log_host(caf::actor_system& system, bool may_visit,
                    std::chrono::milliseconds quick_flush_max)
     : sockets_(system.middleman().backend()), may_visit_(may_visit),
-      quick_flush_max_(quick_flush_max), visited_(*home_at_sockets(system)) {
+      quick_flush_max_(quick_flush_max), visited_(*disk_home_of(sockets_)) {
   system_ = &system;
   thread_ = std::thread{[this] { run(); }};
 }
@@ -31,7 +32,7 @@ void log_host::exec_later(caf::resumable* log) {
   // CAF also passes the actors that the log wakes. They would displace each other in `next_`, and
   // never run again.
   if (log->subtype() != caf::resumable::io_actor) return system_->scheduler().enqueue(log);
-  const bool is_visit = may_visit_ && std::this_thread::get_id() == sockets_.thread_id()
+  const bool is_visit = may_visit_ && are_visits_allowed_ && event_loop::current() == &sockets_
                         && !file_work_comes_ && was_quick_ && flush_time() <= quick_flush_max_;
   if (is_visit) return visited_.exec_later(log);
   next_ = log;

@@ -12,7 +12,8 @@
 namespace cafmq {
 
 /// Lets the commit log run in the thread of the sockets while the disk is quick: most of what a
-/// single send costs is to wake other threads. One log only.
+/// single send costs is to wake other threads. A visit is a disk job of the main loop, so a stall
+/// that comes without warning does not block the sockets either. One log only.
 class log_host : public log_home {
 public:
   /// `may_visit` false: always in its own thread. After a flush that took longer than
@@ -26,7 +27,7 @@ public:
   void end();
 
   void exec_later(caf::resumable* log) override;
-  void allow_visits(bool allowed) override { may_visit_ = allowed; }
+  void allow_visits(bool allowed) override { are_visits_allowed_ = allowed; }
   void flush_begins() override;
   void flush_ends() override;
 
@@ -40,7 +41,8 @@ private:
   void run();
 
   caf::io::network::multiplexer& sockets_;
-  std::atomic<bool> may_visit_;
+  const bool may_visit_;
+  std::atomic<bool> are_visits_allowed_{true};
   const std::chrono::milliseconds quick_flush_max_;
   caf::execution_unit& visited_;
   std::atomic<bool> file_work_comes_{false};

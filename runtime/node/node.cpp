@@ -2,6 +2,7 @@
 
 #include <caf/io/middleman.hpp>
 #include <caf/scoped_actor.hpp>
+#include <map>
 #include <thread>
 #include <utility>
 
@@ -71,12 +72,16 @@ std::vector<std::string> client_settings_of(const node_config& config) {
 
 grpc_session_maker grpc_sessions_of(caf::actor_system& system,
                                     const name_server_handle& name_server) {
-  return [&system, name_server, rules = std::make_shared<gateway::shared_rules>()](
+  // Sessions change their cache of users without a lock, so each event loop has its own.
+  using rules_by_loop = std::map<caf::execution_unit*, std::shared_ptr<gateway::shared_rules>>;
+  return [&system, name_server, known = rules_by_loop{}](
            const gateway::client_connection& client, const gateway::client_place& place,
-           gateway::client_transport transport, const std::string& refusal) {
-    return gateway::grpc::spawn_session(system,
-                                        {client, name_server, place, system_wall_clock(), refusal,
-                                         rules, home_at_sockets(system), transport});
+           gateway::client_transport transport, const std::string& refusal) mutable {
+    auto* home = home_at_sockets(system);
+    auto& rules = known[home];
+    if (!rules) rules = std::make_shared<gateway::shared_rules>();
+    return gateway::grpc::spawn_session(
+      system, {client, name_server, place, system_wall_clock(), refusal, rules, home, transport});
   };
 }
 
@@ -99,7 +104,8 @@ class node::running {
 public:
   explicit running(node_config config)
       : config_(std::move(config)),
-        system_(make_actor_system({config_.scheduler_threads, config_.connection_timeout})),
+        system_(make_actor_system(
+          {config_.scheduler_threads, config_.connection_timeout, nullptr, config_.io_threads})),
         report_(std::make_shared<failure_report>()) {
     visit here;
     raise_file_limit();

@@ -18,15 +18,13 @@
 
 #include "actors/support/log_redirection.hpp"
 #include "messages/register_messages.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/resource_limits.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
 
 namespace {
-
-/// Without a bound one endless sender starves every other actor of its worker.
-constexpr std::uint32_t messages_per_turn_max = 200;
 
 /// The last bytes of the node ids of this process's living actor systems. Two systems with one id
 /// would each talk to itself instead of to the other.
@@ -112,9 +110,8 @@ void skip_actor_ids(caf::actor_system& system, std::uint32_t count) {
 
 } // namespace
 
-/// Knows where the actors at the sockets run, so whoever has the system finds it.
+/// Owns the homes of actors, because it outlives the system.
 struct hosting_config : caf::actor_system_config {
-  std::unique_ptr<socket_host> host;
   mutable std::mutex mutex;
   mutable std::vector<std::shared_ptr<caf::execution_unit>> other_homes;
 };
@@ -131,15 +128,25 @@ owned_actor_system::~owned_actor_system() {
 
 visit::~visit() { caf::logger::set_current_actor_system(nullptr); }
 
+void run_as_system_thread(caf::actor_system& system, const std::function<void()>& body) {
+  const visit here;
+  caf::logger::set_current_actor_system(&system);
+  system.thread_started();
+  body();
+  system.thread_terminates();
+}
+
 owned_actor_system make_actor_system(const actor_system_options& options) {
   auto config = std::make_unique<hosting_config>();
-  auto& host = config->host;
   register_messages(*config);
-  config->load<caf::io::middleman>();
+  if (options.io_threads)
+    load_event_loops(*config, io_threads_for(*options.io_threads, usable_cores()));
+  else
+    config->load<caf::io::middleman>();
   const auto threads = options.scheduler_threads == 0 ? usable_cores() : options.scheduler_threads;
   config->set("scheduler.policy", caf::atom("sharing"));
   config->set("scheduler.max-threads", static_cast<std::size_t>(threads));
-  config->set("scheduler.max-throughput", static_cast<std::size_t>(messages_per_turn_max));
+  config->set("scheduler.max-throughput", std::size_t{messages_per_turn_max});
   // In the thread of the sockets, where most receivers run: a hop less a message.
   config->set("middleman.workers", std::size_t{0});
   config->set("middleman.app-identifiers", std::vector<std::string>{"cafmq"});
@@ -150,16 +157,9 @@ owned_actor_system make_actor_system(const actor_system_options& options) {
   }
   if (options.log) config->add_thread_hook<log_hook>(options.log);
   owned_actor_system system{std::move(config)};
-  host = std::make_unique<socket_host>(*system);
   constexpr std::uint32_t skipped_ids_max = 1u << 18;
   skip_actor_ids(*system, std::random_device{}() % skipped_ids_max);
   return system;
-}
-
-caf::execution_unit* home_at_sockets(caf::actor_system& system) {
-  const auto* known = dynamic_cast<const hosting_config*>(&system.config());
-  if (known != nullptr && known->host) return known->host.get();
-  return &system.middleman().backend(); // an application has made the system
 }
 
 void keep_until_end(caf::actor_system& system, std::shared_ptr<caf::execution_unit> home) {

@@ -4,7 +4,9 @@
 #include <caf/actor_system_config.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 
 #include "actors/support/log.hpp"
 #include "actors/support/ports.hpp"
@@ -18,6 +20,8 @@ struct actor_system_options {
   std::chrono::milliseconds connection_timeout{120'000};
   /// Where the threads of the system log; null: to the sink of the process.
   std::shared_ptr<const log::sink> log{};
+  /// A node's `ioThreads`. nullopt: CAF's own loop, which suits clients.
+  std::optional<std::uint32_t> io_threads{};
 };
 
 /// An actor system with its configuration, which must outlive it.
@@ -48,6 +52,9 @@ public:
   visit(const visit&) = delete;
   visit& operator=(const visit&) = delete;
 };
+
+/// The body of a thread that runs actors of `system` and is not started by CAF.
+void run_as_system_thread(caf::actor_system& system, const std::function<void()>& body);
 
 /// An actor system that knows our messages and the native link, set up as every node and every
 /// client needs it. Starts in about two milliseconds.

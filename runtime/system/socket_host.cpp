@@ -1,41 +1,97 @@
 #include "runtime/system/socket_host.hpp"
 
+#include <algorithm>
 #include <caf/io/middleman.hpp>
+#include <deque>
+#include <string>
 #include <thread>
-#include <utility>
+
+#include "runtime/system/actor_system.hpp"
+#include "runtime/system/event_loop.hpp"
+#include "runtime/system/stall_watch.hpp"
 
 namespace cafmq {
 
 namespace {
 
-/// Then the sockets have their turn.
-constexpr int steps_max = 16;
+/// CAF's middleman on our loops. It runs the main loop itself.
+class socket_host : public caf::io::middleman {
+public:
+  socket_host(caf::actor_system& actors, std::uint32_t io_threads) : middleman(actors) {
+    loops_.emplace_back(actors, watch_, "caf.multiplexer");
+    for (std::uint32_t i = 1; io_threads > 1 && i <= io_threads; ++i)
+      loops_.emplace_back(actors, watch_, "cafmq.io." + std::to_string(i));
+  }
+
+  /// An actor that is released may still send to another loop.
+  ~socket_host() override {
+    while (std::ranges::any_of(loops_, &event_loop::discard_jobs))
+      ;
+  }
+
+  caf::io::network::multiplexer& backend() override { return loops_.front(); }
+
+  std::vector<caf::io::network::multiplexer*> other_loops() {
+    std::vector<caf::io::network::multiplexer*> result;
+    for (std::size_t i = 1; i < loops_.size(); ++i)
+      result.push_back(&loops_[i]);
+    return result;
+  }
+
+  void start() override {
+    watch_.start([this] { return std::ranges::count_if(loops_, &event_loop::relieve_stall) > 0; });
+    for (auto* loop : other_loops()) {
+      supervisors_.push_back(loop->make_supervisor());
+      threads_.emplace_back(
+        [loop] { run_as_system_thread(loop->system(), [loop] { loop->run(); }); });
+    }
+    middleman::start();
+  }
+
+  void stop() override {
+    supervisors_.clear();
+    for (auto& thread : threads_)
+      thread.join();
+    middleman::stop();
+    watch_.stop();
+  }
+
+private:
+  stall_watch watch_;
+  std::deque<event_loop> loops_; // the main loop first
+  std::vector<caf::io::network::multiplexer::supervisor_ptr> supervisors_;
+  std::vector<std::thread> threads_;
+};
 
 } // namespace
 
-socket_host::socket_host(caf::actor_system& system)
-    : execution_unit(&system), sockets_(system.middleman().backend()) {}
-
-void socket_host::exec_later(caf::resumable* actor) {
-  if (std::this_thread::get_id() != sockets_.thread_id() || actor->subtype() != io_actor)
-    return sockets_.exec_later(actor);
-  ready_.push_back(actor);
-  if (!std::exchange(is_expected_, true)) sockets_.exec_later(this);
+std::uint32_t io_threads_for(std::uint32_t configured, unsigned cores) {
+  if (configured != 0) return configured;
+  return cores <= 2 ? 1 : std::min(cores, io_threads_max);
 }
 
-caf::resumable::resume_result socket_host::resume(caf::execution_unit*, std::size_t messages_max) {
-  for (int step = 0; step < steps_max && !ready_.empty(); ++step) {
-    running_.swap(ready_);
-    for (auto* actor : running_) {
-      if (actor->resume(this, messages_max) == resume_later)
-        ready_.push_back(actor);
-      else
-        caf::intrusive_ptr_release(actor);
-    }
-    running_.clear();
-  }
-  is_expected_ = !ready_.empty();
-  return is_expected_ ? resume_later : awaiting_message;
+void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads) {
+  config.module_factories.emplace_back(
+    [io_threads](caf::actor_system& system) -> caf::actor_system::module* {
+      return new socket_host{system, io_threads}; // CAF owns its modules
+    });
+}
+
+std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& system) {
+  auto* host = dynamic_cast<socket_host*>(&system.middleman());
+  if (host == nullptr) return {};
+  return host->other_loops();
+}
+
+caf::execution_unit* home_at_sockets(caf::actor_system& system) {
+  if (auto* here = event_loop::current(); here != nullptr && &here->system() == &system)
+    return here;
+  return &system.middleman().backend();
+}
+
+caf::execution_unit* disk_home_of(caf::io::network::multiplexer& loop) {
+  if (auto* ours = dynamic_cast<event_loop*>(&loop)) return &ours->disk_home();
+  return &loop;
 }
 
 } // namespace cafmq

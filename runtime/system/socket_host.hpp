@@ -1,37 +1,38 @@
 #pragma once
 
 #include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
 #include <caf/execution_unit.hpp>
 #include <caf/io/network/multiplexer.hpp>
-#include <caf/resumable.hpp>
+#include <cstdint>
 #include <memory>
 #include <vector>
 
+// The event loops of a node. The main loop has the ports, the native protocol and the broker. With
+// several I/O threads, the connections of RocketMQ clients have loops of their own. A system that
+// is not a node's has CAF's loop as its only one.
+
 namespace cafmq {
 
-/// The home of actors that run in the thread of the sockets. CAF's loop asks the system for news of
-/// the sockets after each step of a message from actor to actor; here the message goes all its way
-/// first.
-class socket_host : public caf::execution_unit, private caf::resumable {
-public:
-  explicit socket_host(caf::actor_system& system);
+inline constexpr std::uint32_t io_threads_max = 64;
 
-  void exec_later(caf::resumable* actor) override;
+/// What `node.ioThreads` means on a machine with `cores`. With two cores, waking another thread
+/// costs more than it gains.
+std::uint32_t io_threads_for(std::uint32_t configured, unsigned cores);
 
-private:
-  subtype_t subtype() const override { return io_actor; }
-  resume_result resume(caf::execution_unit* loop, std::size_t messages_max) override;
-  void intrusive_ptr_add_ref_impl() override {}
-  void intrusive_ptr_release_impl() override {}
+/// Takes the place of `config.load<caf::io::middleman>()`. With one I/O thread the main loop does
+/// everything. More run beside it.
+void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads);
 
-  caf::io::network::multiplexer& sockets_;
-  std::vector<caf::resumable*> ready_;
-  std::vector<caf::resumable*> running_;
-  bool is_expected_ = false; ///< the loop will resume us
-};
+/// The loops beside the main loop; none with one I/O thread.
+std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& system);
 
-/// Where actors of `system` run that pass on what comes from sockets.
+/// Where actors of `system` run that pass on what comes from sockets: the loop of the calling
+/// thread, else the main loop.
 caf::execution_unit* home_at_sockets(caf::actor_system& system);
+
+/// Where those actors of `loop` run that may wait for the disk. CAF's own loop waits with them.
+caf::execution_unit* disk_home_of(caf::io::network::multiplexer& loop);
 
 /// Keeps the home of an actor until `system` has ended. Reminders that an actor has sent to itself
 /// come after its end, too, and ask its home first.

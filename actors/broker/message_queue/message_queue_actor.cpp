@@ -33,14 +33,19 @@ using queue::check_deadlines;
 using inbox = extended_handle<message_queue_handle, void(check_deadlines)>;
 using pull_promise = caf::typed_response_promise<pulled_messages>;
 
+struct waiting_client {
+  pull_promise promise;
+  pull_reader_handle reader; ///< null: the queue reads for it
+};
+
 struct message_queue_state {
   static inline const char* name = "message_queue";
 
   message_queue_parts parts;
   std::shared_ptr<topic_meter> meter; ///< null without counters
   pull_wait_list waiting;
-  std::map<pull_wait_list::ticket, pull_promise> promises;
-  std::set<pull_wait_list::ticket> looked_through;    ///< the cold reader reads for them
+  std::map<pull_wait_list::ticket, waiting_client> promises;
+  std::set<pull_wait_list::ticket> looked_through;    ///< another actor reads for them
   std::optional<pull_wait_list::time_point> reminder; ///< the earliest one under way
   queue_offset min;                                   ///< as last read, and so are the others
   queue_offset max;
@@ -63,7 +68,7 @@ std::optional<pulled_messages> read(pointer self, const pull_messages& pull) {
 
 pull_promise take_promise(pointer self, pull_wait_list::ticket id) {
   auto found = self->state.promises.find(id);
-  auto promise = std::move(found->second);
+  auto promise = std::move(found->second.promise);
   self->state.promises.erase(found);
   return promise;
 }
@@ -73,9 +78,13 @@ void answer(pointer self, pull_wait_list::ticket id, pulled_messages what) {
   take_promise(self, id).deliver(std::move(what));
 }
 
-void hand_to_cold_reader(pointer self, pull_wait_list::ticket id) {
+void hand_over(pointer self, pull_wait_list::ticket id, const pull_reader_handle& reader) {
   auto pull = self->state.waiting.take(id);
-  take_promise(self, id).delegate(self->state.parts.cold_reader, std::move(pull));
+  take_promise(self, id).delegate(reader, std::move(pull));
+}
+
+pull_reader_handle cold_reader_of(pointer self) {
+  return caf::actor_cast<pull_reader_handle>(self->state.parts.cold_reader);
 }
 
 /// Reminders cannot be taken back, so one is only added where it is the earliest.
@@ -108,6 +117,9 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   auto& state = self->state;
   if (is_of_former_topic(state, pull))
     if (auto start = begin_again(self, pull)) return std::move(*start);
+  const auto& readers = state.parts.readers;
+  const auto reader = readers ? readers->reader_for(self->current_sender()) : pull_reader_handle{};
+  if (reader && pull.from < state.parts.shown_max()) return self->delegate(reader, std::move(pull));
   auto found = read(self, pull);
   if (!found) return self->delegate(state.parts.cold_reader, std::move(pull));
   if (found->status != pull_status::no_new_message || pull.suspend.count() <= 0)
@@ -124,22 +136,22 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
     take_promise(self, id).deliver(std::move(empty));
   }
   auto promise = self->make_response_promise<pulled_messages>();
-  state.promises.emplace(parked->id, promise);
+  state.promises.emplace(parked->id, waiting_client{promise, reader});
   remind(self);
   return promise;
 }
 
 void go_on(pointer self, pull_wait_list::ticket id);
 
-/// Whether a condition on properties wants the messages that have come is for the cold reader to
-/// see. Where it wants none, the pull goes on waiting.
-void look_through(pointer self, pull_wait_list::ticket id) {
+/// Whether a filter wants the messages that have come is for `reader` to see. Where it wants none,
+/// the pull goes on waiting.
+void look_through(pointer self, pull_wait_list::ticket id, const pull_reader_handle& reader) {
   if (!self->state.looked_through.insert(id).second) return;
   const auto still_waits = [=] {
     self->state.looked_through.erase(id);
     return self->state.promises.contains(id);
   };
-  make_request(self, self->state.parts.cold_reader, caf::infinite, self->state.waiting.at(id))
+  make_request(self, reader, caf::infinite, self->state.waiting.at(id))
     .then(
       [=](pulled_messages& found) {
         if (!still_waits()) return;
@@ -162,9 +174,13 @@ void look_through(pointer self, pull_wait_list::ticket id) {
 void go_on(pointer self, pull_wait_list::ticket id) {
   auto& state = self->state;
   const auto& pull = state.waiting.at(id);
+  const bool has_condition = !pull.filter.properties.empty();
+  if (const auto reader = state.promises.at(id).reader;
+      reader && !has_condition && pull.from < state.parts.shown_max())
+    return pull.filter.codes.empty() ? hand_over(self, id, reader) : look_through(self, id, reader);
   auto found = read(self, pull);
-  if (!found && !pull.filter.properties.empty()) return look_through(self, id);
-  if (!found) return hand_to_cold_reader(self, id);
+  if (!found && has_condition) return look_through(self, id, cold_reader_of(self));
+  if (!found) return hand_over(self, id, cold_reader_of(self));
   const auto is_at_end = found->next >= found->max;
   if (found->status == pull_status::no_matched_message && is_at_end)
     state.waiting.pass(id, found->next, self->clock().now());
@@ -176,7 +192,7 @@ void go_on(pointer self, pull_wait_list::ticket id) {
 void give_up(pointer self, pull_wait_list::ticket id) {
   auto& state = self->state;
   auto found = read(self, state.waiting.at(id));
-  if (!found) return hand_to_cold_reader(self, id);
+  if (!found) return hand_over(self, id, cold_reader_of(self));
   if (found->status == pull_status::no_new_message && state.waiting.has_passed(id))
     found->status = pull_status::no_matched_message;
   answer(self, id, std::move(*found));
@@ -197,8 +213,8 @@ void stop(pointer self, caf::error why) {
   auto refusal =
     make_error(errc::service_not_available, "queue " + std::to_string(queue.id.value) + " of topic "
                                               + queue.topic.value + " is closed");
-  for (auto& [id, promise] : std::exchange(state.promises, {}))
-    promise.deliver(refusal);
+  for (auto& [id, client] : std::exchange(state.promises, {}))
+    client.promise.deliver(refusal);
   state.parts = {};
   self->quit(std::move(why));
 }

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "actors/broker/load.hpp"
+#include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles.hpp"
 
@@ -25,6 +26,9 @@ struct message_queue_parts {
   std::shared_ptr<broker_counters> counters;
   caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
   wall_time_ms topic_created = 0;      ///< which topic of this name it belongs to; 0: unknown
+  /// They read what there is to read; null: the queue does that itself.
+  std::shared_ptr<const pull_readers> readers{};
+  std::function<queue_offset()> shown_max{}; ///< with `readers`: behind the last visible message
 };
 
 /// Starts a queue: sends go on to the commit log, which answers them; pulls are read from the

@@ -71,26 +71,29 @@ bool queue_table::has(std::string_view topic) const {
   return first != queues_.end() && first->first.first == topic;
 }
 
-caf::expected<void> queue_table::clear() {
+caf::expected<void> queue_table::remove(stored_queue& queue) {
+  if (auto cleared = queue.units.clear(); !cleared) return cleared;
   std::unique_lock lock{mutex_};
-  for (const auto& [name, queue] : queues_)
-    if (auto cleared = queue->units.clear(); !cleared) return cleared;
-  queues_.clear();
+  queues_.erase(std::pair{queue.name.topic.value, queue.name.id.value});
+  return caf::unit;
+}
+
+caf::expected<void> queue_table::clear() {
+  for (const auto& queue : all())
+    if (auto removed = remove(*queue); !removed) return removed;
   return directory_.remove(queues_folder);
 }
 
 caf::expected<void> queue_table::remove_topic(std::string_view topic, log_position log_end) {
-  std::unique_lock lock{mutex_};
+  // Only this thread changes the table, so it may read it without the lock.
   auto i = queues_.lower_bound(by_name::view{topic, 0});
   bool is_whole_topic = i != queues_.end() && i->first.first == topic;
   while (i != queues_.end() && i->first.first == topic) {
-    if (i->second->units.end_position() > log_end) {
+    const auto queue = (i++)->second;
+    if (queue->units.end_position() > log_end)
       is_whole_topic = false;
-      ++i;
-      continue;
-    }
-    if (auto removed = i->second->units.clear(); !removed) return removed.error();
-    i = queues_.erase(i);
+    else if (auto removed = remove(*queue); !removed)
+      return removed;
   }
   if (!is_whole_topic) return caf::unit;
   return directory_.remove(std::string{queues_folder} + "/" + std::string{topic});

@@ -41,7 +41,8 @@ struct stored_queue {
   std::atomic<std::int64_t> retention_ms{-1};  ///< below 0: not known yet
 };
 
-/// All queues of a store. The writer adds and removes, any thread finds.
+/// All queues of a store. The writer adds and removes, any thread finds. The lock is never held
+/// while files change, because event loops and workers wait for it.
 class queue_table {
 public:
   queue_table(store_directory& directory, std::int64_t file_bytes)
@@ -71,6 +72,9 @@ private:
       return of(a) < of(b);
     }
   };
+
+  /// Removes its files, and then the queue.
+  caf::expected<void> remove(stored_queue& queue);
 
   store_directory& directory_;
   std::int64_t file_bytes_;

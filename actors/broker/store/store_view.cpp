@@ -204,6 +204,11 @@ queue_offset store_view::max(const local_queue& queue) const {
   return found ? found->units.max() : queue_offset{};
 }
 
+queue_offset store_view::shown_max(const local_queue& queue) const {
+  auto found = contents_->queues.find(queue.topic.value, queue.id);
+  return found ? found->units.shown_max() : queue_offset{};
+}
+
 bool store_view::is_cold(const pull_messages& request) const {
   const auto epoch = request.history.log_epoch;
   if (epoch != 0 && epoch != log_epoch()) return true; // old offsets are looked up in the units

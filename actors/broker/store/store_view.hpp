@@ -34,6 +34,8 @@ public:
   /// Where the queue's next message will go, without a look at any message. Consumers may not see
   /// all before it yet.
   queue_offset max(const local_queue& queue) const;
+  /// Behind the last message that consumers may see.
+  queue_offset shown_max(const local_queue& queue) const;
   /// Messages from `request.from` on, as many as its limits and the examined limit
   /// (maxFilterMessageSize) allow; waits for nothing. Where the log lost its end since the epoch of
   /// `request.history`, an offset behind what was kept is answered with history_changed. The

@@ -307,7 +307,9 @@ void take_input(session_pointer self, const client_input& input) {
     },
     [=](const command& request, const answer_slip& to) { serve(self, request, to); });
   self->state.sends.flush();
-  if (!is_readable) self->quit();
+  if (is_readable) return;
+  self->state.sends.drain();
+  self->quit();
 }
 
 broker_session_inbox::behavior_type broker_session(session_pointer self,
@@ -315,6 +317,7 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
   make_safe(self);
   self->set_down_handler([=](const caf::down_msg&) {
     self->state.parts->clients->leave(self->state.client, self->address());
+    self->state.sends.drain();
     self->quit();
   });
   self->monitor(parts.client);

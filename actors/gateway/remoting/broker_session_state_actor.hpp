@@ -138,7 +138,7 @@ struct broker_session_state {
   client_queues queues;
   read_ahead ahead;
   bool is_forgetting = false; ///< `forget_ahead` is under way
-  send_pipeline<send_ticket> sends{broker};
+  send_pipeline<send_ticket> sends{broker, fair_send_window_bytes};
   /// What the client was asked, by our numbers.
   std::map<std::int32_t, caf::typed_response_promise<client_reply>> asked;
 

@@ -8,6 +8,7 @@
 
 #include "runtime/node/log_host.hpp"
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq::test::log_host_test {
@@ -20,6 +21,7 @@ class thread_probe : public caf::resumable {
 public:
   subtype_t subtype() const override { return io_actor; }
   resume_result resume(caf::execution_unit*, std::size_t) override {
+    loop = event_loop::current();
     where_.set_value(std::this_thread::get_id());
     return awaiting_message;
   }
@@ -31,20 +33,23 @@ public:
     return where_.get_future().get();
   }
 
+  const event_loop* loop = nullptr; ///< after `await`
+
 private:
   std::promise<std::thread::id> where_;
   std::promise<void> released_;
 };
 
 struct stage {
-  owned_actor_system system = make_actor_system({.scheduler_threads = 1});
+  owned_actor_system system = make_actor_system({.scheduler_threads = 1, .io_threads = 1});
   caf::io::network::multiplexer& sockets = system->middleman().backend();
 
   /// Whether the log runs in the thread of the sockets when something there sends to it.
   bool visits(log_host& host) {
     thread_probe log;
     sockets.post([&] { host.exec_later(&log); });
-    return log.await() == sockets.thread_id();
+    log.await();
+    return log.loop == &sockets;
   }
 };
 
@@ -75,6 +80,10 @@ TEST_CASE_FIXTURE(stage, "log_host: what other threads send, and all of a synchr
   CHECK(where != std::this_thread::get_id());
   log_host synchronous{*system, false, 1h};
   CHECK_FALSE(visits(synchronous));
+  synchronous.allow_visits(true); // a change of flushDiskType does not overrule the node
+  CHECK_FALSE(visits(synchronous));
+  host.allow_visits(false);
+  CHECK_FALSE(visits(host));
 }
 
 TEST_CASE_FIXTURE(stage, "log_host: every actor that the log wakes runs, in another thread") {

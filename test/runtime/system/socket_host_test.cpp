@@ -1,55 +1,46 @@
-#include <atomic>
 #include <caf/io/middleman.hpp>
 #include <doctest/doctest.h>
 #include <future>
+#include <set>
 #include <thread>
-#include <vector>
+#include <utility>
 
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq::test::socket_host_test {
-namespace {
 
-/// Stands in for an actor that has `turns` messages, and sends itself each but the first.
-class busy_probe : public caf::resumable {
-public:
-  busy_probe(caf::execution_unit& home, int turns) : home_(home), turns_(turns) {}
+TEST_CASE("socket_host: each core gets an I/O thread, but a small machine has one") {
+  CHECK(io_threads_for(0, 1) == 1);
+  CHECK(io_threads_for(0, 2) == 1);
+  CHECK(io_threads_for(0, 3) == 3);
+  CHECK(io_threads_for(0, 256) == io_threads_max);
+  CHECK(io_threads_for(8, 2) == 8);
+  CHECK(io_threads_for(1, 32) == 1);
+}
 
-  subtype_t subtype() const override { return io_actor; }
-  resume_result resume(caf::execution_unit*, std::size_t) override {
-    threads.push_back(std::this_thread::get_id());
-    if (--turns_ > 0) home_.exec_later(this);
-    return awaiting_message;
+TEST_CASE("socket_host: one I/O thread is the main loop") {
+  auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 1});
+  CHECK(client_loops(*system).empty());
+  CHECK(home_at_sockets(*system) == &system->middleman().backend());
+}
+
+TEST_CASE("socket_host: each loop has its own thread, and is the home of what starts there") {
+  auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 3});
+  auto loops = client_loops(*system);
+  CHECK(loops.size() == 3);
+  loops.push_back(&system->middleman().backend());
+  std::set<std::thread::id> threads;
+  for (auto* loop : loops) {
+    std::packaged_task<caf::execution_unit*()> task{[&] {
+      threads.insert(std::this_thread::get_id());
+      return home_at_sockets(*system);
+    }};
+    auto home = task.get_future();
+    loop->post(std::move(task));
+    CHECK(home.get() == loop);
   }
-  void intrusive_ptr_add_ref_impl() override {}
-  void intrusive_ptr_release_impl() override {
-    if (turns_ == 0) done.set_value();
-  }
-
-  std::vector<std::thread::id> threads;
-  std::promise<void> done;
-
-private:
-  caf::execution_unit& home_;
-  int turns_;
-};
-
-} // namespace
-
-TEST_CASE("socket_host: whoever sends, all of it runs in the thread of the sockets") {
-  auto system = make_actor_system({.scheduler_threads = 1});
-  auto& sockets = system->middleman().backend();
-  auto& host = *home_at_sockets(*system);
-  constexpr int turns = 100; // more than the sockets wait for
-  busy_probe from_outside{host, turns};
-  host.exec_later(&from_outside);
-  busy_probe from_there{host, turns};
-  sockets.post([&] { host.exec_later(&from_there); });
-  for (auto* probe : {&from_outside, &from_there}) {
-    probe->done.get_future().wait();
-    CHECK(probe->threads == std::vector(turns, sockets.thread_id()));
-  }
+  CHECK(threads.size() == 4);
 }
 
 TEST_CASE("socket_host: a system that an application has made has its sockets' own loop") {
@@ -57,6 +48,8 @@ TEST_CASE("socket_host: a system that an application has made has its sockets' o
   config.load<caf::io::middleman>();
   caf::actor_system system{config};
   CHECK(home_at_sockets(system) == &system.middleman().backend());
+  CHECK(disk_home_of(system.middleman().backend()) == &system.middleman().backend());
+  CHECK(client_loops(system).empty());
 }
 
 } // namespace cafmq::test::socket_host_test

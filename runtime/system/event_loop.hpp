@@ -1,0 +1,114 @@
+#pragma once
+
+#include <caf/actor_system.hpp>
+#include <caf/execution_unit.hpp>
+#include <caf/io/network/default_multiplexer.hpp>
+#include <caf/io/network/event_handler.hpp>
+#include <caf/resumable.hpp>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace cafmq {
+
+class stall_watch;
+
+/// Without a bound one endless sender starves every other actor of its thread.
+inline constexpr std::size_t messages_per_turn_max = 200;
+
+/// Sockets, and the actors that serve them, on one thread at a time. It differs from CAF's loop in
+/// three ways:
+///
+/// - A message passes through all actors of the loop before the sockets are polled again.
+/// - Other threads make a system call only to wake a sleeping loop, and never wait for it. CAF
+///   writes each actor into a pipe, which can fill up.
+/// - An actor in `disk_home` may wait for the disk. If it does, a spare thread takes over the loop.
+///
+/// The thread therefore changes now and then: use `current`, not `thread_id`.
+class event_loop : public caf::io::network::default_multiplexer {
+public:
+  /// With so many disk jobs stalled, further ones wait until one of them returns.
+  static constexpr std::size_t stalled_jobs_max = 4;
+
+  /// `watch` calls `relieve_stall`. `name` is that of its threads, 15 characters at most.
+  event_loop(caf::actor_system& actors, stall_watch& watch, std::string name);
+
+  /// The loop to which the calling thread belongs; null: none.
+  static event_loop* current();
+
+  /// Returns when the supervisor is gone and all sockets are closed.
+  void run() override;
+  /// Any thread may call it.
+  void exec_later(caf::resumable* actor) override;
+
+  /// For actors that use the store. They may run beside the loop's other actors, so they share
+  /// nothing with them but messages and thread-safe objects.
+  caf::execution_unit& disk_home() { return disk_home_; }
+
+  /// Gives the loop to a spare thread if the disk job of the last call still runs. False: there has
+  /// been no disk job since then.
+  bool relieve_stall();
+
+  /// After `run`: releases what was scheduled too late. False: there was nothing.
+  bool discard_jobs();
+
+private:
+  struct job {
+    caf::resumable* actor = nullptr; ///< with one reference
+    bool uses_disk = false;
+  };
+
+  class disk_unit : public caf::execution_unit {
+  public:
+    explicit disk_unit(event_loop& loop) : execution_unit(&loop.system()), loop_(loop) {}
+    void exec_later(caf::resumable* actor) override { loop_.schedule({actor, true}); }
+
+  private:
+    event_loop& loop_;
+  };
+
+  /// An eventfd among the sockets.
+  class wake_event : public caf::io::network::event_handler {
+  public:
+    explicit wake_event(event_loop& loop);
+    void signal() const;
+    void handle_event(caf::io::network::operation) override;
+    void removed_from_loop(caf::io::network::operation) override {}
+    void graceful_shutdown() override {}
+  };
+
+  void schedule(job next);
+  void work();
+  bool await_vacancy();
+  void serve();
+  bool run_round();
+  bool run_next();
+  void run_job(job next);
+  bool has_jobs();
+  void poll_sockets();
+
+  stall_watch& watch_;
+  const std::string name_;
+  disk_unit disk_home_{*this};
+  wake_event wake_{*this};
+
+  std::mutex mutex_; // guards what follows
+  std::deque<job> ready_;
+  std::vector<job> postponed_; // disk jobs beyond `stalled_jobs_max`
+  bool is_sleeping_ = false;   // nobody has signalled `wake_` yet
+  std::uint64_t disk_jobs_ = 0;
+  std::uint64_t checked_disk_jobs_ = 0; // by `relieve_stall`
+  bool is_in_disk_job_ = false;         // the thread that has the loop
+  std::size_t stalled_jobs_ = 0;        // each on a thread that has lost the loop
+  bool is_vacant_ = true;               // no thread has the loop
+  bool has_ended_ = false;
+  std::condition_variable vacated_;
+  std::vector<std::thread> spare_threads_;
+};
+
+} // namespace cafmq

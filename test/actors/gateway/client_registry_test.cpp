@@ -1,0 +1,34 @@
+#include <doctest/doctest.h>
+#include <future>
+#include <string>
+#include <vector>
+
+#include "actors/gateway/client_registry.hpp"
+
+namespace cafmq::client_registry_test {
+
+TEST_CASE("client_registry: sessions of several threads enter, list and leave at once") {
+  constexpr int threads = 4;
+  constexpr int clients = 200;
+  gateway::client_registry registry;
+  const auto work = [&](int thread) {
+    bool is_whole = true;
+    for (int i = 0; i < clients; ++i) {
+      const client_id client{std::to_string(thread * clients + i)};
+      registry.enter(client, {{}, client.value, {}});
+      for (const auto& [name, entry] : registry.all())
+        is_whole = is_whole && entry.address == name.value;
+      if (i % 2 == 0) registry.leave(client, {});
+    }
+    return is_whole;
+  };
+  std::vector<std::future<bool>> running;
+  running.reserve(threads);
+  for (int thread = 0; thread < threads; ++thread)
+    running.push_back(std::async(std::launch::async, work, thread));
+  for (auto& one : running)
+    CHECK(one.get());
+  CHECK(registry.all().size() == std::size_t{threads} * clients / 2);
+}
+
+} // namespace cafmq::client_registry_test
