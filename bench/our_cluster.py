@@ -22,6 +22,7 @@ CONTROLLERS = 3
 class OurCluster:
     name = "CafMQ"
     stays_for_next_run = False
+    controlled_nodes = ("a", "b")
 
     def __init__(self, work_directory=None, program=PROGRAM):
         self._program = str(program)
@@ -56,12 +57,14 @@ class OurCluster:
                 self.add_slave()
         else:
             controllers = self._start_controllers()
-            for number, node in enumerate(("a", "b"), 1):
+            for number, node in enumerate(self.controlled_nodes, 1):
                 self._start_broker(node, {"brokerName": BROKER, "brokerRole": "SYNC_MASTER", "brokerId": number,
                                           "controllerAddr": controllers})
-            self._await(lambda line: any(len(reign["inSync"]) == 2 for reign in line.get("masters", [])),
-                        "two members in sync")
+            self._await(self._has_all_in_sync, "all members in sync")
         run_to_end(self._command("topic", "create", TOPIC), timeout_seconds=START_SECONDS)
+
+    def _has_all_in_sync(self, line):
+        return any(len(reign["inSync"]) == len(self.controlled_nodes) for reign in line.get("masters", []))
 
     def add_slave(self):
         """Starts a slave with an empty store, and waits until it has the whole log."""

@@ -19,6 +19,8 @@ enum class broker_role_type : std::uint8_t {
 /// How members consume that leave the choice of their queues to the broker.
 enum class request_mode_type : std::uint8_t { pull, pop };
 
+inline constexpr std::int32_t ha_fetches_in_flight_max = 16;
+
 /// A broker. JSON section `broker`, keys as in RocketMQ's BrokerConfig.
 struct broker_config {
   std::string broker_cluster_name = "DefaultCluster";
@@ -119,6 +121,16 @@ struct broker_config {
   std::string drain_to{};
   /// How long a draining broker still takes sends after it has left the write routes.
   std::chrono::milliseconds drain_grace_period{35'000};
+
+  /// Rate quotas of sends, each a `quota_list`; empty: no limit.
+  std::string topic_message_quota{};
+  std::string topic_byte_quota{};
+  std::string user_message_quota{};
+  std::string user_byte_quota{};
+
+  /// Fetches that a slave keeps open. With more than one, the master sends new records without
+  /// waiting for the acknowledgement of earlier ones.
+  std::int32_t ha_fetches_in_flight = 3;
 
   /// Clients need a user. Policies would be worthless for a name that nobody has verified.
   bool authenticates() const { return authentication_enabled || authorizes(); }

@@ -79,6 +79,18 @@ void add_draining(field_builder<broker_config>& f) {
            "must exceed the route poll interval of RocketMQ's clients.");
 }
 
+void add_quotas(field_builder<broker_config>& f) {
+  using config = broker_config;
+  f.text("topicMessageQuota", &config::topic_message_quota,
+         "Most messages per second that this broker takes for a topic, as NAME:RATE joined by ';'. "
+         "The name * stands for each other topic, and the rate 0 sets no limit.");
+  f.text("topicByteQuota", &config::topic_byte_quota, "Likewise, in bytes per second.");
+  f.text("userMessageQuota", &config::user_message_quota,
+         "With authentication: most messages per second that this broker takes from a user, "
+         "written like topicMessageQuota.");
+  f.text("userByteQuota", &config::user_byte_quota, "Likewise, in bytes per second.");
+}
+
 void add_consuming(field_builder<broker_config>& f) {
   using config = broker_config;
   f.number("maxTransferCountOnMessageInMemory", &config::max_transfer_count_on_message_in_memory,
@@ -162,6 +174,9 @@ void add_replication(field_builder<broker_config>& f) {
            "A slave hears of its master at least this often, also when there is nothing to copy.");
   f.number("haTransferBatchSize", &config::ha_transfer_batch_size, "bytes", 1'024, int32_max,
            "Most bytes that a slave copies with one request.");
+  f.number("haFetchesInFlight", &config::ha_fetches_in_flight, "", 1, ha_fetches_in_flight_max,
+           "Requests that a slave keeps open at its master. With more than one, the master sends "
+           "while the slave writes. A master of version 1.0 gets one.");
   f.number("haMaxTimeSlaveNotCatchup", &config::ha_max_time_slave_not_catchup, "ms", 1, day_ms,
            "With controllers: a slave that is behind for this time is no longer waited for, and "
            "cannot become the master until it has caught up.");
@@ -179,6 +194,7 @@ void add_broker_fields(std::vector<config_field>& table) {
   add_transactions(f);
   add_replication(f);
   add_draining(f);
+  add_quotas(f);
 }
 
 } // namespace cafmq::detail

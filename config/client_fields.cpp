@@ -56,7 +56,8 @@ void add_producer(field_builder<producer_config>& f) {
   using config = producer_config;
   f.text("producerGroup", &config::producer_group, "The group of a producer that names none.");
   f.number("sendMsgTimeout", &config::send_msg_timeout, "ms", 1, day_ms,
-           "How long a send may take with all its attempts.");
+           "How long a send may take with all its attempts. For an async send that waits behind "
+           "others, it counts from the last progress of its broker.");
   f.number("retryTimesWhenSendFailed", &config::retry_times_when_send_failed, "", 0, 1'000,
            "Further attempts of a sync send, each at another broker where there is one.");
   f.number("retryTimesWhenSendAsyncFailed", &config::retry_times_when_send_async_failed, "", 0,
@@ -75,7 +76,8 @@ void add_producer(field_builder<producer_config>& f) {
   f.number("backPressureForAsyncSendSize", &config::back_pressure_for_async_send_size, "bytes", 1,
            tib, "Most bytes that wait for an answer; with more, a send waits or fails.");
   f.flag("blockWhenFull", &config::block_when_full,
-         "At these limits a send waits instead of failing.");
+         "A send waits instead of failing at these limits and at a rate quota. An async send also "
+         "waits for a busy broker.");
 }
 
 void add_consumer_role(field_builder<consumer_config>& f) {

@@ -8,6 +8,7 @@
 
 #include "config/fault_list.hpp"
 #include "config/field_table.hpp"
+#include "config/quota_list.hpp"
 #include "config/replication_check.hpp"
 #include "config/tls_settings.hpp"
 #include "messages/address_pattern.hpp"
@@ -52,6 +53,7 @@ public:
     if (values_.has("broker")) {
       check_broker();
       check_replication(values_.broker, faults_);
+      check_quotas(values_.broker, faults_);
       check_store();
     }
     if (values_.has("controller")) {

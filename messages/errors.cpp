@@ -6,6 +6,13 @@
 
 namespace cafmq {
 
+namespace {
+
+/// Clients match it, so it never changes.
+constexpr const char* quota_mark = "rate quota exceeded: ";
+
+} // namespace
+
 const char* describe(errc code) {
   switch (code) {
     case errc::none: return "no error";
@@ -48,6 +55,14 @@ const char* describe(errc code) {
 
 caf::error make_error(errc code, std::string context) {
   return {static_cast<std::uint8_t>(code), error_category, caf::make_message(std::move(context))};
+}
+
+caf::error make_quota_error(const std::string& context) {
+  return make_error(errc::system_busy, quota_mark + context);
+}
+
+bool is_quota_error(const caf::error& x) {
+  return code_of(x) == errc::system_busy && sentence(x).starts_with(quota_mark);
 }
 
 errc code_of(const caf::error& x) {

@@ -19,6 +19,11 @@ inline caf::error make_error(errc code) {
 /// An error with its context: what, where and what to do, in one sentence.
 caf::error make_error(errc code, std::string context);
 
+/// A refusal by a rate quota. Its code is system_busy, which every protocol has a throttling code
+/// for. Its sentence tells it from other causes, because only that passes all protocols unchanged.
+caf::error make_quota_error(const std::string& context);
+bool is_quota_error(const caf::error& x);
+
 /// Our code inside `x`; `none` for success, `request_timeout` and `system_error` for CAF's own
 /// errors.
 errc code_of(const caf::error& x);

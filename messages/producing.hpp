@@ -3,8 +3,10 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "messages/byte_block.hpp"
+#include "messages/delayed_batches.hpp"
 #include "messages/ids.hpp"
 #include "messages/inspect.hpp"
 #include "messages/message_type.hpp"
@@ -18,6 +20,9 @@ namespace cafmq {
 /// store time and store host. Answer: `send_receipt`. Errors: topic_not_exist, no_permission,
 /// message_illegal, invalid_parameter, system_busy, service_not_available; after each of them
 /// nothing is stored.
+///
+/// Delayed messages must all be of one `delay_class`, and the receipt says where they wait. A
+/// server that takes them only one at a time refuses the batch with not_supported.
 struct send_batch {
   group_name producer_group;
   topic_name topic;
@@ -40,6 +45,9 @@ struct send_batch {
   bool was_accepted = false;
   /// With `repeated`: no earlier attempt lies before this position.
   log_position not_before{};
+  /// A gateway batches only sends that agree in this.
+  delay_class delay = not_delayed;
+  std::string half_user{}; ///< see messages/send_user.hpp
 };
 CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
               any_type)

@@ -44,10 +44,15 @@ public:
     /// The receipt of each member follows from that of all: calls `tell(member, receipt)`.
     template <class Tell>
     void share(send_receipt receipt, Tell tell) {
+      const auto growth =
+        batch.delay != not_delayed && members.size() > 1
+          ? record_growth(batch.drafts.span(), batch.queue, receipt.store_timestamp)
+          : 0;
       for (auto& one : members) {
         tell(one, receipt);
         receipt.first_offset.value += one.count;
-        receipt.first_position = receipt.first_position + static_cast<std::int64_t>(one.bytes);
+        receipt.first_position =
+          receipt.first_position + (static_cast<std::int64_t>(one.bytes) + growth);
       }
     }
   };
@@ -77,7 +82,8 @@ private:
 
   static bool go_together(const send_batch& one, const send_batch& other) {
     return one.queue == other.queue && one.wait_store == other.wait_store
-           && one.topic == other.topic && one.producer_group == other.producer_group;
+           && one.topic == other.topic && one.producer_group == other.producer_group
+           && one.delay == other.delay;
   }
 
   std::vector<run> runs_;

@@ -13,6 +13,7 @@
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/gathered_sends.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_user.hpp"
 
 namespace cafmq::gateway {
 
@@ -39,6 +40,7 @@ public:
     if (const auto why = broker_.authorize(who, *batch)) return to.refused(why);
     if (send.new_topic_queues > 0 && is_first_send_to(batch->topic))
       return create_topic({who, std::move(send), to});
+    set_user(*batch, who.name());
     if (send.sent.queue.value < 0) return choose_queue(std::move(send), to);
     waiting_.add(std::move(*batch), std::move(send.drafts), std::move(send.sent), to);
     if (!send.is_plain) flush();
@@ -116,9 +118,11 @@ private:
       });
   }
 
-  /// An invalid message must not fail the others of its batch.
+  /// An invalid message must not fail the others of its batch. A broker of an earlier release takes
+  /// delayed messages only one at a time.
   void split_or_refuse(const run& sends, const caf::error& why) {
-    if (sends.members.size() > 1 && code_of(why) == errc::message_illegal)
+    const auto code = code_of(why);
+    if (sends.members.size() > 1 && (code == errc::message_illegal || code == errc::not_supported))
       for (auto& one : sends.split())
         store(std::move(one));
     else

@@ -22,7 +22,8 @@ struct wishes {
 
   bool is_half = false;
   bool wait_store = true;
-  bool is_special = false; ///< the broker looks at each of these
+  bool has_priority = false;
+  bool names_delay = false;
 };
 
 wishes wishes_of(std::string_view properties) {
@@ -34,10 +35,10 @@ wishes wishes_of(std::string_view properties) {
       result.wait_store = value != "false";
     else if (name == half_mark)
       result.is_half = value == "true";
-
-    else if (name == property::delay || name == property::priority
-             || name.starts_with(property::timer_prefix))
-      result.is_special = true;
+    else if (name == property::priority)
+      result.has_priority = true;
+    else if (name == property::delay || name.starts_with(property::timer_prefix))
+      result.names_delay = true;
   });
   return result;
 }
@@ -54,7 +55,10 @@ struct envelope {
 caf::error add_message(const envelope& from, const decoded_message& one, translated_send& result) {
   const auto& [body, own, flag] = one;
   const auto wanted = wishes_of(own);
-  result.is_plain = result.is_plain && !wanted.is_special && !wanted.is_half;
+  result.is_plain = result.is_plain && !wanted.has_priority && !wanted.is_half;
+  if (const auto delay = wanted.names_delay ? delay_class_of(own, from.now) : not_delayed;
+      delay != not_delayed)
+    std::get<send_batch>(result.letter).delay = delay;
   auto properties = properties_without(own, [](std::string_view name) {
     return name == receipt_property || name == property::cluster || name == region_property
            || name == trace_property;
@@ -129,11 +133,15 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
     result.is_plain = false;
     return result;
   }
-  if (!result.is_plain)
-    if (const auto wish = wish_of(properties, now); wish.level == 0 && wish.due > now)
-      result.sent.recall_handle =
-        base64_url(recall_prefix(request.topic, facts) + std::to_string(wish.due) + " "
-                   + result.sent.unique_key);
+  // The response has room for one recall handle.
+  if (batch.delay != not_delayed && !result.sent.starts.empty())
+    return make_error(errc::not_supported, "a batch cannot contain delayed messages; send each in "
+                                           "a request of its own");
+  if (batch.delay == already_due) result.is_plain = false;
+  if (batch.delay == timer_class && !is_batch)
+    result.sent.recall_handle =
+      base64_url(recall_prefix(request.topic, facts) + std::to_string(wish_of(properties, now).due)
+                 + " " + result.sent.unique_key);
   const auto wanted = wishes_of(properties);
   batch.producer_group.value = request.producer_group;
   batch.queue = request.queue;

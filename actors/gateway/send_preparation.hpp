@@ -32,7 +32,8 @@ struct translated_send {
   std::variant<send_batch, return_messages> letter;
   byte_block::bytes drafts;
   sent_messages sent;
-  bool is_plain = false; ///< others for the same queue may be stored with it as one batch
+  /// Others for the same queue and of the same delay class may be stored with it as one batch.
+  bool is_plain = false;
   /// If the send creates its topic; 0: as the broker is set.
   std::int32_t new_topic_queues = 0;
 };
@@ -59,7 +60,8 @@ struct decoded_send {
 };
 
 /// Gives each message a unique key and the broker's properties, and decides whether the request
-/// is a send, a half message or a retry. Error: message_illegal.
+/// is a send, a half message or a retry. Errors: message_illegal; not_supported, for a batch with a
+/// delayed message.
 caf::expected<translated_send> prepare_send(const decoded_send& request, const session_facts& facts,
                                             unique_key_source& keys, wall_time_ms now);
 

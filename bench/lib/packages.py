@@ -7,6 +7,20 @@ import shutil
 from lib.processes import BenchError, run_to_end
 
 APT_TIMEOUT_SECONDS = 900
+FETCH_TIMEOUT_SECONDS = 900
+
+POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>cafmq.bench</groupId>
+  <artifactId>peer</artifactId>
+  <version>1</version>
+  <dependencies>
+{dependencies}
+  </dependencies>
+</project>
+"""
+DEPENDENCY = ("    <dependency><groupId>{group}</groupId><artifactId>{name}</artifactId>"
+              "<version>{version}</version></dependency>")
 
 
 def cache_directory(name):
@@ -31,3 +45,21 @@ def require_programs(package_of_program):
                    timeout_seconds=APT_TIMEOUT_SECONDS)
     except BenchError as error:
         raise BenchError(f"apt-get could not install {', '.join(missing)} ({error}): {by_hand}") from error
+
+
+def require_jars(directory, group, names, version):
+    """Installs Java, and fetches Maven artifacts with their dependencies into `directory`/lib, once."""
+    require_programs({"java": "default-jdk-headless"})
+    if (directory / "complete").exists():
+        return
+    require_programs({"mvn": "maven"})
+    directory.mkdir(parents=True, exist_ok=True)
+    pom = directory / "pom.xml"
+    pom.write_text(POM.format(dependencies="\n".join(DEPENDENCY.format(group=group, name=name, version=version)
+                                                     for name in names)), encoding="utf-8")
+    try:
+        run_to_end(["mvn", "-B", "-q", "-f", str(pom), "dependency:copy-dependencies", "-DincludeScope=runtime",
+                    f"-DoutputDirectory={directory / 'lib'}"], timeout_seconds=FETCH_TIMEOUT_SECONDS)
+    except BenchError as error:
+        raise BenchError(f"Maven could not fetch {group} {version}: {error}") from error
+    (directory / "complete").touch()

@@ -3,6 +3,8 @@
 frame: 4 B length of what follows | 4 B (serialisation << 24 | header length) | header as JSON | body; big endian
 """
 
+import base64
+import hmac
 import json
 import socket
 import struct
@@ -33,9 +35,18 @@ def _read_exactly(connection, count):
     return bytes(chunks)
 
 
-def ask(port, code, fields, body=b"", *, timeout_seconds=5):
+def signed(fields, body, user):
+    """`fields` with the signature of `user`, a name and a secret; None: unsigned."""
+    if user is None:
+        return fields
+    named = {**fields, "AccessKey": user[0]}
+    digest = hmac.digest(user[1].encode(), "".join(named[key] for key in sorted(named)).encode() + body, "sha1")
+    return {**named, "Signature": base64.b64encode(digest).decode()}
+
+
+def ask(port, code, fields, body=b"", *, timeout_seconds=5, user=None):
     """Sends one request to 127.0.0.1:`port`; returns (response code, remark, body)."""
-    answer, content = _exchange(port, code, fields, body, timeout_seconds)
+    answer, content = _exchange(port, code, signed(fields, body, user), body, timeout_seconds)
     return answer["code"], answer.get("remark"), content
 
 
@@ -67,11 +78,12 @@ def introduce(connection, client):
         raise RemotingError(f"a heartbeat was refused with {answer['code']}: {answer.get('remark')}")
 
 
-def create_topic(broker_port, topic, queues):
+def create_topic(broker_port, topic, queues, user=None):
     """Creates or alters `topic` with `queues` read and write queues."""
     code, remark, _ = ask(broker_port, UPDATE_AND_CREATE_TOPIC, {
         "topic": topic, "defaultTopic": "TBW102", "readQueueNums": str(queues), "writeQueueNums": str(queues),
-        "perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false"}, timeout_seconds=60)
+        "perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false"}, timeout_seconds=60,
+        user=user)
     if code != SUCCESS:
         raise RemotingError(f"topic {topic} was refused with {code}: {remark}")
 

@@ -19,15 +19,13 @@ if __package__ in (None, ""):
 
 from lib import ports
 from lib.machine import directory_bytes, drop_from_page_cache, settle
-from lib.packages import cache_directory, require_programs
-from lib.processes import (APART, SHARED, BenchError, Child, CpuHistory, cpu_seconds, memory_bytes, run_to_end,
-                           wait_until)
+from lib.packages import cache_directory, require_jars
+from lib.processes import APART, SHARED, BenchError, Child, CpuHistory, cpu_seconds, memory_bytes, wait_until
 from peers import remoting_request
 from peers.peer import Peer, main
 
 VERSION = "5.5.0"
 ARTIFACTS = ("rocketmq-namesrv", "rocketmq-broker", "rocketmq-example")
-FETCH_TIMEOUT_SECONDS = 900
 EXAMPLES = "org.apache.rocketmq.example.benchmark."
 BROKER_NAME = "broker-a"
 TOPIC = "orders"
@@ -55,19 +53,6 @@ FILL_BYTES = {100: 5 * GIB // 4, 1024: 7 * GIB // 2}
 OFF_SECONDS = 4
 # After a pause what was under way has timed out, and its senders wait for three seconds before they go on.
 RESUME_SECONDS = 8
-
-POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>cafmq.bench</groupId>
-  <artifactId>rocketmq-peer</artifactId>
-  <version>1</version>
-  <dependencies>
-{dependencies}
-  </dependencies>
-</project>
-"""
-DEPENDENCY = ("    <dependency><groupId>org.apache.rocketmq</groupId><artifactId>{name}</artifactId>"
-              "<version>{version}</version></dependency>")
 
 
 class RateLines:
@@ -148,20 +133,7 @@ class RocketMq(Peer):
         return found
 
     def prepare(self):
-        require_programs({"java": "default-jdk-headless"})
-        if (self._jars / "complete").exists():
-            return
-        require_programs({"mvn": "maven"})
-        self._jars.mkdir(parents=True, exist_ok=True)
-        pom = self._jars / "pom.xml"
-        pom.write_text(POM.format(dependencies="\n".join(DEPENDENCY.format(name=name, version=VERSION)
-                                                         for name in ARTIFACTS)), encoding="utf-8")
-        try:
-            run_to_end(["mvn", "-B", "-q", "-f", str(pom), "dependency:copy-dependencies", "-DincludeScope=runtime",
-                        f"-DoutputDirectory={self._jars / 'lib'}"], timeout_seconds=FETCH_TIMEOUT_SECONDS)
-        except BenchError as error:
-            raise BenchError(f"Maven could not fetch RocketMQ {VERSION}: {error}") from error
-        (self._jars / "complete").touch()
+        require_jars(self._jars, "org.apache.rocketmq", ARTIFACTS, VERSION)
 
     def stop(self):
         while self._children:
@@ -186,24 +158,27 @@ class RocketMq(Peer):
         self._children.append(child)
         return child
 
-    def _launch(self, flush="ASYNC_FLUSH"):
-        """Starts name server and broker on an empty store; seconds each took until it served."""
+    def _launch_name_server(self):
+        """Starts the name server in a new home directory; seconds until it served."""
         self._home = self.new_directory("rocketmq")
         self._name_server_port = ports.free_port()
-        self._broker_port = ports.free_port(neighbours=(-2, 1))
         self._write_config("namesrv.conf", {"listenPort": self._name_server_port, "bindAddress": ports.LOOPBACK})
+        begin = time.monotonic()
+        self._name_server = self._serve("org.apache.rocketmq.namesrv.NamesrvStartup", "namesrv.conf",
+                                        ("-Xms256m", "-Xmx256m"))
+        return wait_until(lambda: ports.accepts(self._name_server_port), timeout_seconds=60, child=self._name_server,
+                          what="the name server") - begin
+
+    def _launch(self, flush="ASYNC_FLUSH"):
+        """Starts name server and broker on an empty store; seconds each took until it served."""
+        name_server_seconds = self._launch_name_server()
+        self._broker_port = ports.free_port(neighbours=(-2, 1))
         self._write_config("broker.conf", {
             "brokerClusterName": "DefaultCluster", "brokerName": BROKER_NAME, "brokerId": 0,
             "brokerIP1": ports.LOOPBACK,
             "bindAddress": ports.LOOPBACK, "listenPort": self._broker_port,
             "namesrvAddr": f"{ports.LOOPBACK}:{self._name_server_port}", "storePathRootDir": f"{self._home}/store",
             "autoCreateTopicEnable": "true", "defaultTopicQueueNums": QUEUES, "flushDiskType": flush})
-        begin = time.monotonic()
-        self._name_server = self._serve("org.apache.rocketmq.namesrv.NamesrvStartup", "namesrv.conf",
-                                        ("-Xms256m", "-Xmx256m"))
-        name_server_seconds = wait_until(
-            lambda: ports.accepts(self._name_server_port), timeout_seconds=60, child=self._name_server,
-            what="the name server") - begin
         broker_seconds = self._launch_broker()
         remoting_request.create_topic(self._broker_port, TOPIC, QUEUES)
         wait_until(lambda: remoting_request.has_route(self._name_server_port, TOPIC), timeout_seconds=60,

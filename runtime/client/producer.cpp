@@ -278,6 +278,7 @@ public:
       transactions_->close();
       return caf::anon_send(actor_, close_producer{});
     }
+    outbox_->await_empty(); // while the broker makes progress, that can exceed sendMsgTimeout
     visit here;
     caf::scoped_actor self{core_->system()};
     self->request(actor_, config_.send_msg_timeout + std::chrono::seconds{2}, close_producer{})
@@ -303,10 +304,11 @@ private:
     if (!content) return content.error();
     send.count = static_cast<std::int32_t>(content->count());
     send.wait_store = content->first().wait_store();
-    send.alone = content->first().is_placed_alone();
     if (!send.choice) send.choice = choice_of(content->first());
     auto encode = [&](std::vector<std::uint8_t>& drafts) {
-      content->append(encoder_, drafts, clock_());
+      const auto now = clock_();
+      content->append(encoder_, drafts, now);
+      encoder_.classify(send, content->messages().back(), now);
     };
     switch (outbox_->put(content->first().topic, send, encode)) {
       case outbox::put_result::left: return {};

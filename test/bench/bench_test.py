@@ -18,10 +18,13 @@ from comparison import Comparison
 from lib import figures
 from lib.processes import BenchError, Child, cpu_seconds, memory_bytes, run_to_end
 from lib.rounds_file import RoundsFile
+from our_deployments import parse_produce_rate
 from ours import CommandLines, Ours
+from peers import remoting_request
 from peers.nats import Nats, parse_rate
 from peers.peer import Peer
 from peers.redis import Redis, parse_csv
+from peers.replicated_peer import figure_of
 from peers.rocketmq import RateLines, RocketMq
 
 
@@ -336,6 +339,26 @@ class StoryTest(unittest.TestCase):
         self.assertEqual(len(row), len(stories.HEADERS))
         self.assertEqual(row[3:8], ["10.0", "10.0", "30.0", "30.0", "30.0"])
         self.assertEqual(row[-2:], [1, 2])
+
+
+class DeployedTest(unittest.TestCase):
+    def test_the_rate_of_produce_is_read_from_its_summary(self):
+        self.assertEqual(parse_produce_rate(["stored 1,000,000, failed 0, 412,345 a second", "broker  queue"]), 412_345)
+        with self.assertRaises(BenchError):
+            parse_produce_rate(["stored 84,000, failed 916,000, 20,000 a second"])
+
+    def test_a_run_with_failed_sends_or_a_missed_rate_is_not_a_result(self):
+        result = {"messagesPerSecond": 9_990, "sendP99Ms": 2.5, "failed": 0}
+        self.assertEqual(figure_of(result, 0), {"unit": "msg/s", "value": 9_990})
+        self.assertEqual(figure_of(result, 10_000), {"unit": "ms", "value": 2.5})
+        for wrong in ({"failed": 1}, {"messagesPerSecond": 5_000}):
+            with self.assertRaises(BenchError):
+                figure_of(result | wrong, 10_000)
+
+    def test_a_signature_covers_the_values_in_the_order_of_their_keys_and_the_body(self):
+        # RFC 2202, test case 2 of HMAC-SHA1.
+        fields = remoting_request.signed({"b": "want ", "a": "do ya "}, b"for nothing?", ("what ", "Jefe"))
+        self.assertEqual(fields["Signature"], "7/zfauXrL6LSdBbV8YTfnCWafHk=")
 
 
 if __name__ == "__main__":

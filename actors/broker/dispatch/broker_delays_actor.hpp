@@ -21,7 +21,7 @@ void count_delayed(pointer self, std::function<void(std::int64_t)> then);
 /// Before a message is put there to wait: whoever delivers this level has to begin.
 void tell_used(pointer self, std::int32_t level);
 
-/// A delayed message goes to the topic where it waits: `batch` is for that topic then. Any other
+/// Delayed messages go to the topic where they wait: `batch` is for that topic then. Any other
 /// batch stays as it is. Error: message_illegal.
 caf::error take_if_delayed(pointer self, send_batch& batch);
 

@@ -15,10 +15,12 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/dispatch/send_quotas.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
+#include "messages/send_user.hpp"
 
 namespace cafmq::front_door {
 
@@ -33,6 +35,7 @@ struct queue_desk {
     caf::actor_clock::time_point since;
   };
   std::vector<held_send> held;
+  send_quotas quotas;
 };
 
 namespace {
@@ -86,6 +89,14 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   auto& broker = self->state;
   if (auto refused = check_send_topic(broker.config, topic, batch)) return refused;
   if (auto refused = check_type(topic, batch)) return refused;
+  auto& quotas = broker.queues->quotas;
+  quotas.configure(broker.config);
+  const auto now = self->clock().now();
+  const send_cost cost{topic.topic.value, user_of(batch), batch.count,
+                       std::ssize(batch.drafts.span())};
+  // D12: a refusal would leave the sender of a repeated batch in doubt.
+  if (!batch.repeated)
+    if (auto refused = quotas.check(cost, now)) return refused;
   if (type_of(topic) == message_type::priority) batch.queue = queue_by_priority(topic, batch);
   if (!batch.charge)
     if (auto refused = take_room(broker, batch)) return refused;
@@ -94,6 +105,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   if (is_reply_topic(topic.topic, broker.config)) pass_replies(self, batch);
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;
+  quotas.charge(cost, now);
   const bool is_put_off = batch.topic != topic.topic;
   return queue_actor(self, is_put_off ? *topics_of(broker).find(batch.topic) : topic, batch.queue);
 }

@@ -10,33 +10,84 @@
 
 namespace cafmq {
 
+namespace {
+
+/// The index of a level, or `timer_level`; nullopt: the message is not to wait.
+std::optional<std::int32_t> waiting_level_of(const delivery_wish& wish, const delay_levels& levels,
+                                             wall_time_ms now) {
+  if (wish.level > 0) return levels.capped(wish.level) - 1;
+  return wish.due > now ? std::optional{timer_level} : std::nullopt;
+}
+
+caf::error check_longest_delay(const send_batch& batch, wall_time_ms delay,
+                               const store_config& store) {
+  const std::chrono::milliseconds longest = store.timer_max_delay;
+  if (delay <= longest.count()) return {};
+  return make_error(errc::message_illegal, "a message for topic " + batch.topic.value
+                                             + " is to be delivered in " + duration_text(delay)
+                                             + "; the limit is " + duration_text(longest.count())
+                                             + " (timerMaxDelaySec)");
+}
+
+caf::error mixed_delays(const send_batch& batch) {
+  return make_error(errc::message_illegal,
+                    "the messages of a batch for topic " + batch.topic.value
+                      + " are not all delayed in the same way; send them separately");
+}
+
+/// The drafts of `batch` for the queue of `level`.
+caf::expected<byte_block::bytes> waiting_drafts(const send_batch& batch, std::int32_t level,
+                                                const delay_levels& levels,
+                                                const store_config& store, wall_time_ms now) {
+  byte_block::bytes result;
+  std::int64_t growth = 0;
+  for (auto rest = batch.drafts.span(); !rest.empty();) {
+    const auto checked = check_record(rest);
+    if (checked.kind != record_kind::valid || checked.record.topic != batch.topic.value)
+      return make_error(errc::message_illegal,
+                        "a batch for topic " + batch.topic.value + " contains an invalid message");
+    const auto wish = wish_of(checked.record.properties, now);
+    if (waiting_level_of(wish, levels, now) != level) return mixed_delays(batch);
+    if (auto refused = check_longest_delay(batch, wish.due - now, store)) return refused;
+    auto waiting = put_off(checked.record, batch.queue, wish.due);
+    if (!waiting) return std::move(waiting.error());
+    if (result.empty()) {
+      growth = std::ssize(*waiting) - checked.size;
+      result = std::move(*waiting);
+      result.reserve(batch.drafts.size()
+                     + static_cast<std::size_t>(std::max<std::int64_t>(growth, 0) * batch.count));
+    } else {
+      if (std::ssize(*waiting) - checked.size != growth) return mixed_delays(batch);
+      result.insert(result.end(), waiting->begin(), waiting->end());
+    }
+    rest = rest.subspan(static_cast<std::size_t>(checked.size));
+  }
+  return result;
+}
+
+} // namespace
+
 caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
                                                            const delay_levels& levels,
                                                            const store_config& store,
                                                            wall_time_ms now) {
   using level_index = std::optional<std::int32_t>;
-  if (batch.count != 1) return level_index{};
-  const auto checked = check_record(batch.drafts.span());
-  if (checked.kind != record_kind::valid) return level_index{};
-  const auto wish = wish_of(checked.record.properties, now);
+  const auto first = check_record(batch.drafts.span());
+  if (first.kind != record_kind::valid) return level_index{};
+  const auto wish = wish_of(first.record.properties, now);
   if (wish.level == 0 && wish.due == 0) return level_index{};
-  if (wish.level == 0 && wish.due <= now) {
-    batch.drafts = byte_block{at_once(checked.record)};
+  const auto level = waiting_level_of(wish, levels, now);
+  if (!level) {
+    if (batch.count > 1) return mixed_delays(batch);
+    batch.drafts = byte_block{at_once(first.record)};
     return level_index{};
   }
-  const std::chrono::milliseconds longest = store.timer_max_delay;
-  if (wish.due - now > longest.count())
-    return make_error(errc::message_illegal,
-                      "a message for topic " + batch.topic.value + " is to be delivered in "
-                        + duration_text(wish.due - now) + "; the limit is "
-                        + duration_text(longest.count()) + " (timerMaxDelaySec)");
-  auto waiting = put_off(checked.record, batch.queue, wish.due);
+  auto waiting = waiting_drafts(batch, *level, levels, store, now);
   if (!waiting) return std::move(waiting.error());
-  const auto level = wish.level > 0 ? levels.capped(wish.level) - 1 : timer_level;
-  batch.topic.value = wish.level > 0 ? schedule_topic : timer_topic;
-  batch.queue.value = std::max(level, 0);
+  batch.topic.value = *level == timer_level ? timer_topic : schedule_topic;
+  batch.queue.value = std::max(*level, 0);
   batch.drafts = byte_block{std::move(*waiting)};
-  return level_index{level};
+  return level_index{*level};
 }
 
 std::optional<record_view> find_waiting(const found_messages& found, std::string_view unique_key,

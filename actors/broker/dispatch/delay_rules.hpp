@@ -14,9 +14,10 @@
 
 namespace cafmq {
 
-/// When `batch` is a single delayed message, it is for the topic where that waits from here on. The
-/// answer is the level's index, or `timer_level`; nullopt: the message goes now. The store refuses
-/// a larger batch that holds a delayed one. Error: message_illegal.
+/// When `batch` begins with a delayed message, it is for the topic where that waits from here on.
+/// The answer is the level's index, or `timer_level`; nullopt: the batch goes now, and the store
+/// refuses it if a later message is delayed. Error: message_illegal, also if the messages cannot
+/// share a batch (messages/delayed_batches.hpp).
 caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
                                                            const delay_levels& levels,
                                                            const store_config& store,

@@ -20,9 +20,10 @@ void copy_table::follow(std::int64_t member, std::string address, std::string co
 }
 
 /// It had caught up when it has now what the log had when it asked last: under load no slave ever
-/// has the very last record.
+/// has the very last record. With several fetches in flight, that end of the log is acknowledged a
+/// few fetches later, so it stays the goal as long as it is on its way.
 bool copy_table::hear(std::int64_t member, log_position position, log_position log_end,
-                      time_point now) {
+                      time_point now, log_position sent) {
   const auto found = copies_.find(member);
   if (found == copies_.end()) return false;
   auto& one = found->second;
@@ -30,20 +31,24 @@ bool copy_table::hear(std::int64_t member, log_position position, log_position l
     one.caught_up = now;
     if (!std::exchange(one.has_caught_up, true)) newcomers_.push_back(member);
   } else if (one.has_caught_up && position >= one.end_then) {
-    one.caught_up = one.heard;
+    one.caught_up = one.then;
   }
   one.has_begun = true;
-  one.served.reset();
+  one.served = sent > position ? std::optional{now} : std::nullopt;
   one.hangs = false;
   one.position = position;
   one.heard = now;
-  one.end_then = log_end;
+  if (position >= one.end_then || sent < one.end_then) {
+    one.end_then = log_end;
+    one.then = now;
+  }
   if (one.needed && position >= *one.needed) one.is_in_sync = true;
   return true;
 }
 
 void copy_table::serve(std::int64_t member, time_point now) {
-  if (const auto found = copies_.find(member); found != copies_.end()) found->second.served = now;
+  const auto found = copies_.find(member);
+  if (found != copies_.end() && !found->second.served) found->second.served = now;
 }
 
 void copy_table::lose(std::int64_t member) { copies_.erase(member); }

@@ -42,8 +42,10 @@ public:
   }
 
   void follow(std::int64_t member, std::string address, std::string copy_id, time_point now);
-  /// The member has everything before `position`. False: it does not follow.
-  bool hear(std::int64_t member, log_position position, log_position log_end, time_point now);
+  /// The member has everything before `position`, and the log up to `sent` is on its way there.
+  /// False: it does not follow.
+  bool hear(std::int64_t member, log_position position, log_position log_end, time_point now,
+            log_position sent = {});
   /// The member has got what it asked for.
   void serve(std::int64_t member, time_point now);
   void lose(std::int64_t member);
@@ -78,7 +80,8 @@ private:
     time_point heard;
     time_point caught_up{};             ///< when it had the whole log last
     log_position end_then;              ///< the log's, when it was heard before
-    std::optional<time_point> served{}; ///< nullopt: it waits for an answer
+    time_point then{};                  ///< when that was
+    std::optional<time_point> served{}; ///< nullopt: it owes no acknowledgement
     bool hangs = false;
     bool has_begun = false; ///< it copies; one that follows may still find that it cannot
     bool has_caught_up = false;

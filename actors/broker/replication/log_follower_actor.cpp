@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/broker/replication/copy_plan.hpp"
+#include "actors/broker/replication/piece_end.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -60,6 +61,12 @@ struct log_follower_state {
   bool is_master_stale = false;
   bool logs_differ = false;
   std::optional<log_position> catches_up_at; ///< where the master's log ended when copying began
+
+  // Of this attempt.
+  log_position received;    ///< the next piece begins here
+  log_position appended;    ///< all that a fetch may acknowledge
+  std::int32_t fetches = 0; ///< sent, and their pieces not appended yet
+  std::int32_t fetches_max = 1;
 };
 
 using follower_pointer = follower_inbox::stateful_pointer<log_follower_state>;
@@ -109,38 +116,73 @@ void ask(follower_pointer self, const Target& target, Request request, Then then
       });
 }
 
-void copy_next(follower_pointer self, log_position from);
+void copy_next(follower_pointer self);
+
+void finish_fetch(follower_pointer self) {
+  --self->state.fetches;
+  copy_next(self);
+}
 
 void take_piece(follower_pointer self, const log_piece& piece) {
   auto& state = self->state;
+  if (piece.from != state.received)
+    return give_up(self, follow_state::lost, "a response of the master was lost");
   state.heard = self->clock().now();
-  const auto done = piece.from + std::ssize(piece.bytes.span());
-  state.last.behind_bytes = std::max<std::int64_t>(0, piece.end - done);
+  state.received = end_of(piece);
+  state.last.behind_bytes = std::max<std::int64_t>(0, piece.end - state.received);
   const bool is_idle = piece.bytes.empty() && piece.deletions.empty();
   if (is_idle && state.order.mode == follow_mode::catch_up && !state.wants_metadata)
     return tell(self, follow_state::caught_up);
-  if (is_idle && piece.confirmed.value == 0) return copy_next(self, piece.from);
+  if (is_idle && piece.confirmed.value == 0) return finish_fetch(self);
   ask<copy_appended>(self, state.parts.commit_log, append_copy{piece},
                      [=](const copy_appended& copied) {
                        self->state.retry = retry_first;
-                       copy_next(self, copied.end);
+                       self->state.appended = copied.end;
+                       finish_fetch(self);
                      });
 }
 
-void copy_next(follower_pointer self, log_position from) {
+void copy_next(follower_pointer self) {
   auto& state = self->state;
-  if (state.catches_up_at && from >= *state.catches_up_at) {
+  if (state.catches_up_at && state.appended >= *state.catches_up_at) {
     state.catches_up_at.reset();
     auto news = state.last;
     news.behind_bytes = 0;
     if (state.keeper) self->send(state.keeper, std::move(news));
   }
   const bool may_wait = state.order.mode == follow_mode::follow;
-  ask<log_piece>(
-    self, state.master,
-    copy_log{state.config.broker_id, state.order.reign, from, state.config.ha_transfer_batch_size,
-             may_wait ? state.config.ha_send_heartbeat_interval : std::chrono::milliseconds{0}},
-    [=](const log_piece& piece) { take_piece(self, piece); });
+  for (; state.fetches < state.fetches_max; ++state.fetches)
+    ask<log_piece>(
+      self, state.master,
+      copy_log{state.config.broker_id, state.order.reign, state.appended,
+               state.config.ha_transfer_batch_size,
+               may_wait ? state.config.ha_send_heartbeat_interval : std::chrono::milliseconds{0}},
+      [=](const log_piece& piece) { take_piece(self, piece); });
+}
+
+/// A master that does not know the setting would drop all fetches but the last.
+void open_more_fetches(follower_pointer self) {
+  const auto is_setting = [](const std::string& line) {
+    return line.starts_with("broker.haFetchesInFlight=");
+  };
+  make_request(self, self->state.master, caf::infinite, get_settings{})
+    .then(
+      [=, attempt = self->state.attempt](const broker_settings& known) {
+        if (attempt != self->state.attempt || std::ranges::none_of(known.lines, is_setting)) return;
+        self->state.fetches_max = self->state.config.ha_fetches_in_flight;
+        copy_next(self);
+      },
+      [](const caf::error&) {}); // one fetch works with any master
+}
+
+void begin_fetching(follower_pointer self, log_position from) {
+  auto& state = self->state;
+  state.received = state.appended = from;
+  state.fetches = 0;
+  state.fetches_max = 1;
+  copy_next(self);
+  if (state.order.mode == follow_mode::follow && state.config.ha_fetches_in_flight > 1)
+    open_more_fetches(self);
 }
 
 void copy_next_metadata(follower_pointer self) {
@@ -230,7 +272,7 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
       self->state.catches_up_at.reset();
       if (follows) tell(self, follow_state::following);
       if (follows && kept.end < other.log.end) self->state.catches_up_at = other.log.end;
-      copy_next(self, kept.end);
+      begin_fetching(self, kept.end);
       if (follows || self->state.wants_metadata) copy_next_metadata(self);
     });
   });

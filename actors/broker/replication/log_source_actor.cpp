@@ -5,11 +5,13 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
+#include <deque>
 #include <map>
 #include <optional>
 #include <utility>
 
 #include "actors/broker/replication/copy_table.hpp"
+#include "actors/broker/replication/piece_end.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -44,11 +46,17 @@ constexpr std::size_t members_max = 100;
 struct log_source_state {
   static inline const char* name = "log_source";
 
-  /// Who asks for more of the log, and has all that there is.
   struct waiting_copy {
     copy_log request;
     caf::typed_response_promise<log_piece> promise;
     copy_table::time_point deadline;
+  };
+  /// The fetches of one member are answered in order, each from where the last piece has ended. For
+  /// a member with one fetch at a time, that is the position that it asks for.
+  struct fetch_queue {
+    std::deque<waiting_copy> waiting;
+    log_position sent;
+    std::uint64_t cold_read = 0; ///< the number of the read for the first fetch; 0: none
   };
   struct early_follower {
     follow_log request;
@@ -76,7 +84,8 @@ struct log_source_state {
   std::map<std::int64_t, caf::actor_addr> followers;
   std::map<std::int64_t, std::string> addresses; ///< of all members that ever followed
   std::map<std::int64_t, std::vector<topic_deletion>> deletions; ///< not told yet
-  std::map<std::int64_t, waiting_copy> waiting;
+  std::map<std::int64_t, fetch_queue> fetches;
+  std::uint64_t cold_reads = 0;
   std::map<std::int64_t, early_follower> early; ///< asked before this broker leads
   std::vector<waiting_end> waiting_ends;
 };
@@ -147,8 +156,10 @@ void report_begun(const log_source_state& state, std::int64_t member) {
 
 /// It may live, and would wait for ever.
 void end_waiting(log_source_state& state, std::int64_t member) {
-  if (auto one = state.waiting.extract(member); !one.empty())
-    one.mapped().promise.deliver(
+  auto ended = state.fetches.extract(member);
+  if (ended.empty()) return;
+  for (auto& one : ended.mapped().waiting)
+    one.promise.deliver(
       make_error(errc::is_slave, "this member does not follow any more; it has to ask again"));
 }
 
@@ -163,29 +174,70 @@ void lose(source_pointer self, std::int64_t member) {
   tell_progress(self);
 }
 
-/// What there is for this slave; the cold reader's where the disk may have to be asked.
-void serve(source_pointer self, const copy_log& request,
-           caf::typed_response_promise<log_piece> promise) {
-  auto& state = self->state;
-  state.copies.serve(request.member, self->clock().now());
-  if (auto news = state.deletions.extract(request.member); !news.empty()) {
-    promise.deliver(
-      log_piece{request.from, {}, state.log_end, {}, false, std::move(news.mapped())});
-    return;
-  }
-  if (state.parts.view->is_log_cold(request.from)) {
-    promise.delegate(state.parts.cold_reader, request);
-    return;
-  }
-  auto piece = state.parts.view->read_log(request.from, request.bytes_max);
-  if (piece)
+void answer_first(log_source_state::fetch_queue& fetches, caf::expected<log_piece> piece) {
+  auto promise = std::move(fetches.waiting.front().promise);
+  fetches.waiting.pop_front();
+  if (piece) {
+    fetches.sent = std::max(fetches.sent, end_of(*piece));
     promise.deliver(std::move(*piece));
-  else
+  } else {
     promise.deliver(std::move(piece.error()));
+  }
 }
 
-bool has_news(const log_source_state& state, const copy_log& request) {
-  return request.from < state.log_end || state.deletions.contains(request.member);
+/// `last` is what was read for another slave just now. Slaves that keep up all want the same piece.
+caf::expected<log_piece> read_recent(const store_view& view, const copy_log& wanted,
+                                     log_piece& last) {
+  if (!last.bytes.empty() && last.from == wanted.from
+      && std::ssize(last.bytes.span()) <= wanted.bytes_max)
+    return last;
+  auto piece = view.read_log(wanted.from, wanted.bytes_max);
+  if (piece) last = *piece;
+  return piece;
+}
+
+void serve(source_pointer self, std::int64_t member, log_piece& last);
+
+void serve(source_pointer self, std::int64_t member) {
+  log_piece none;
+  serve(self, member, none);
+}
+
+/// The piece comes back here, because the next one begins where it ends.
+void read_cold(source_pointer self, const copy_log& wanted) {
+  auto& state = self->state;
+  const auto member = wanted.member;
+  const auto number = ++state.cold_reads;
+  state.fetches.at(member).cold_read = number;
+  const auto go_on = [=](caf::expected<log_piece> piece) {
+    const auto found = self->state.fetches.find(member);
+    if (found == self->state.fetches.end() || found->second.cold_read != number) return;
+    found->second.cold_read = 0;
+    answer_first(found->second, std::move(piece));
+    serve(self, member);
+  };
+  make_request(self, state.parts.cold_reader, caf::infinite, wanted)
+    .then([=](log_piece& piece) { go_on(std::move(piece)); },
+          [=](caf::error& why) { go_on(std::move(why)); });
+}
+
+/// Answers fetches of this member while there is news for it.
+void serve(source_pointer self, std::int64_t member, log_piece& last) {
+  auto& state = self->state;
+  auto& fetches = state.fetches.at(member);
+  while (!fetches.waiting.empty() && fetches.cold_read == 0
+         && (fetches.sent < state.log_end || state.deletions.contains(member))) {
+    state.copies.serve(member, self->clock().now());
+    auto wanted = fetches.waiting.front().request;
+    wanted.from = fetches.sent;
+    if (auto news = state.deletions.extract(member); !news.empty())
+      answer_first(fetches,
+                   log_piece{wanted.from, {}, state.log_end, {}, false, std::move(news.mapped())});
+    else if (state.parts.view->is_log_cold(wanted.from))
+      read_cold(self, wanted);
+    else
+      answer_first(fetches, read_recent(*state.parts.view, wanted, last));
+  }
 }
 
 caf::error check_follower(const log_source_state& state, std::int64_t reign) {
@@ -202,22 +254,22 @@ caf::result<log_piece> take_request(source_pointer self, copy_log& request) {
   if (auto refused = check_follower(state, request.reign)) return refused;
   const auto now = self->clock().now();
   request.bytes_max = std::clamp(request.bytes_max, 1, state.config.ha_transfer_batch_size);
-  const bool is_new = state.copies.is_new(request.member);
-  if (request.reign != state.order.reign
-      || !state.copies.hear(request.member, request.from, state.log_end, now))
+  if (request.reign != state.order.reign || !state.copies.follows(request.member))
     return make_error(errc::is_slave, "member " + std::to_string(request.member)
                                         + " does not follow this log; it has to ask first");
-  if (is_new) report_begun(state, request.member);
+  auto& fetches = state.fetches[request.member];
+  if (std::ssize(fetches.waiting) >= ha_fetches_in_flight_max)
+    return make_error(errc::system_busy,
+                      "member " + std::to_string(request.member) + " has too many open fetches");
+  if (state.copies.is_new(request.member)) report_begun(state, request.member);
+  state.copies.hear(request.member, request.from, state.log_end, now, fetches.sent);
+  fetches.sent = std::max(fetches.sent, request.from);
   settle_ends(self);
   tell_progress(self);
   auto promise = self->make_response_promise<log_piece>();
-  if (has_news(state, request)) {
-    serve(self, request, promise);
-    return promise;
-  }
   const auto suspend = std::min(request.suspend, state.config.ha_send_heartbeat_interval);
-  state.waiting.insert_or_assign(request.member,
-                                 log_source_state::waiting_copy{request, promise, now + suspend});
+  fetches.waiting.push_back({request, promise, now + suspend});
+  serve(self, request.member);
   return promise;
 }
 
@@ -229,15 +281,9 @@ void grow(source_pointer self, const log_grown& news) {
       auto& known = state.deletions[member];
       known.insert(known.end(), news.deletions.begin(), news.deletions.end());
     }
-  for (auto one = state.waiting.begin(); one != state.waiting.end();) {
-    if (!has_news(state, one->second.request)) {
-      ++one;
-      continue;
-    }
-    const auto ready = std::move(one->second);
-    one = state.waiting.erase(one);
-    serve(self, ready.request, ready.promise);
-  }
+  log_piece last;
+  for (const auto& [member, fetches] : state.fetches)
+    serve(self, member, last);
 }
 
 /// The member is on disk before it copies anything: a master that starts asks all that it knows.
@@ -338,17 +384,14 @@ void look_around(source_pointer self) {
     report_lost(state, member, "it was silent for longer than haHousekeepingInterval");
     lose(self, member);
   }
-  for (auto one = state.waiting.begin(); one != state.waiting.end();) {
-    if (one->second.deadline > now) {
-      ++one;
-      continue;
+  for (auto& [member, fetches] : state.fetches)
+    while (!fetches.waiting.empty() && fetches.cold_read == 0
+           && fetches.waiting.front().deadline <= now) {
+      state.copies.serve(member, now);
+      answer_first(
+        fetches,
+        log_piece{fetches.sent, {}, state.log_end, state.parts.view->confirmed_end(), false, {}});
     }
-    auto idle = std::move(one->second);
-    one = state.waiting.erase(one);
-    state.copies.serve(idle.request.member, now);
-    idle.promise.deliver(log_piece{
-      idle.request.from, {}, state.log_end, state.parts.view->confirmed_end(), false, {}});
-  }
   settle_early_followers(self);
   state.copies.drop_slow(now);
   tell_progress(self);
@@ -367,8 +410,9 @@ void bury_follower(source_pointer self, const caf::actor_addr& who) {
 void stop(source_pointer self) {
   auto& state = self->state;
   const auto why = make_error(errc::is_slave, "the master is stopping");
-  for (auto& [member, one] : std::exchange(state.waiting, {}))
-    one.promise.deliver(why);
+  for (auto& [member, fetches] : std::exchange(state.fetches, {}))
+    for (auto& one : fetches.waiting)
+      one.promise.deliver(why);
   for (auto& one : std::exchange(state.waiting_ends, {}))
     one.promise.deliver(why);
   for (auto& [member, one] : std::exchange(state.early, {}))

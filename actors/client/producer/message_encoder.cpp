@@ -129,6 +129,12 @@ void message_encoder::append(std::vector<std::uint8_t>& drafts, const prepared_m
   encode_draft(drafts, d);
 }
 
+void message_encoder::classify(outgoing& send, const message& m, wall_time_ms now) const {
+  if (!m.is_placed_alone()) return;
+  send.delay = delay_class_of(properties_, now);
+  send.alone = send.delay == already_due || !m.get(property::priority).empty();
+}
+
 namespace {
 
 outgoing_run run_of(const message& first, std::int32_t count, std::vector<std::uint8_t> drafts) {
@@ -137,7 +143,6 @@ outgoing_run run_of(const message& first, std::int32_t count, std::vector<std::u
   send.count = count;
   send.bytes = static_cast<std::uint32_t>(run.drafts.size());
   send.wait_store = first.wait_store();
-  send.alone = first.is_placed_alone();
   send.choice = choice_of(first);
   return run;
 }
@@ -155,7 +160,9 @@ caf::expected<outgoing_run> message_encoder::encode(const message& m, wall_time_
   if (!prepared) return prepared.error();
   std::vector<std::uint8_t> drafts;
   append(drafts, *prepared, now);
-  return run_of(m, 1, std::move(drafts));
+  auto run = run_of(m, 1, std::move(drafts));
+  classify(run.sends.front(), m, now);
+  return run;
 }
 
 caf::expected<outgoing_run> message_encoder::encode(std::span<const message> batch,

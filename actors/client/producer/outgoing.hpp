@@ -68,10 +68,11 @@ struct outgoing {
   bool wait_store = true;
   bool half = false;       ///< of a transaction
   bool holds_room = false; ///< of the outbox, until it has ended
-  bool alone = false;      ///< in its request: it is delayed, or its batch was refused
+  bool alone = false;      ///< in its request, for example because it has a priority
   bool in_doubt = false;   ///< an attempt got no answer: it may be stored
   bool gone = false;       ///< has ended, or goes another way, while its records are under way
   std::int16_t refusals = 0;
+  delay_class delay = not_delayed;                  ///< all sends of a request have the same
   std::unique_ptr<queue_choice> choice{};           ///< null: the producer takes the queues in turn
   send_completion done{};                           ///< empty: nobody wants to know
   std::chrono::steady_clock::time_point deadline{}; ///< set when it is accepted

@@ -30,6 +30,8 @@ struct parcel {
   parcel(byte_block records, std::vector<outgoing> content)
       : drafts(std::move(records)), sends(std::move(content)), open(sends.size()) {}
 
+  bool is_delayed_batch() const { return sends.size() > 1 && sends.front().delay != not_delayed; }
+
   /// Gives `use(send, records)` each open send that `is_wanted`. It is not waited for any more, but
   /// its records stay.
   template <class Wanted, class Use>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/record.hpp"
@@ -115,6 +116,7 @@ void send_batcher::place(topic_state& topic, outgoing send, std::span<const std:
 
 void send_batcher::gather(lane& to, outgoing send, std::span<const std::uint8_t> records) {
   if (to.sends.empty()) to.behind = last_number_;
+  if (send.delay != not_delayed && to.broker->takes_delayed_alone) send.alone = true;
   to.sends.add(std::move(send), records);
   list(to);
 }
@@ -191,7 +193,9 @@ void send_batcher::show_lanes(topic_state& topic) {
     if (auto link = link_to(queue.broker); known.link != link) {
       known.link = link;
       known.rests = false; // that was the other one
+      known.busy = caf::error{};
       known.broker->is_slave = false;
+      known.broker->takes_delayed_alone = false;
       known.broker->rests_until.reset();
     }
     known.where = destination(queue, *topic.view);
@@ -217,7 +221,8 @@ bool send_batcher::can_send(const lane& of) const {
   if (of.broker->is_slave && of.broker->in_flight > 0) return false;
   if (of.in_flight == 0) return true;
   // Repetitions leave one by one, so that they keep their order whatever the answers are.
-  return of.again.empty() && of.in_flight < batches_in_flight_max && of.sends.has_full_batch();
+  return of.again.empty() && !of.keeps_order && of.in_flight < batches_in_flight_max
+         && of.sends.has_full_batch();
 }
 
 /// Whether so few sends should go while others are under way to their broker. Only where more will
@@ -261,9 +266,8 @@ parcel send_batcher::next_parcel(lane& of) {
     return {byte_block{std::move(waiting.drafts)}, std::move(waiting.sends)};
   }
   auto runs = std::move(of.again.front()).split(of.again.front().sends.size());
-  of.again.erase(of.again.begin());
-  of.again.insert(of.again.begin(), std::make_move_iterator(runs.begin() + 1),
-                  std::make_move_iterator(runs.end()));
+  of.again.pop_front();
+  std::move(runs.rbegin(), runs.rend() - 1, std::front_inserter(of.again));
   return std::move(runs.front());
 }
 
@@ -278,8 +282,11 @@ send_batcher::batch send_batcher::make_batch(lane& of) {
   request.topic = of.queue.topic;
   request.queue = of.queue.id;
   request.count = 0;
-  for (const auto& send : content.sends)
+  of.keeps_order = false;
+  for (const auto& send : content.sends) {
     request.count += send.count;
+    of.keeps_order |= send.choice != nullptr && send.holds_room && config_.block_when_full;
+  }
   request.wait_store = content.sends.front().wait_store;
   request.half = content.sends.front().half;
   request.drafts = content.drafts;

@@ -41,6 +41,8 @@ inline constexpr std::chrono::seconds hollow_request_max{30};
 inline constexpr std::chrono::milliseconds return_wait{40};
 /// A broker is silent when it has answered nothing for this part of sendMsgTimeout.
 inline constexpr int silent_part_of_timeout = 4;
+/// Deadlines are extended in steps of this part of sendMsgTimeout, since a step visits every send.
+inline constexpr int extension_part_of_timeout = 8;
 /// A topic's route is asked for again at most this often; more often while its broker's master
 /// changes.
 inline constexpr std::chrono::milliseconds refresh_interval{1'000};
@@ -59,6 +61,10 @@ inline constexpr std::chrono::milliseconds new_master_wait{500};
 /// for nothing, and under load batches grow by themselves. Sends to one queue keep their order
 /// unless one has to be retried. Each accepted send ends exactly once, at its deadline at the
 /// latest.
+///
+/// A producer that outruns its broker slows down: sends that hold room in the outbox wait while the
+/// broker is busy, and their timeout counts from its last progress. Progress is an acknowledgement,
+/// or a refusal by a rate quota, which always ends.
 ///
 /// A request that gets no answer is in doubt: its sends may be stored. They are repeated to the
 /// same queue, before all others, until their deadline; the broker stores them once. Only when it
@@ -128,9 +134,12 @@ private:
     broker_window* broker = nullptr;
     broker_handle link{}; // invalid: down
     std::shared_ptr<const sent_to> where{};
-    std::vector<parcel> again{}; // to be repeated before all else, in their first order
+    std::deque<parcel> again{}; // to be repeated before all else, in their first order
     std::int32_t in_flight = 0;
     std::uint64_t behind = 0; // the last request that left before these sends began to gather
+    caf::error busy{};        // why its sends wait, until the next acknowledgement
+    time_point progressed_at{};
+    bool keeps_order = false; // no request may overtake the last one, which may have to wait
     bool writable = false;    // in the topic's view
     bool rests = false;       // refused for now: nothing leaves before the next `expire`
     bool listed = false;      // in its broker's `ready`
@@ -144,7 +153,11 @@ private:
     bool silent = false;                          // others are preferred until it answers
     bool is_slave = false;                        // by its last answer
     std::optional<time_point> rests_until{};      // a slave: nothing leaves before
-    std::deque<lane*> ready;                      // lanes that may have something to send, in turn
+    bool takes_delayed_alone = false;             // it has refused a batch of delayed messages
+    time_point progressed_at{};                   // as precise as the calls of `expire`
+    time_point extended_for{}; // the progress for which deadlines were last extended
+    std::uint64_t newest_answered = 0;
+    std::deque<lane*> ready; // lanes that may have something to send, in turn
 
     bool is_ready() const { return !silent && !is_slave; }
   };
@@ -207,6 +220,10 @@ private:
   void repeat_first(lane& to, parcel content);
   void leave_for_others(lane& from, parcel& what, bool may_be_stored);
   void try_alone(flight landed);
+  bool waits_for_room(const outgoing& send, const caf::error& why) const;
+  void back_off(lane& from, const caf::error& why);
+  void note_progress(lane& of, std::uint64_t number);
+  void extend_deadlines();
   void expire_lane(lane& of, time_point now);
   void expire_flights(time_point now);
   void find_silent_brokers(time_point now);

@@ -11,6 +11,8 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
   if (!landed) return;
   heard_from(*landed->to->broker);
   found_master(*landed->to->broker);
+  note_progress(*landed->to, number);
+  landed->to->busy = caf::error{};
   auto first = receipt;
   auto where = landed->to->where;
   if (where && receipt.queue.value >= 0) { // the broker has chosen another one
@@ -19,6 +21,9 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
     where = std::move(chosen);
   }
   auto records = landed->content.drafts.span();
+  const auto growth = landed->content.is_delayed_batch()
+                        ? record_growth(records, landed->to->queue.id, receipt.store_timestamp)
+                        : 0;
   for (auto& send : landed->content.sends) {
     if (!send.gone) {
       count_end(send);
@@ -26,7 +31,7 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
     }
     records = records.subspan(send.bytes);
     first.first_offset = first.first_offset + send.count;
-    first.first_position = first.first_position + static_cast<std::int64_t>(send.bytes);
+    first.first_position = first.first_position + (send.bytes + growth);
   }
 }
 
@@ -41,10 +46,13 @@ void send_batcher::failed(std::uint64_t number, const caf::error& why, time_poin
   auto code = code_of(why);
   if (code == errc::is_slave) return turned_away(std::move(*landed), now);
   found_master(*landed->to->broker);
+  if (is_quota_error(why)) note_progress(*landed->to, number);
   if (code == errc::topic_not_exist || code == errc::no_permission
       || code == errc::invalid_parameter)
     doubt(landed->to->queue.topic, refresh_interval, now);
-  if (code == errc::message_illegal && landed->content.sends.size() > 1)
+  const bool is_unsupported = code == errc::not_supported && landed->content.is_delayed_batch();
+  if (is_unsupported) landed->to->broker->takes_delayed_alone = true;
+  if (is_unsupported || (code == errc::message_illegal && landed->content.sends.size() > 1))
     try_alone(std::move(*landed));
   else
     refused(std::move(*landed), why, now);
@@ -114,18 +122,23 @@ void send_batcher::refused(flight landed, const caf::error& why, time_point now)
            || (send.choice && !takes_none) || !is_retriable_answer(code, send.mode);
   };
   gathering staying, leaving;
+  bool has_waiting = false;
   landed.content.take_all([&](outgoing send, std::span<const std::uint8_t> records) {
-    ++send.refusals;
+    const bool waits = send.deadline > now && waits_for_room(send, why);
+    has_waiting |= waits;
+    if (!waits) ++send.refusals;
     // D12: the remoting protocol also reports a failure after the append with this code.
     if (code == errc::system_error) send.in_doubt = true;
-    if (is_final(send))
+    if (!waits && is_final(send))
       finish(send, why);
     else
       (send.choice ? staying : leaving).add(std::move(send), records);
   });
+  if (has_waiting) back_off(from, why);
   // A broker that is stopping will be back: better wait for it than ask its other queues.
   if (!leaving.sends.empty())
-    go_on(from, std::move(leaving), takes_none ? reach::others_that_answer : reach::any);
+    go_on(from, std::move(leaving),
+          takes_none || has_waiting ? reach::others_that_answer : reach::any);
   if (staying.sends.empty()) return;
   from.rests = true;
   from.sends.add_first(std::move(staying));
@@ -173,21 +186,9 @@ void send_batcher::go_on(lane& from, gathering sends, reach how) {
 
 /// One bad send must not harm those that travelled with it: each is sent by itself, in order.
 void send_batcher::try_alone(flight landed) {
-  auto& to = *landed.to;
   auto singles = std::move(landed.content).split(1);
-  if (!singles.empty() && singles.front().lost_at) {
-    to.again.insert(to.again.begin(), std::make_move_iterator(singles.begin()),
-                    std::make_move_iterator(singles.end()));
-  } else {
-    for (auto single = singles.rbegin(); single != singles.rend(); ++single)
-      single->take_all([&](outgoing send, std::span<const std::uint8_t> records) {
-        send.alone = true;
-        gathering alone;
-        alone.add(std::move(send), records);
-        to.sends.add_first(std::move(alone));
-      });
-  }
-  list(to);
+  for (auto single = singles.rbegin(); single != singles.rend(); ++single)
+    repeat_first(*landed.to, std::move(*single));
 }
 
 void send_batcher::doubt(const topic_name& name, std::chrono::milliseconds interval,
@@ -207,6 +208,7 @@ void send_batcher::expire(time_point now) {
       if (is_late(held)) finish_late(held.send, topic);
     std::erase_if(topic.unrouted, is_late);
   }
+  extend_deadlines();
   expire_flights(now);
   find_silent_brokers(now);
   for (auto* one : std::exchange(watched_, {})) {
@@ -248,9 +250,10 @@ void send_batcher::leave_when_away(lane& of, time_point now) {
 
 void send_batcher::expire_lane(lane& of, time_point now) {
   if (of.sends.holds_late(now))
-    of.sends.take_unless(
-      [&](const outgoing& send) { return send.deadline > now; },
-      [&](outgoing send, std::span<const std::uint8_t>) { finish_late(send, *of.topic); });
+    of.sends.take_unless([&](const outgoing& send) { return send.deadline > now; },
+                         [&](outgoing send, std::span<const std::uint8_t>) {
+                           of.busy ? finish(send, of.busy) : finish_late(send, *of.topic);
+                         });
   for (auto& what : of.again)
     what.take_if(
       [&](const outgoing& send) { return send.deadline <= now; },

@@ -8,7 +8,8 @@ namespace cafmq {
 bool gathering::takes(const outgoing& send, std::size_t bytes_max) const {
   return sends.empty()
          || (drafts.size() + send.bytes <= bytes_max && sends.front().wait_store == send.wait_store
-             && sends.front().half == send.half && !send.alone && !sends.front().alone);
+             && sends.front().half == send.half && sends.front().delay == send.delay && !send.alone
+             && !sends.front().alone);
 }
 
 void gathering::add(outgoing send, std::span<const std::uint8_t> records) {

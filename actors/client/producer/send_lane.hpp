@@ -18,8 +18,8 @@ struct gathering {
   byte_block::bytes drafts;
   std::vector<outgoing> sends;
 
-  /// May `send` come along? Those of a batch have one wait flag; the batch's size limit is exceeded
-  /// only by a single larger send.
+  /// May `send` come along? Those of a batch have one wait flag and one delay class; the batch's
+  /// size limit is exceeded only by a single larger send.
   bool takes(const outgoing& send, std::size_t bytes_max) const;
   void add(outgoing send, std::span<const std::uint8_t> records);
 };
@@ -47,6 +47,8 @@ public:
   /// Gives each send to `use(send, records)`, except those for which `keeps(send)`: they stay.
   template <class Keeps, class Use>
   void take_unless(Keeps keeps, Use use);
+  /// To change their sends in place.
+  std::deque<gathering>& batches() { return waiting_; }
   bool holds_late(std::chrono::steady_clock::time_point now) const;
 
 private:

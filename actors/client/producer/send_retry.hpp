@@ -21,7 +21,7 @@ bool is_passing(errc code);
 
 /// May a send that a broker refused with `code` be tried again? Sync sends on the codes of
 /// RocketMQ's DefaultMQProducer.retryResponseCodes; async sends only when the broker stops or
-/// cannot store for now, one-way sends never.
+/// cannot store for now, one-way sends never. Waiting for a busy broker does not count as a retry.
 bool is_retriable_answer(errc code, send_mode mode);
 
 /// How many refusals end a send.

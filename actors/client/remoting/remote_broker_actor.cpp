@@ -66,6 +66,11 @@ caf::result<Reply> ask_all(remote_pointer self, std::vector<call> calls, Reply r
 }
 
 caf::result<send_receipt> store(remote_pointer self, const send_batch& batch) {
+  // Apache's brokers ignore the delays in a batch. Without a clock, any delivery time counts.
+  if (batch.count > 1
+      && delay_class_of(check_record(batch.drafts.span()).record.properties, 0) != not_delayed)
+    return make_error(errc::not_supported,
+                      "the remoting protocol takes delayed messages only one at a time");
   const bool is_half = batch.half;
   return ask_for<send_receipt>(self, call_of(batch), [=](const command& answer) {
     auto receipt = receipt_in(answer);

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/gathered_sends.hpp"
+#include "messages/codec/delayed_records.hpp"
 
 namespace gathered_sends_test {
 
@@ -64,6 +65,29 @@ TEST_CASE("gathered_sends: a batch does not grow without end") {
   for (int i = 0; i < 3; ++i)
     add(sends, 1, i, 40'000);
   CHECK(sends.take().size() == 3);
+}
+
+TEST_CASE("gathered_sends: delayed sends are batched by class, and located as they are stored") {
+  const std::string properties = std::string{"DELAY\x01"} + "3\x02";
+  byte_block::bytes drafts;
+  encode_draft(drafts, {.topic = "orders", .body = "body", .properties = properties});
+  gathered_sends<std::int32_t> sends;
+  for (const int delay : {3, 0, 3}) {
+    send_batch batch;
+    batch.topic.value = "orders";
+    batch.delay = static_cast<delay_class>(delay);
+    sends.add(std::move(batch), drafts, {}, delay);
+  }
+  auto runs = sends.take();
+  REQUIRE(runs.size() == 2);
+  runs[0].batch.drafts = byte_block{std::exchange(runs[0].drafts, {})};
+  std::vector<std::int64_t> positions;
+  runs[0].share({}, [&](const auto&, const send_receipt& own) {
+    positions.push_back(own.first_position.value);
+  });
+  const auto stored = put_off(check_record(drafts).record, {0});
+  REQUIRE(stored);
+  CHECK(positions == std::vector<std::int64_t>{0, std::ssize(*stored)});
 }
 
 } // namespace gathered_sends_test

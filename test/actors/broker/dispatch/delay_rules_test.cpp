@@ -37,6 +37,16 @@ send_batch batch_with(const property_map& properties) {
   return batch;
 }
 
+send_batch batch_of_two(const property_map& first, const property_map& second) {
+  auto batch = batch_with(first);
+  auto drafts = draft_with(first);
+  const auto more = draft_with(second);
+  drafts.insert(drafts.end(), more.begin(), more.end());
+  batch.count = 2;
+  batch.drafts = byte_block{std::move(drafts)};
+  return batch;
+}
+
 auto put_off(send_batch& batch, const store_config& store = {}) {
   return put_off_delayed(batch, delay_levels{}, store, now);
 }
@@ -66,12 +76,10 @@ TEST_CASE("delay_rules: one with a time of its own waits with the others that ha
   CHECK(timer_code(check_record(batch.drafts.span()).record.properties) == now + 5'000);
 }
 
-TEST_CASE("delay_rules: what is due, has no delay, or comes with others stays where it is") {
+TEST_CASE("delay_rules: what is due or has no delay stays where it is") {
   auto due = batch_with({{"TIMER_DELIVER_MS", std::to_string(now - 1)}});
   auto plain = batch_with({{"KEYS", "1"}});
-  auto several = batch_with({{"DELAY", "1"}});
-  several.count = 2;
-  for (auto* batch : {&due, &plain, &several}) {
+  for (auto* batch : {&due, &plain}) {
     const auto level = put_off(*batch);
     REQUIRE(level);
     CHECK_FALSE(*level);
@@ -115,6 +123,35 @@ TEST_CASE("delay_rules: a level may outlast retention") {
   auto one_hour = batch_with({{"DELAY", "17"}}), two_hours = batch_with({{"DELAY", "18"}});
   CHECK(put_off(one_hour, store));
   CHECK(put_off(two_hours, store));
+}
+
+TEST_CASE("delay_rules: timers share a batch, and each keeps its own time") {
+  auto batch = batch_of_two({{"TIMER_DELAY_MS", "5000"}}, {{"TIMER_DELAY_SEC", "60"}});
+  const auto expected =
+    std::ssize(batch.drafts.span()) + 2 * record_growth(batch.drafts.span(), batch.queue, now);
+  REQUIRE(put_off(batch));
+  CHECK(std::ssize(batch.drafts.span()) == expected);
+  CHECK(validate_drafts(batch.drafts.span(), timer_topic, 2, {}));
+  std::vector<std::int64_t> times;
+  for_each_record(batch.drafts.span(), [&](const record_view& record) {
+    times.push_back(timer_code(record.properties));
+  });
+  CHECK(times == std::vector<std::int64_t>{now + 5'000, now + 60'000});
+}
+
+TEST_CASE("delay_rules: a batch is refused unless its receipt can locate each message") {
+  const property_map level{{"DELAY", "1"}}, other_level{{"DELAY", "2"}}, plain{{"KEYS", "1"}};
+  const property_map timer{{"TIMER_DELAY_MS", "5000"}}, too_late{{"TIMER_DELAY_SEC", "99999999"}};
+  const property_map due{{"TIMER_DELIVER_MS", std::to_string(now)}};
+  const property_map forwarded{{"DELAY", "1"}, {"REAL_QID", "0"}}; // it grows by less
+  for (auto batch : {batch_of_two(level, other_level), batch_of_two(level, plain),
+                     batch_of_two(level, timer), batch_of_two(timer, due), batch_of_two(due, timer),
+                     batch_of_two(timer, too_late), batch_of_two(level, forwarded)}) {
+    const auto refused = put_off(batch);
+    REQUIRE_FALSE(refused);
+    CHECK(code_of(refused.error()) == errc::message_illegal);
+    CHECK(batch.topic.value == "orders");
+  }
 }
 
 } // namespace delay_rules_test

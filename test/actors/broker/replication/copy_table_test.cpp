@@ -163,4 +163,23 @@ TEST_CASE("a master that returns takes what continues its log, and nothing else"
   CHECK(plan_copy(lost_disk, longer, follow_mode::catch_up, false).next == begin_anew);
 }
 
+TEST_CASE_FIXTURE(table_stage, "copy_table: a slave with pieces in flight stays in sync under "
+                               "load, until it stops acknowledging them") {
+  table.require(copy_rule::all_copies, {});
+  follow(1);
+  hear(1, 100, 100);
+  table.admit(1, {100});
+  for (std::int64_t position = 100; position < 700; ++position) {
+    now += 100ms;
+    table.hear(1, {position}, {position + 3}, now, {position + 2});
+    table.serve(1, now);
+    table.drop_slow(now);
+  }
+  CHECK(table.in_sync(now).size() == 1);
+  table.hear(1, {700}, {702}, now, {702}); // nothing more is served
+  for (int i = 0; i < 10; ++i)
+    table.drop_slow(now += 250ms);
+  CHECK(table.in_sync(now).empty());
+}
+
 } // namespace copy_table_test

@@ -95,7 +95,8 @@ TEST_CASE("message_encoder: a batch has one topic, one WAIT flag, no delay, no r
   auto delayed = plain;
   delayed.set("DELAY", "3");
   CHECK(batch_of({delayed}) == errc::message_illegal);
-  CHECK(encoder.encode(delayed, 0)->sends.front().alone);
+  CHECK(encoder.encode(delayed, 0)->sends.front().delay != not_delayed);
+  CHECK_FALSE(encoder.encode(delayed, 0)->sends.front().alone);
   CHECK(batch_of({message{{"%RETRY%g"}, "x"}}) == errc::message_illegal);
   CHECK(batch_of(
           {message{{"orders"}, std::string(600, 'x')}, message{{"orders"}, std::string(600, 'x')}})

@@ -45,7 +45,7 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: sends that come together share request
     CHECK(sent.request.count == sends_per_turn_max);
 }
 
-TEST_CASE_FIXTURE(fixture, "send_batcher: delayed messages travel alone, and go round all queues") {
+TEST_CASE_FIXTURE(fixture, "send_batcher: sends that travel alone go round all queues") {
   sends.show(view_of({"a"}, {"a"}, 4), now);
   for (int i = 0; i < 8; ++i) {
     auto delayed = one();

@@ -127,13 +127,8 @@ TEST_CASE("send_translation: a batch is taken apart, and one that contradicts it
 
 TEST_CASE("send_translation: only what the broker treats alike may be stored together") {
   CHECK(read(send("T", "KEYS\x01k\x02"))->is_plain);
-  for (const auto* special : {"TRAN_MSG\x01true\x02",
-                              "DELAY\x01"
-                              "3\x02",
-                              "TIMER_DELAY_SEC\x01"
-                              "3\x02",
-                              "_SYS_MSG_PRIORITY_\x01"
-                              "3\x02"}) {
+  for (const auto* special : {"TRAN_MSG\x01true\x02", "_SYS_MSG_PRIORITY_\x01"
+                                                      "3\x02"}) {
     CHECK_FALSE(read(send("T", special))->is_plain);
     auto batch = send("T", "");
     batch.fields.emplace_back("m", "true");
@@ -146,6 +141,25 @@ TEST_CASE("send_translation: only what the broker treats alike may be stored tog
   const auto items = packed("one", "");
   half.body = items;
   CHECK_FALSE(read(half)->is_plain);
+}
+
+TEST_CASE("send_translation: delayed sends may be stored together, but not sent as a batch") {
+  const std::string level = std::string{"DELAY\x01"} + "3\x02";
+  const std::string timer = std::string{"TIMER_DELAY_SEC\x01"} + "3\x02";
+  for (const auto& properties : {level, timer}) {
+    const auto single = read(send("T", properties));
+    REQUIRE(single);
+    CHECK(single->is_plain);
+    CHECK(std::get<send_batch>(single->letter).delay == (properties == level ? 3 : timer_class));
+    CHECK(single->sent.recall_handle.empty() == (properties == level));
+    auto batch = send("T", "");
+    batch.fields.emplace_back("m", "true");
+    const auto items = packed("one", "") + packed("two", properties);
+    batch.body = items;
+    const auto refused = read(batch);
+    REQUIRE_FALSE(refused);
+    CHECK(code_of(refused.error()) == errc::not_supported);
+  }
 }
 
 TEST_CASE("send_translation: a missing field is named") {
