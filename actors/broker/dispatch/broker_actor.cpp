@@ -134,9 +134,7 @@ caf::result<retention_done> pass_to_log(pointer self, const run_retention& reque
   return self->delegate(caf::actor_cast<retaining_log>(self->state.parts.commit_log), request);
 }
 
-inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {
-  make_safe(self);
-  begin(self, config, parts);
+inbox::behavior_type broker_handlers(pointer self) {
   return {
     [=](send_batch& batch) { return take_send(self, batch); },
     [=](send_oneway& oneway) { take_oneway(self, oneway); },
@@ -205,6 +203,12 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](accept_tunnels) { adopt_tunnel_host(self); },
     [=](tick) { take_tick(self); },
   };
+}
+
+inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {
+  make_safe(self);
+  begin(self, config, parts);
+  return broker_handlers(self);
 }
 
 } // namespace
