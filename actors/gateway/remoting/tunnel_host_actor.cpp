@@ -40,8 +40,8 @@ constexpr std::chrono::seconds quiet_time{3};
 struct tunnel_state {
   static inline const char* name = "tunnel";
 
+  client_place place; // a handle as first member would make CAF initialize it with the actor
   tunnel_peer_handle peer;
-  client_place place;
   client_session session;
 };
 
