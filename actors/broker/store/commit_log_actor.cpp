@@ -113,8 +113,17 @@ void commit_log_state::close_burst() {
   if (auto committed = store().commit(); !committed) return refuse_waiting(committed.error());
   auto status = send_status::send_ok;
   if (sync_asked && !planted(bug::publish_before_append)) {
+    // The slaves write and sync meanwhile. Only under this rule is a burst hidden until confirmed.
+    const bool is_offered = source && copies.rule() == copy_rule::all_copies;
+    if (is_offered) self->send(source, log_grown{store().offer_burst()});
     auto started = now();
-    if (auto synced = store().sync(); !synced) return refuse_waiting(synced.error());
+    if (auto synced = store().sync(); !synced) {
+      if (!is_offered) return refuse_waiting(synced.error());
+      store().publish(parts.clock());
+      return refuse_waiting(
+        make_error(errc::outcome_unknown,
+                   "the message is stored, but the disk fails: " + sentence(synced.error())));
+    }
     if (now() - started > config.sync_flush_timeout) status = send_status::flush_disk_timeout;
   }
   // First, since a copy must not be older than its acknowledgement.

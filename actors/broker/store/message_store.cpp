@@ -157,7 +157,11 @@ caf::expected<void> message_store::commit() {
 
 caf::expected<void> message_store::sync() {
   for (const auto& file : contents_->log.files_between(synced_, writer_.written()))
-    if (auto synced = file->sync(); !synced) return fail_writing(synced.error());
+    if (auto synced = file->sync(); !synced) {
+      if (offered_ <= visible_) return fail_writing(synced.error());
+      repair_.fail(synced.error()); // slaves may have the burst, so its positions are taken
+      return unavailable(sentence(synced.error()));
+    }
   synced_ = writer_.written();
   return caf::unit;
 }

@@ -106,6 +106,10 @@ public:
   caf::expected<void> commit();
   /// Makes the committed burst durable. Errors: as `commit`.
   caf::expected<void> sync();
+  /// Lets slaves copy the committed burst before it is synced, and returns its end. It cannot be
+  /// taken back any more: a failed `sync` keeps it, and `confirm` hides it until a repair has
+  /// synced it. Pre: the store holds back.
+  log_position offer_burst();
   /// Enters the burst into queues and index, shows it to readers, and says which queues grew. An
   /// I/O error of queues or index makes the store refuse sends; the messages themselves are safe in
   /// the log.
@@ -257,6 +261,7 @@ private:
   log_position visible_; ///< where the open burst began; equal to the writer's end between bursts
   bool is_copy_ = false;
   bool holds_back_ = false;
+  log_position offered_; ///< the end of the last burst that was offered
   /// Published, and not shown yet: by the end of their burst.
   std::deque<std::pair<log_position, std::vector<advanced_queue>>> hidden_;
   std::vector<advanced_queue> published_early_; ///< while the open burst was made

@@ -138,6 +138,7 @@ void message_store::go_on_at(log_position end) {
   synced_ = std::min(synced_, end);
   checkpoint_end_ = std::min(checkpoint_end_, end);
   hidden_.clear();
+  offered_ = {};
   contents_->doubtful_from = INT64_MAX;
   contents_->copy_end.store(end.value, std::memory_order_release);
   contents_->log_end.store(end.value, std::memory_order_release);
@@ -285,7 +286,15 @@ void message_store::show_published(std::vector<advanced_queue>& advanced) {
   acknowledged_ = visible_;
 }
 
+log_position message_store::offer_burst() {
+  assert(holds_back_);
+  offered_ = writer_.written();
+  contents_->copy_end.store(offered_.value, std::memory_order_release);
+  return offered_;
+}
+
 std::vector<advanced_queue> message_store::confirm(log_position end) {
+  if (synced_ < offered_) end = std::min(end, synced_); // L11
   std::vector<advanced_queue> shown;
   for (; !hidden_.empty() && hidden_.front().first <= end; hidden_.pop_front()) {
     for (const auto& [name, max] : hidden_.front().second) {

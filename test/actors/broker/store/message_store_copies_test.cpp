@@ -267,6 +267,27 @@ TEST_CASE(
   CHECK(master.store->view()->read(pull)->count == 1);
 }
 
+TEST_CASE("a burst that a slave has copied survives a failed sync, hidden until it is synced") {
+  stage master;
+  master.store->hold_back(true);
+  REQUIRE(master.store->append(batch_of("orders", 0, numbered(0, 3)), master.now));
+  REQUIRE(master.store->commit());
+  const auto end = master.store->offer_burst();
+  const auto piece = master.store->view()->read_log({0}, 4096);
+  REQUIRE(piece);
+  CHECK(std::ssize(piece->bytes.span()) == end.value);
+  master.directory.now.syncs_fail = true;
+  REQUIRE_FALSE(master.store->sync());
+  master.store->publish(master.now);
+  CHECK(master.store->end() == end);
+  master.store->confirm(end);
+  CHECK(master.bodies("orders", 0).empty());
+  master.directory.now.syncs_fail = false;
+  REQUIRE(master.store->probe());
+  master.store->confirm(end);
+  CHECK(master.bodies("orders", 0) == numbered(0, 3));
+}
+
 TEST_CASE("M6: consumers of old messages are sent to the slave, those of new ones stay") {
   stage master;
   master.store->send_old_reads_to(1, 5000);
