@@ -12,7 +12,7 @@ from lib.packages import cache_directory, require_programs
 from lib.processes import Child, run_to_end, wait_until
 from peers.replicated_peer import REPLICAS, START_SECONDS, ReplicatedPeer
 
-SERVER_VERSION = "v2.15.4"
+SERVER_VERSION = "v2.15.3"
 CLIENT_VERSION = "v1.56.0"
 BUILD_SECONDS = 1800
 SOURCE = pathlib.Path(__file__).with_name("nats_load.go")
