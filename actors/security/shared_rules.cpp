@@ -7,8 +7,11 @@
 #include "actors/security/keeper_requests.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/errors.hpp"
+#include "messages/tunnel.hpp"
 
 namespace cafmq::gateway {
+
+static_assert(share_rules_code != tunnel_probe_code, "both are codes of an access_request");
 
 namespace {
 

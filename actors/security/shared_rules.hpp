@@ -13,7 +13,7 @@
 namespace cafmq::gateway {
 
 /// Of the `access_request`, beside those in `keeper_code`. Clients cannot send it.
-inline constexpr std::int32_t share_rules_code = 30'110;
+inline constexpr std::int32_t share_rules_code = 30'111;
 
 /// A broker's users and policies, with those of plain_acl.yml.
 struct shared_rules {

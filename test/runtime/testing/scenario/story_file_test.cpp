@@ -157,7 +157,8 @@ TEST_CASE("story_file: every key is read and written") {
   REQUIRE(to_lines(read.faults) == "");
   CHECK(write_story(read.what) == text);
   const auto& [says, name_servers, brokers, controllers, topics, clients, steps, lasts, groups,
-               senders] = read.what;
+               senders, proxies] = read.what;
+  CHECK_FALSE(proxies);
   CHECK(brokers[0].settings
         == std::vector<std::string>{"flushDiskType=SYNC_FLUSH", "fileReservedTime=48",
                                     "deleteWhen=04"});
