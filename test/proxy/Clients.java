@@ -12,8 +12,12 @@ import org.apache.rocketmq.common.message.*;
 import org.apache.rocketmq.remoting.RPCHook;
 
 /**
- * Apache's Java client with its default settings. Arguments: ADDRESS USER PASSWORD STOP-FILE. It prints "ready", works until the file
- * exists, and throws unless every send succeeded and every kind of consumer got every message.
+ * Apache's Java client with its default settings. Arguments: ADDRESS USER PASSWORD, and then one of these:
+ *
+ * <p>work STOP-FILE: it prints "ready", works until the file exists, and fails unless every send succeeded and every kind of consumer
+ * got every message.
+ *
+ * <p>refused TEXT: it fails unless a send is refused with this text.
  */
 public class Clients {
   static final int KEYS = 8;
@@ -50,16 +54,19 @@ public class Clients {
       check(System.currentTimeMillis() < end, "timed out: " + what);
   }
 
-  static void expectRefusal(String user) throws Exception {
-    DefaultMQProducer stranger = new DefaultMQProducer("strangers", new AclClientRPCHook(new SessionCredentials(user, "wrong")));
+  static void expectRefusal(String user, String password, String text) throws Exception {
+    DefaultMQProducer stranger = new DefaultMQProducer("strangers", new AclClientRPCHook(new SessionCredentials(user, password)));
     stranger.setNamesrvAddr(address);
     stranger.setInstanceName("stranger");
+    // A cold JVM can spend the default of 3 s on loading classes.
+    stranger.setMqClientApiTimeout(60_000);
+    stranger.setSendMsgTimeout(60_000);
     stranger.start();
     try {
       stranger.send(message("orders", -1));
-      throw new AssertionError("a wrong password was accepted");
+      throw new AssertionError("accepted instead of: " + text);
     } catch (Exception refused) {
-      check((refused + " " + refused.getCause()).contains("authentication failed"), "another error: " + refused);
+      check((refused + " " + refused.getCause()).contains(text), "another error: " + refused);
     }
     stranger.shutdown();
   }
@@ -118,8 +125,12 @@ public class Clients {
   public static void main(String[] arguments) {
     try {
       address = arguments[0];
-      expectRefusal(arguments[1]);
-      run(new AclClientRPCHook(new SessionCredentials(arguments[1], arguments[2])), Path.of(arguments[3]));
+      if (arguments[3].equals("refused")) {
+        expectRefusal(arguments[1], arguments[2], arguments[4]);
+      } else {
+        expectRefusal(arguments[1], "wrong", "authentication failed");
+        run(new AclClientRPCHook(new SessionCredentials(arguments[1], arguments[2])), Path.of(arguments[4]));
+      }
       System.exit(0);
     } catch (Throwable why) {
       why.printStackTrace(System.out);
