@@ -1,30 +1,33 @@
 """Failovers as Apache's Java clients see them: the same producer and push consumer against CafMQ and against Apache."""
 
+# The older modules of bench/ have no type annotations.
+# mypy: allow-untyped-calls
+
 import contextlib
 import dataclasses
-import json
-import os
+import itertools
 import pathlib
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from typing import Any
 
 import stories
 from lib import figures, ports
-from lib.packages import cache_directory, require_programs
-from lib.processes import BenchError, Child, run_to_end, wait_until
+from lib.packages import cache_directory, compiled_java
+from lib.processes import BenchError, Child, wait_until
 from our_cluster import TOPIC, OurCluster
-from peers import remoting_request, rocketmq, rocketmq_cluster
+from peers import remoting_request, rocketmq, rocketmq_cluster, rocketmq_proxy
 
 PEERS = pathlib.Path(__file__).with_name("peers")
 REMOTING_JARS = cache_directory(f"rocketmq-{rocketmq.VERSION}") / "lib"
-GRPC_SDK = ("rocketmq-client-java", "5.2.2")
-# What docs/operating.md tells an operator to wait after a switchover. Both sides get it.
+# What docs/operating.md tells an operator to wait after a switchover if clients connect directly. Both sides get it.
 ROUTE_POLL_SECONDS = 35
+START_ATTEMPTS = 4
 DRAIN_SECONDS = 90  # popped messages of a lost master come again after a minute
 HEADERS = ["event", "<client", "<side", "runs", "send pause ms: median", "max", "consume pause ms: median", "max", "wanted",
-           "failed sends", "lost", "delivered again"]
+           "longest delivery ms", "failed sends", "lost", "delivered again"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,25 +49,24 @@ CASES = [*(Case(event, path, 500, ROUTE_POLL_SECONDS if (event, path) == ("hand-
          *(Case("frozen", path, 3_500, 5) for path in ("proxy", "grpc"))]
 
 
-def fetch(artifact: str, version: str) -> pathlib.Path:
-    """The folder with an artifact of RocketMQ and all that it needs."""
-    home: pathlib.Path = cache_directory(f"{artifact}-{version}")
-    if not (home / "complete").exists():
-        require_programs({"mvn": "maven"})
-        home.mkdir(parents=True, exist_ok=True)
-        (home / "pom.xml").write_text(rocketmq.POM.format(dependencies=rocketmq.DEPENDENCY.format(name=artifact, version=version)))
-        run_to_end(["mvn", "-B", "-q", "-f", str(home / "pom.xml"), "dependency:copy-dependencies", "-DincludeScope=runtime",
-                    f"-DoutputDirectory={home / 'lib'}"], timeout_seconds=rocketmq.FETCH_TIMEOUT_SECONDS)
-        (home / "complete").touch()
-    return home / "lib"
+def client_program(path: str) -> list[str]:
+    if path == "grpc":
+        return list(compiled_java(PEERS / "GrpcStory.java", rocketmq_proxy.jars(*rocketmq_proxy.SDK)))
+    return list(compiled_java(PEERS / "RocketMqStory.java", REMOTING_JARS))
 
 
-class Ours(OurCluster):  # type: ignore[misc]
+def prepare() -> None:
+    rocketmq.RocketMq().prepare()  # it fetches the remoting client
+    for path in ("direct", "grpc"):
+        client_program(path)
+
+
+class Ours(OurCluster):
     def begin(self, path: str) -> str:
         """Starts the cluster, and returns the address that clients get."""
         self._proxy_port = ports.free_port()
         self.start(stories.CONTROLLED)
-        self._master_node = self.master()
+        self.settle()
         return f"{ports.LOOPBACK}:{self._proxy_port}" if path == "proxy" else str(self.name_servers())
 
     def _run_node(self, name: str, settings: dict[str, Any]) -> None:
@@ -72,39 +74,45 @@ class Ours(OurCluster):  # type: ignore[misc]
             settings["namesrv"]["proxyListenPort"] = self._proxy_port
         super()._run_node(name, settings)
 
+    def _await_in_sync(self) -> None:
+        self._await(lambda line: line.get("duty") == "slave" and line.get("behindBytes") == 0, "the slave")
+        self._await(self._has_all_in_sync, "two replicas in sync")
+
+    def settle(self) -> None:
+        """Brings a lost replica back, and is then ready for the next event."""
+        self.recover()
+        self._await_in_sync()
+        self._master_node = self.master()
+
     def restart(self, is_master: bool) -> None:
         node = next(one for one in "ab" if (one == self._master_node) == is_master)
         self._nodes[node].stop()
         self._start_node(node)
-        self._await(lambda line: line.get("address") == self._addresses[node] and line.get("behindBytes") == 0, "the restarted replica")
-        self._await(lambda line: any(len(one["inSync"]) == 2 for one in line.get("masters", [])), "two replicas in sync")
+        self._await_in_sync()
 
 
-class Apache(rocketmq_cluster.RocketMqCluster):  # type: ignore[misc]
+class Apache(rocketmq_cluster.RocketMqCluster):
+    def prepare(self) -> None:
+        super().prepare()
+        rocketmq_proxy.jars(*rocketmq_proxy.PROXY)
+
+    def _start_member(self, node: str, broker: str, settings: dict[str, Any]) -> None:
+        super()._start_member(node, broker, settings | {"timerWheelEnable": "true"})  # the default; else it refuses gRPC consumers
+
     def begin(self, path: str) -> str:
         self.start(stories.CONTROLLED)
         if path == "direct":
             return f"{ports.LOOPBACK}:{self._name_server_port}"
         if "proxy" not in self._nodes:
-            self._start_proxy()
-        return f"{ports.LOOPBACK}:{self._proxy_ports[path]}"
+            self._proxy = rocketmq_proxy.Proxy(pathlib.Path(f"{self._root}/proxy"), f"{ports.LOOPBACK}:{self._name_server_port}",
+                                               ("-Xmx1g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"), enableTopicMessageTypeCheck=False)
+            self._nodes["proxy"] = self._proxy.child
+            self._children.append(self._proxy.child)
+            self._proxy.await_ready()
+        return f"{ports.LOOPBACK}:{self._proxy.grpc_port if path == 'grpc' else self._proxy.remoting_port}"
 
-    def _start_proxy(self) -> None:
-        self._proxy_ports = {"proxy": ports.free_port(), "grpc": ports.free_port()}
-        home = pathlib.Path(self._root, "proxy")
-        home.mkdir(exist_ok=True)
-        name_server = f"{ports.LOOPBACK}:{self._name_server_port}"
-        (home / "proxy.json").write_text(json.dumps({
-            "rocketMQClusterName": rocketmq_cluster.CLUSTER, "namesrvAddr": name_server, "proxyMode": "cluster",
-            "remotingListenPort": self._proxy_ports["proxy"], "grpcServerPort": self._proxy_ports["grpc"],
-            "remotingAccessAddr": ports.LOOPBACK, "localServeAddr": ports.LOOPBACK, "enableTopicMessageTypeCheck": False}))
-        child = Child(["java", "-Xmx1g", f"-Duser.home={home}", "-cp", f"{fetch('rocketmq-proxy', rocketmq.VERSION)}/*",
-                       "org.apache.rocketmq.proxy.ProxyStartup", "-pc", str(home / "proxy.json"), "-n", name_server],
-                      cwd=home, env=dict(os.environ, ROCKETMQ_HOME=str(home), RMQ_PROXY_HOME=str(home)))
-        self._nodes["proxy"] = child
-        self._children.append(child)
-        wait_until(lambda: all(map(ports.accepts, self._proxy_ports.values())), timeout_seconds=rocketmq_cluster.START_SECONDS,
-                   child=child, what="Apache's proxy")
+    def settle(self) -> None:
+        self.start(stories.CONTROLLED)
 
     def restart(self, is_master: bool) -> None:
         node = next(one for one in "ab" if (one == self._master_node) == is_master)
@@ -128,14 +136,26 @@ def start_client(path: str, home: str, *words: str) -> tuple[Child, Any]:
         elif result in ("FAILED", "FLUSH_SLAVE_TIMEOUT", "SLAVE_NOT_AVAILABLE", "FLUSH_DISK_TIMEOUT"):
             heard.failed += 1
 
-    jars, program = (fetch(*GRPC_SDK), "GrpcStory.java") if path == "grpc" else (REMOTING_JARS, "RocketMqStory.java")
-    return Child(["java", *rocketmq_cluster.SMALL_HEAP, f"-Duser.home={home}", "-cp", f"{jars}/*", str(PEERS / program), *words],
-                 cwd=home, on_line=hear), heard
+    # Without long stack traces, the last lines of a client that has exited say why.
+    return Child(["java", *rocketmq_cluster.SMALL_HEAP, "-XX:MaxJavaStackTraceDepth=1", f"-Duser.home={home}", *client_program(path),
+                  *words], cwd=home, on_line=hear), heard
+
+
+def running_client(clients: contextlib.ExitStack, path: str, home: str, *words: str) -> tuple[Child, Any]:
+    """Once it has a message. On a busy machine, a cold JVM can miss the 3 s limit of its first request, and then exits."""
+    for _ in range(START_ATTEMPTS):
+        child, heard = start_client(path, home, *words)
+        clients.callback(child.kill)
+        wait_until(lambda child=child, heard=heard: len(heard) > 0 or not child.running(), timeout_seconds=120, what="the first message",
+                   poll_seconds=0.2)
+        if child.running():
+            return child, heard
+    raise BenchError(f"a client does not start: {child.tail()}")
 
 
 def wait_for(seconds: float, sender: Child) -> None:
     end = time.monotonic() + seconds
-    wait_until(lambda: time.monotonic() > end, timeout_seconds=seconds + 1, child=sender, what="the producer")
+    wait_until(lambda: time.monotonic() > end, timeout_seconds=seconds + 1, child=sender, what="the producer", poll_seconds=0.2)
 
 
 def await_calm(client: Child, heard: Any) -> None:
@@ -144,7 +164,7 @@ def await_calm(client: Child, heard: Any) -> None:
         now = time.monotonic()
         return bool(now - heard.last() < 0.25 and heard.longest_gap_ms(now - 2) < 250)
 
-    wait_until(is_calm, timeout_seconds=stories.OUTAGE_SECONDS_MAX, child=client, what="messages after the event", poll_seconds=0.2)
+    wait_until(is_calm, timeout_seconds=stories.OUTAGE_SECONDS_MAX, child=client, what="a steady flow of messages", poll_seconds=0.2)
 
 
 def cause(case: Case, cluster: Ours | Apache, sender: Child) -> None:
@@ -153,60 +173,68 @@ def cause(case: Case, cluster: Ours | Apache, sender: Child) -> None:
         return
     cluster.restart(is_master=False)
     cluster.hand_over()
-    wait_for(ROUTE_POLL_SECONDS, sender)
+    wait_for(ROUTE_POLL_SECONDS if case.path == "direct" else 1, sender)
     cluster.restart(is_master=True)
 
 
-def play(case: Case, cluster: Ours | Apache) -> dict[str, float]:
+def play(case: Case, cluster: Ours | Apache, count: int) -> Iterator[dict[str, float]]:
+    """The result of each event. The clients and the cluster stay, so each run also covers the return of the lost replica."""
     address = cluster.begin(case.path)
     with tempfile.TemporaryDirectory(prefix="cafmq-bench-clients-") as home, contextlib.ExitStack() as clients:
-        reader, read = start_client(case.path, home, "read", address, TOPIC, f"readers_{time.monotonic_ns()}", "0")
-        clients.callback(reader.kill)
-        sender, sent = start_client(case.path, home, "send", address, TOPIC, str(stories.SEND_INTERVAL_MS))
-        clients.callback(sender.kill)
+        sender, sent = running_client(clients, case.path, home, "send", address, TOPIC, str(stories.SEND_INTERVAL_MS))
+        reader, read = running_client(clients, case.path, home, "read", address, TOPIC, f"readers_{time.monotonic_ns()}", "0")
         wait_until(lambda: len(sent.ids() & read.ids()) >= stories.WARM_ACKNOWLEDGEMENTS, timeout_seconds=120, child=reader,
                    what="the first messages", poll_seconds=0.5)
-        earlier, failed_earlier, repeats_earlier = sent.ids(), sent.failed, len(read) - len(read.ids())
-        event = time.monotonic()
-        cause(case, cluster, sender)
-        wait_for(case.watch_seconds, sender)
-        await_calm(sender, sent)
-        await_calm(reader, read)
-        result = {"pauseMs": sent.longest_gap_ms(event), "consumePauseMs": read.longest_gap_ms(event),
-                  "failed": sent.failed - failed_earlier}
-        sender.kill()
-        cluster.recover()
-        wanted = sent.ids() - earlier
-        with contextlib.suppress(BenchError):  # what is missing then is reported as lost
-            wait_until(lambda: wanted <= read.ids(), timeout_seconds=DRAIN_SECONDS, what="all messages", poll_seconds=0.5)
-        reader.kill()
-        return result | {"lost": len(wanted - read.ids()), "repeats": len(read) - len(read.ids()) - repeats_earlier}
+
+        def calm_down() -> None:
+            await_calm(sender, sent)
+            await_calm(reader, read)
+
+        def await_delivery(wanted: set[str]) -> None:
+            with contextlib.suppress(BenchError):  # what is missing then is reported as lost
+                wait_until(lambda: wanted <= read.ids(), timeout_seconds=DRAIN_SECONDS, what="all messages", poll_seconds=0.5)
+
+        calm_down()
+        earlier, failed, repeats = sent.ids(), sent.failed, read.repeats()
+        for _ in range(count):
+            event = time.monotonic()
+            cause(case, cluster, sender)
+            wait_for(case.watch_seconds, sender)
+            calm_down()
+            cluster.settle()
+            calm_down()
+            wanted = sent.ids() - earlier
+            await_delivery(wanted)
+            acknowledged, received = sent.first_times(), read.first_times()
+            run = {"pauseMs": sent.longest_gap_ms(event), "consumePauseMs": read.longest_gap_ms(event),
+                   "deliveryMs": max((received[one] - acknowledged[one] for one in wanted & received.keys()), default=0) * 1e3,
+                   "failed": sent.failed - failed, "lost": len(wanted - received.keys()), "repeats": read.repeats() - repeats}
+            earlier, failed, repeats = earlier | wanted, failed + run["failed"], repeats + run["repeats"]
+            yield run
 
 
 def row(case: Case, side: str, runs: list[dict[str, float]]) -> list[object]:
     pauses = [[run[key] for run in runs] for key in ("pauseMs", "consumePauseMs")]
     return [case.event, {"direct": "remoting", "proxy": "remoting by proxy", "grpc": "gRPC"}[case.path], side, len(runs),
             *(figures.show(pick(values)) for values in pauses for pick in (figures.median, max)), f"{case.target_ms:,}",
-            *(sum(run[key] for run in runs) for key in ("failed", "lost", "repeats"))]
+            figures.show(max(run["deliveryMs"] for run in runs)), *(sum(run[key] for run in runs) for key in ("failed", "lost", "repeats"))]
 
 
 def measure(cases: list[Case], sides: list[tuple[Ours | Apache, int]], kept: Any, rows: list[list[object]]) -> bool:
-    """Adds rows as cases finish. The sides take turns. False: a run has broken off."""
-    rocketmq.RocketMq().prepare()  # it fetches the remoting client
+    """Adds rows as cases finish. False: a run has broken off."""
     is_complete = True
-    for case in cases:
-        runs: dict[str, list[dict[str, float]]] = {cluster.name: [] for cluster, _ in sides}
-        for cluster in [one for number in range(max(count for _, count in sides)) for one, count in sides if number < count]:
-            try:
-                run = play(case, cluster)
+    for case, (cluster, count) in itertools.product(cases, sides):
+        runs = []
+        try:
+            for run in play(case, cluster, count):
                 kept.add(case, cluster.name, run)
-                runs[cluster.name].append(run)
-                print(f"{cluster.name}, {case.key}: {run}", file=sys.stderr, flush=True)
-            except BenchError as error:
-                print(f"{cluster.name}, {case.key}: {error}", file=sys.stderr)
-                is_complete = False
-                cluster.stop()
-            if not cluster.stays_for_next_run:
-                cluster.stop()
-        rows += [row(case, side, played) for side, played in runs.items() if played]
+                runs.append(run)
+                print(f"{cluster.name}, {case.key}: { {key: round(value) for key, value in run.items()} }", file=sys.stderr, flush=True)
+        except BenchError as error:
+            print(f"{cluster.name}, {case.key}: {error}", file=sys.stderr)
+            is_complete = False
+            cluster.stop()
+        if not cluster.stays_for_next_run:
+            cluster.stop()
+        rows += [row(case, cluster.name, runs)] if runs else []
     return is_complete

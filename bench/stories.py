@@ -69,6 +69,15 @@ class Arrivals:
         with self._lock:
             return {message for _, message in self._rows}
 
+    def repeats(self):
+        with self._lock:
+            return len(self._rows) - len({message for _, message in self._rows})
+
+    def first_times(self):
+        """{message id: when it was first heard of}"""
+        with self._lock:
+            return {message: seconds for seconds, message in reversed(self._rows)}
+
     def longest_gap_ms(self, event):
         """The longest time without a message that ended after `event`."""
         with self._lock:

@@ -1,8 +1,10 @@
 """What a peer needs on the machine: programs from Debian's packages, files kept in a cache."""
 
+import hashlib
 import os
 import pathlib
 import shutil
+import tempfile
 
 from lib.processes import BenchError, run_to_end
 
@@ -63,3 +65,16 @@ def require_jars(directory, group, names, version):
     except BenchError as error:
         raise BenchError(f"Maven could not fetch {group} {version}: {error}") from error
     (directory / "complete").touch()
+
+
+def compiled_java(source, jars):
+    """The arguments of `java` that run the file `source` with the folder `jars`. Each version of it is compiled once."""
+    classes = cache_directory("classes") / hashlib.sha256(source.read_bytes() + bytes(jars)).hexdigest()[:16]
+    if not classes.is_dir():
+        classes.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=classes.parent) as fresh:
+            run_to_end(["javac", "-nowarn", "-proc:none", "-d", f"{fresh}/classes", "-cp", f"{jars}/*", str(source)],
+                       timeout_seconds=FETCH_TIMEOUT_SECONDS)
+            if not classes.is_dir():  # another benchmark may have been faster
+                os.rename(f"{fresh}/classes", classes)
+    return ["-cp", f"{classes}:{jars}/*", source.stem]

@@ -12,6 +12,10 @@ public class GrpcStory {
     static final ClientServiceProvider SDK = ClientServiceProvider.loadService();
 
     public static void main(String[] arguments) throws Exception {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, why) -> { // the SDK's threads would keep the process alive
+            why.printStackTrace();
+            System.exit(1);
+        });
         ClientConfiguration config = ClientConfiguration.newBuilder().setEndpoints(arguments[1]).build();
         if (arguments[0].equals("send")) {
             send(config, arguments[2], Long.parseLong(arguments[3]));

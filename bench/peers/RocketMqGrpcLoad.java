@@ -17,6 +17,10 @@ public class RocketMqGrpcLoad {
   static final long BACKLOG_MAX = 20_000;
 
   public static void main(String[] arguments) throws Exception {
+    Thread.currentThread().setUncaughtExceptionHandler((thread, why) -> { // the SDK's threads would keep the process alive
+      why.printStackTrace();
+      System.exit(1);
+    });
     ClientServiceProvider sdk = ClientServiceProvider.loadService();
     ClientConfiguration config = ClientConfiguration.newBuilder().setEndpoints(arguments[0]).build();
     String topic = arguments[1];
