@@ -65,13 +65,21 @@ std::size_t damaged_in_both(bytes one, bytes other) {
   return 0;
 }
 
+bool has_sound_record(bytes rest) {
+  for (; !rest.empty(); rest = rest.subspan(1))
+    if (!is_damaged(rest)) return true;
+  return false;
+}
+
 /// The first place where two files differ; -1: nowhere. Nobody reads what lies in a blank.
-std::int64_t first_difference(bytes one, bytes other) {
+/// `is_closed`: both logs go on in a later file, so an end without a sound record is damage.
+std::int64_t first_difference(bytes one, bytes other, bool is_closed) {
   constexpr std::size_t blank_head = 8;
   for (std::int64_t at = 0;;) {
     const auto found = check_record(one);
     if (found.kind == record_kind::invalid) {
       if (std::ranges::equal(without_zeros_behind(one), without_zeros_behind(other))) return -1;
+      if (is_closed && !has_sound_record(one) && !has_sound_record(other)) return -1;
       const auto damaged = damaged_in_both(one, other);
       if (damaged == 0) return at;
       at += static_cast<std::int64_t>(damaged);
@@ -121,10 +129,12 @@ std::string log_difference(store_directory& master, store_directory& slave) {
   for (const auto* log : {&*original, &*copy})
     for (const auto& [position, file] : log->files)
       if (position >= begin) ++positions[position];
-  for (const auto& [position, count] : positions)
-    if (const auto at = first_difference(written(*original, position), written(*copy, position));
-        at >= 0)
-      return "its log differs from position " + std::to_string(position + at) + " on";
+  for (const auto& [position, count] : positions) {
+    const auto next = positions.upper_bound(position);
+    const auto at = first_difference(written(*original, position), written(*copy, position),
+                                     next != positions.end() && next->second == 2);
+    if (at >= 0) return "its log differs from position " + std::to_string(position + at) + " on";
+  }
   const auto epochs = epochs_from(original->epochs, begin);
   const auto copied = epochs_from(copy->epochs, begin);
   if (epochs == copied) return {};

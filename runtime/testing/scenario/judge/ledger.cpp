@@ -208,7 +208,7 @@ private:
   }
 
   /// It was popped, and nothing can have made the broker forget that: pops are saved with the
-  /// offsets, and a reset discards them.
+  /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected.
   bool is_popped_for_good(const ledger_entry& entry) const {
     const auto pop = std::ranges::find_if(
       entry.deliveries, [](const event* one) { return one->text == popped_text; });
@@ -220,7 +220,8 @@ private:
       at + 1s + milliseconds_in(story_.brokers.front().settings, "flushConsumerOffsetInterval", 5s);
     const auto interrupts = [&](const event* one) {
       return one->at >= at && one->at <= saved && !clients_.contains(one->who)
-             && (one->what == happening::killed || one->what == happening::leads);
+             && (one->what == happening::killed || one->what == happening::leads
+                 || (one->what == happening::stopped && story_.controllers > 0));
     };
     const auto discards = [&](const step& one) {
       return one.what == deed::replay || one.what == deed::fill_disk
@@ -276,7 +277,8 @@ private:
     for (const auto& one : run_.end.messages)
       if (one.message == entry.sent->message) places.push_back(one.place);
     return std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
-      return (one.what == fact::destroyed || one.what == fact::set_aside)
+      const bool had_expired = one.what == fact::removed && has_step(story_, {deed::restore});
+      return (one.what == fact::destroyed || one.what == fact::set_aside || had_expired)
              && one.message != entry.sent->message && std::ranges::count(places, one.place) > 0;
     });
   }

@@ -19,6 +19,22 @@ namespace {
 using namespace std::chrono_literals;
 using audit_kind = audit_entry::kind;
 
+/// A fixed master's disk was replaced, and the name servers may not have told it of its slaves.
+bool may_miss_slaves(const story& of, const std::vector<event>& events) {
+  if (!has_step(of, {deed::wipe_disk, deed::restore})
+      || (of.controllers > 0 && !has_step(of, {deed::join_controllers})))
+    return false;
+  const auto stops_name_server = [&](const event& one) {
+    return (one.what == happening::stopped || one.what == happening::killed)
+           && std::ranges::count(of.name_servers, one.who) > 0;
+  };
+  std::chrono::milliseconds skipped{0};
+  for (const auto& one : of.steps)
+    if (one.what == deed::skip) skipped += one.by;
+  return skipped >= name_server_config{}.missing_broker_timeout
+         || std::ranges::any_of(events, stops_name_server);
+}
+
 std::chrono::milliseconds longest_pop_of(const story& of) {
   story_time longest{0};
   for (const auto& client : of.clients)
@@ -134,7 +150,10 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
     case deed::drain: return drain(broker_name_of(story_, name));
     case deed::resend: resend(name); return {};
     case deed::recall: recall(name); return {};
-    case deed::force_master: return force_master(broker_name_of(story_, name));
+    case deed::force_master:
+      if (!master_of(broker_name_of(story_, name)).empty())
+        return make_error(errc::invalid_parameter, "it has a master");
+      return force_master(broker_name_of(story_, name));
     default: break;
   }
   if (cluster_.runs(name)) return make_error(errc::invalid_parameter, name + " is still running");
@@ -196,7 +215,6 @@ void virtual_performance::resend(const std::string& group) {
 }
 
 caf::error virtual_performance::force_master(const std::string& broker) {
-  if (!master_of(broker).empty()) return make_error(errc::invalid_parameter, "it has a master");
   const auto replicas = members_of(story_, broker);
   std::string fullest;
   cafmq::force_master request{{broker}};
@@ -243,32 +261,23 @@ bool virtual_performance::accepts_loss(const std::string& broker, const std::str
 
 /// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
 /// and the slave does not follow. The operator keeps the longer log, by a restart of the master or
-/// a wipe of the slave.
+/// a wipe of the slave, or by forcing it if controllers were added since.
 bool virtual_performance::restart_outgrown_master(const std::string& broker) {
-  if (uses_controllers(broker) || !has_step(story_, {deed::wipe_disk, deed::restore})) return false;
+  if (!may_miss_slaves(story_, events_)) return false;
   std::string longest;
   log_position end{-1};
   std::vector<std::string> refusing;
   for (const auto* replica : members_of(story_, broker)) {
     const auto status = status_of(cluster_.system, cluster_.broker(replica->name));
     if (!status) return false;
-    if (replica->name != broker && !status->replication.problems.empty())
+    if (replica->name != master_of(broker) && !status->replication.problems.empty())
       refusing.push_back(replica->name);
     if (status->store.log_max <= end) continue;
     longest = replica->name;
     end = status->store.log_max;
   }
-  // Otherwise the name servers would have told the master of its slaves.
-  const auto stops_name_server = [&](const event& one) {
-    return (one.what == happening::stopped || one.what == happening::killed)
-           && std::ranges::count(story_.name_servers, one.who) > 0;
-  };
-  std::chrono::milliseconds skipped{0};
-  for (const auto& one : story_.steps)
-    if (one.what == deed::skip) skipped += one.by;
-  const bool is_forgotten = skipped >= name_server_config{}.missing_broker_timeout
-                            || std::ranges::any_of(events_, stops_name_server);
-  if (refusing.empty() || !is_forgotten) return false;
+  if (refusing.empty()) return false;
+  if (uses_controllers(broker)) return !force_master(broker);
   records_.discard_for(longest);
   for (const auto& replica : longest == broker ? refusing : std::vector{broker}) {
     stop(replica);
@@ -315,9 +324,17 @@ void virtual_performance::help_to_settle(settling& so_far) {
         so_far.last_help = now();
         return;
       }
-      // As doctor advises, after a restart of its own has made the master take a slave's log.
-      if (!uses_controllers(broker) && has_step(story_, {deed::wipe_disk, deed::restore})
-          && resend_truncated_on(cluster_.system, cluster_.broker(master), cluster_.disk(master))) {
+      // As doctor advises, where a fixed master has taken a slave's log, or led without a slave.
+      const auto resends = [&](const broker_role* replica) {
+        return (replica->name == master && !uses_controllers(broker)
+                  ? has_step(story_, {deed::wipe_disk, deed::restore})
+                  : may_miss_slaves(story_, events_))
+               && resend_truncated_on(cluster_.system, cluster_.broker(master),
+                                      cluster_.disk(replica->name));
+      };
+      if (has_step(story_, {deed::wipe_disk, deed::restore}))
+        records_.look(); // before the files are deleted
+      if (std::ranges::any_of(members_of(story_, broker), resends)) {
         so_far.last_help = now();
         return;
       }

@@ -356,6 +356,15 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
     }
   };
   await_quiet();
+  // A quiet cluster may have set messages aside, or have a slave that does not follow.
+  while (is_long && has_step(story_, {deed::wipe_disk, deed::restore}) && now() < deadline) {
+    const auto last_help = so_far.last_help;
+    cluster_.system.advance(longest_wait);
+    help_to_settle(so_far);
+    cluster_.system.advance(2s);
+    await_quiet();
+    if (so_far.last_help == last_help) break;
+  }
   if (has_damaged_copies()) { // members look every 5 s whether they can mend each other's logs
     cluster_.system.advance(2 * longest_wait);
     await_quiet();
