@@ -20,7 +20,9 @@ report_member make_report(const controlled_keeper_state& state, std::size_t to) 
   report.address = state.parts.address;
   report.copy_id = state.parts.identity.copy_id();
   report.epoch = state.now.epoch;
-  report.log_end = state.log->end + -state.log->doubtful_bytes;
+  // Damage decides only between logs of one length. It may be old, with acknowledged messages after
+  // it, and a new master first repairs it from the other replicas.
+  report.log_end = state.log->end + (state.log->doubtful_bytes > 0 ? -1 : 0);
   // A start can begin an epoch that nothing was written in.
   for (const auto& epoch : state.log->epochs)
     if (epoch.start < state.log->end) report.last_epoch = epoch;

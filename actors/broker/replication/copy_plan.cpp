@@ -11,11 +11,13 @@ namespace {
 bool is_empty(const log_extent& log) { return log.end <= log.begin; }
 
 /// Whether the log is older than everything that the other one still has: it was away for longer
-/// than messages are kept.
+/// than messages are kept. That is certain only if the two logs share an epoch.
 bool is_outlived(const log_extent& own, const followed_log& master) {
   const auto& other = master.log;
   if (own.end >= other.begin || own.epochs.empty() || other.epochs.empty()) return false;
-  return master.common_end == own.end || own.epochs.back().number <= other.epochs.front().number;
+  if (master.common_end.value >= 0) return master.common_end == own.end;
+  const auto& oldest = other.epochs.front(); // at position 0, it is the first that ever was
+  return oldest.start.value > 0 && own.epochs.back().number < oldest.number;
 }
 
 /// Whether nothing is lost when the end of the log is cut off and copied anew.
@@ -46,7 +48,7 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
   // A log that was cleared in vain has no epochs: a crash cut its new beginning short.
   if (is_empty(own) || own.epochs.empty()) return {begin_anew};
   if (have_common) return {go_on, {}, has_all(own, other.log)};
-  if (is_outlived(own, other)) return {begin_anew, {}, true};
+  if (is_outlived(own, other)) return {begin_anew, {}, other.common_end == own.end};
   if (reigns || other.common_end.value > 0) return {begin_anew};
   return {
     refuse,
@@ -54,6 +56,13 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
     "empty disk, or it is another one. If the slave's messages are wanted and its log is longer, "
     "restart the master: it takes them over and sets its own aside. If not, delete the slave's "
     "store"};
+}
+
+bool can_replace_damaged_end(const log_extent& own, const followed_log& other) {
+  const auto damage = own.end + -own.doubtful_bytes;
+  return own.doubtful_bytes > 0 && damage >= std::max(own.begin, other.log.begin)
+         && other.common_end >= own.end && has_all(own, other.log)
+         && other.log.end + -other.log.doubtful_bytes >= own.end;
 }
 
 bool loses_to_stale_master(const log_extent& own, const followed_log& other, bool is_synchronous) {

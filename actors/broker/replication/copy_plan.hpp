@@ -25,6 +25,11 @@ struct copy_plan {
 copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mode mode,
                     bool reigns);
 
+/// Whether the other log can replace this one from its first damage on. Otherwise the log is kept
+/// and its damaged records are repaired one by one, because it may have the only sound copy of
+/// others. `other` is the answer to the whole of `own`.
+bool can_replace_damaged_end(const log_extent& own, const followed_log& other);
+
 /// D24: whether following a master that controllers have chosen would remove messages for which it
 /// cannot have been chosen rightly. With synchronous replication that is any acknowledged message.
 /// Otherwise a failover may lose the newest ones, but a shorter log must not replace a whole one.

@@ -60,6 +60,7 @@ struct log_follower_state {
   /// epochs say that they are equal.
   bool is_master_stale = false;
   bool logs_differ = false;
+  bool has_misfit = false; ///< the master's records did not fit, so the damaged end must go
   std::optional<log_position> catches_up_at; ///< where the master's log ended when copying began
 
   // Of this attempt.
@@ -110,7 +111,7 @@ void ask(follower_pointer self, const Target& target, Request request, Then then
         if (attempt != self->state.attempt) return;
         const bool is_misfit =
           code_of(why) == errc::store_corrupt || code_of(why) == errc::invalid_parameter;
-        self->state.parts.lacks_messages |= is_misfit; // next time the damaged end is copied anew
+        self->state.has_misfit |= is_misfit;
         if constexpr (std::is_same_v<Request, begin_copy>) self->state.logs_differ = is_misfit;
         give_up(self, is_misfit ? follow_state::refused : follow_state::lost, sentence(why));
       });
@@ -242,6 +243,14 @@ copy_plan choose_plan(log_follower_state& state, const log_extent& own, const fo
   return plan_copy(own, other, order.mode, order.reign > 0);
 }
 
+void introduce_sound_part(follower_pointer self, const log_extent& own);
+
+bool replaces_damaged_end(const log_follower_state& state, const log_extent& own,
+                          const followed_log& other) {
+  return state.parts.lacks_messages && can_replace_damaged_end(own, other);
+}
+
+/// A diverged end is set aside first, and by itself: what is copied again after that is no loss.
 void begin(follower_pointer self, const log_extent& own, const followed_log& other) {
   auto& state = self->state;
   const auto plan = choose_plan(state, own, other);
@@ -263,8 +272,10 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
   }
   state.wants_metadata = is_anew && state.order.mode == follow_mode::catch_up;
   ask<log_extent>(self, state.parts.commit_log, std::move(how), [=](const log_extent& kept) {
+    if (own.doubtful_bytes == 0 && replaces_damaged_end(self->state, kept, other))
+      return introduce_sound_part(self, kept);
     self->state.parts.lacks_messages = false;
-    self->state.logs_differ = false;
+    self->state.logs_differ = self->state.has_misfit = false;
     copy_retained(self, {}, kept.begin, [=] {
       const bool follows = self->state.order.mode == follow_mode::follow;
       // The first piece may be long in coming: the master has no news.
@@ -278,12 +289,9 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
   });
 }
 
-/// What may be missing in the end of this log is asked for, as if the log ended before.
-void introduce(follower_pointer self, log_extent own) {
+void ask_to_follow(follower_pointer self, const log_extent& known,
+                   const std::function<void(const followed_log&)>& then) {
   const auto& state = self->state;
-  if (!state.parts.lacks_messages) own.doubtful_bytes = 0;
-  auto known = own;
-  known.end = own.end + -own.doubtful_bytes;
   const auto& config = state.config;
   ask<followed_log>(self, state.master,
                     follow_log{{config.broker_name},
@@ -295,8 +303,25 @@ void introduce(follower_pointer self, log_extent own) {
                                known},
                     [=](const followed_log& other) {
                       self->state.heard = self->clock().now();
-                      begin(self, own, other);
+                      then(other);
                     });
+}
+
+/// What may be missing in the end of this log is asked for, as if the log ended before.
+void introduce_sound_part(follower_pointer self, const log_extent& own) {
+  auto known = own;
+  known.end = own.end + -own.doubtful_bytes;
+  ask_to_follow(self, known, [=](const followed_log& other) { begin(self, own, other); });
+}
+
+void introduce(follower_pointer self, const log_extent& own) {
+  if (self->state.has_misfit) return introduce_sound_part(self, own);
+  auto whole = own;
+  whole.doubtful_bytes = 0;
+  ask_to_follow(self, whole, [=](const followed_log& other) {
+    if (replaces_damaged_end(self->state, own, other)) return introduce_sound_part(self, own);
+    begin(self, whole, other);
+  });
 }
 
 void dial(follower_pointer self) {

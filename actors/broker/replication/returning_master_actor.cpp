@@ -112,7 +112,16 @@ void begin_reunion(pointer self, std::map<std::int64_t, std::string> slaves) {
   ask_next_slave(self);
 }
 
-/// A name server that has just come up knows no slave until that registers again.
+/// Name servers may have forgotten them by the next start of this master.
+void remember_slaves(pointer self, const std::map<std::int64_t, std::string>& slaves) {
+  make_request(self, self->state.parts.metadata_store, caf::infinite, save_members{slaves})
+    .then([](const metadata_saved&) {},
+          [](const caf::error& why) {
+            log::warn("identity-not-saved", "the slaves' addresses are not kept: ", sentence(why));
+          });
+}
+
+/// A name server that has just come up knows only the slaves that have registered again.
 bool may_hear_of_slaves(pointer self) {
   auto& state = self->state;
   if (!state.search_end) return false;
@@ -207,7 +216,8 @@ void look_for_slaves(pointer self, std::size_t name_server) {
                   if (one.broker.value == self->state.config.broker_name)
                     slaves.try_emplace(one.broker_id, one.address);
               slaves.erase(self->state.config.broker_id);
-              if (slaves.empty() && may_hear_of_slaves(self))
+              remember_slaves(self, slaves);
+              if (may_hear_of_slaves(self))
                 return self->delayed_send(self, keeper_tick_interval, look_for_name_server{});
               self->state.problem.clear();
               begin_reunion(self, std::move(slaves));

@@ -45,7 +45,9 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
   for (const auto& unit : pending) {
     if (file.record_bytes() >= retained_file_bytes) end = std::min(end, unit.position);
     if (unit.position >= end) break;
-    const bool is_intact = file.add(unit.position, contents_.log.read(unit.position).bytes);
+    // The units of several lost messages point to one gap, which may begin like a sound record.
+    const bool is_intact = !contents_.damage.covers(unit.position)
+                           && file.add(unit.position, contents_.log.read(unit.position).bytes);
     ++(is_intact ? counted.carried : counted.damaged);
   }
   if (!file.empty())

@@ -113,10 +113,15 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
   return change_log([=, this]() -> caf::expected<void> {
     const auto end = store().end();
     if (auto begun = store().begin_copy(how); !begun) return begun;
+    // Without controllers the lease never ends, and a master acknowledges all that it stores. The
+    // manifest must say so, because its position may be a minute old after a crash.
+    if (parts.lease && parts.lease->holds(now() + std::chrono::days{1}))
+      if (auto saved = store().set_acknowledges_all(true); !saved) return saved;
     if (const auto cut = end - store().end(); cut > 0)
-      log::warn("log-cut-to-master", "the last ", cut,
-                " bytes of this log are removed, because the master's log does not have them",
-                how.is_redundant ? "" : "; they are set aside in the store's folder truncated");
+      log::warn("log-cut-to-master", "the last ", cut, " bytes of this log are ",
+                how.is_redundant ? "copied again, because some of them are damaged"
+                                 : "removed, because the master's log does not have them; they "
+                                   "are set aside in the store's folder truncated");
     is_copy = true;
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });

@@ -12,6 +12,8 @@ namespace {
 
 /// The search for stalls reads records, so it runs once in this many rounds of retention.
 constexpr std::int64_t rounds_per_search = 6;
+/// After a start, other replicas get this long to repair damaged records before these can expire.
+constexpr std::chrono::seconds repair_patience{60};
 
 void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin) {
   if (cleaned.carried > 0)
@@ -53,8 +55,12 @@ void commit_log_state::retention_tick() {
   const auto before = std::exchange(last_retention_tick, now());
   if (before && now() - *before > config.clean_resource_interval + std::chrono::minutes{1}) return;
   is_search_due |= retention_rounds++ % rounds_per_search == 0;
+  const bool awaits_repair = config.clean_resource_interval * retention_rounds < repair_patience
+                             && !store().view()->damage().empty() && !store().refusal();
   if (!position_source)
     clean();
+  else if (awaits_repair)
+    fetch_positions(false);
   else if (!std::exchange(awaits_positions, true))
     fetch_positions(true);
 }

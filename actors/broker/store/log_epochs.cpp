@@ -12,6 +12,8 @@ namespace cafmq {
 namespace {
 
 constexpr const char* epochs_path = "epochFileCheckpoint";
+/// They show a replica that was away for longer than the retention that this log continues its own.
+constexpr std::ptrdiff_t expired_epochs_max = 256;
 
 std::int32_t crc_of(std::string_view lines) {
   return masked_crc32({reinterpret_cast<const std::uint8_t*>(lines.data()), lines.size()});
@@ -92,13 +94,14 @@ caf::expected<void> log_epochs::begin_next(log_position begin, log_position end,
   auto changed = all();
   const log_epoch next{std::max(number, changed.empty() ? 1 : changed.back().number + 1),
                        changed.empty() ? begin : end};
-  // Of an epoch that lies behind the new one nothing is left, nor of one that retention has taken.
+  // Of an epoch that lies behind the new one nothing is left.
   while (!changed.empty() && changed.back().start >= next.start)
     changed.pop_back();
   changed.push_back(next);
   const auto first_kept = std::find_if(changed.begin() + 1, changed.end(),
                                        [=](const auto& epoch) { return epoch.start > begin; });
-  changed.erase(changed.begin(), first_kept - 1);
+  if (const auto expired = first_kept - 1 - changed.begin(); expired > expired_epochs_max)
+    changed.erase(changed.begin(), changed.begin() + (expired - expired_epochs_max));
   return replace(std::move(changed));
 }
 

@@ -191,12 +191,16 @@ private:
       return entered;
     auto queue = contents_.queues.find(record.topic, record.queue);
     if (record.offset < queue->units.max()) {
-      if (record.offset.value > 0 || !is_followed_by_second(record)) return entered;
+      if (record.offset.value > 0 || !is_followed_by_next(record)) return entered;
       if (auto begun = dispatch_.begin_again(record); !begun) return begun.error();
       return outcome::entered;
     }
     const auto missing = record.offset - queue->units.max();
     const auto* gap = last_gap_behind(queue->units.end_position(), missing);
+    // The queue's files are old, and the messages since then have expired.
+    if (gap == nullptr && queue->units.end_position() <= contents_.log.begin()
+        && is_followed_by_next(record))
+      return outcome::units_are_missing;
     if (gap == nullptr) return entered;
     redispatch::enter_lost(*queue, record.offset, *gap);
     return dispatch_.enter(record);
@@ -241,9 +245,9 @@ private:
                                                                                     : nullptr;
   }
 
-  /// A first offset in the middle of a queue is a new life of it, or a damaged field: the queue's
-  /// next record tells. None is within reach: then it is the new life's only one.
-  bool is_followed_by_second(const record_view& first) const {
+  /// An offset that does not continue its queue may be a damaged field: the queue's next record
+  /// tells. If none is within reach, the offset is believed.
+  bool is_followed_by_next(const record_view& first) const {
     auto at = first.position + first.size;
     for (int looked_at = 0; looked_at < looked_ahead_max && at < source_.end; ++looked_at) {
       const auto checked = check_record(source_.written(at));
@@ -258,7 +262,7 @@ private:
         continue;
       }
       if (checked.record.topic == first.topic && checked.record.queue == first.queue)
-        return checked.record.offset.value == 1;
+        return checked.record.offset == first.offset + 1;
       at = at + checked.size;
     }
     return true;

@@ -45,13 +45,17 @@ TEST_CASE("log_epochs: numbers and starts grow, whatever the log lost, and stay 
   CHECK(again.all() == epochs.all());
 }
 
-TEST_CASE("log_epochs: epochs that retention has taken are forgotten, but not the oldest kept") {
+TEST_CASE("log_epochs: the newest 256 of the epochs that retention has taken are remembered") {
   memory_directory directory;
   log_epochs epochs{directory};
   for (std::int64_t end : {0, 100, 200, 300})
     REQUIRE(epochs.begin_next({0}, {end}));
   REQUIRE(epochs.begin_next({250}, {400}));
-  CHECK(epochs.all() == epoch_list{{3, {200}}, {4, {300}}, {5, {400}}});
+  CHECK(epochs.all() == epoch_list{{1, {0}}, {2, {100}}, {3, {200}}, {4, {300}}, {5, {400}}});
+  for (std::int64_t end = 500; end <= 30'000; end += 100)
+    REQUIRE(epochs.begin_next({end - 50}, {end}));
+  CHECK(epochs.all().size() == 256 + 2);
+  CHECK(epochs.all().front() == log_epoch{44, {4'300}});
 }
 
 TEST_CASE("log_epochs: the file has RocketMQ's format, and damage in it is refused") {

@@ -107,6 +107,31 @@ TEST_CASE("D25: a missing folder of derived files is rebuilt") {
     }
 }
 
+TEST_CASE("D25: old consume queues that end before the log begins hide no message") {
+  for (const bool crashes : {false, true}) {
+    CAPTURE(crashes);
+    retention_stage stage;
+    stage.put("orders", "in the old queue");
+    REQUIRE(stage.store->close());
+    file_copies old;
+    copy_files(stage.directory, "consumequeue", old);
+    stage.open();
+    stage.put("orders", "expired");
+    stage.expire();
+    for (const auto& body : numbered(0, 3))
+      stage.put("orders", body);
+    if (!crashes) REQUIRE(stage.store->close());
+    stage.store.reset();
+    REQUIRE(stage.directory.remove("consumequeue"));
+    for (const auto& [path, text] : old)
+      REQUIRE(stage.directory.write_small(path, text));
+    stage.open();
+    CHECK(stage.store->view()->damage().empty());
+    CHECK(stage.all("orders") == numbered(0, 3));
+    CHECK(stage.put("orders", "next").first_offset.value == 5);
+  }
+}
+
 TEST_CASE_FIXTURE(aged_store, "D25: the operator accepts a loss by deleting the manifest") {
   REQUIRE(directory.remove("commitlog/" + segment_name(store->begin().value)));
   CHECK(refusal().find("delete a faulty disk/manifest") != std::string::npos);

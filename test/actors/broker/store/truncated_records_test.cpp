@@ -126,4 +126,34 @@ TEST_CASE("copy_plan: a slave that was away for longer than the retention begins
   CHECK_FALSE(loses_to_stale_master(own, master, true));
 }
 
+TEST_CASE("D24: a log is dropped as expired only if the master's epochs prove that it is a copy") {
+  const log_extent own{{0}, {900}, {{1, {0}}}, 0, {900}};
+  followed_log master;
+  master.log = {{4096}, {5'000}, {{1, {0}}, {3, {1'000}}}};
+  master.common_end = own.end;
+  CHECK(plan_copy(own, master, follow_mode::follow, false).is_redundant);
+  master.common_end = {-1};
+  master.log.epochs = {{3, {1'000}}}; // the earlier ones are forgotten
+  CHECK(plan_copy(own, master, follow_mode::follow, false).next == copy_plan::how::begin_anew);
+  CHECK_FALSE(plan_copy(own, master, follow_mode::follow, false).is_redundant);
+  master.log.epochs = {{3, {0}}}; // it began with an empty disk
+  CHECK(plan_copy(own, master, follow_mode::follow, false).next == copy_plan::how::refuse);
+  CHECK_FALSE(plan_copy(own, master, follow_mode::follow, true).is_redundant);
+  CHECK(loses_to_stale_master(own, master, true));
+}
+
+TEST_CASE("D24: a damaged end is replaced only from a log that has all of it, undamaged") {
+  const log_extent own{{0}, {900}, {{1, {0}}}, 400};
+  const auto can_replace = [&](std::int64_t begin, std::int64_t common, std::int64_t doubtful) {
+    followed_log other;
+    other.log = {{begin}, {1'000}, own.epochs, doubtful};
+    other.common_end = {common};
+    return can_replace_damaged_end(own, other);
+  };
+  CHECK(can_replace(500, 900, 100));
+  CHECK_FALSE(can_replace(501, 900, 100));
+  CHECK_FALSE(can_replace(500, 899, 100));
+  CHECK_FALSE(can_replace(500, 900, 101));
+}
+
 } // namespace truncated_records_test
