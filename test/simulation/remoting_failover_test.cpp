@@ -227,4 +227,15 @@ TEST_CASE_FIXTURE(replicated_cluster, "former master: a consumer that has a conn
   CHECK(success(next, pull(next, 2)).find("third") != std::string::npos); // it has new routes
 }
 
+TEST_CASE_FIXTURE(replicated_cluster, "new master: a pull that overtakes its connection's first "
+                                      "heartbeat finds nothing, and fails only if none comes") {
+  const auto client_at = connect("a");
+  success(client_at, send(client_at, "first"));
+  CHECK(await(client_at, pull(client_at, 0), 100ms).code == response_code::pull_not_found);
+  system.advance(1s);
+  CHECK(await(client_at, pull(client_at, 0), 100ms).code == response_code::subscription_not_exist);
+  success(client_at, ask(client_at, request_code::heart_beat, {}, consumer_heartbeat));
+  CHECK(success(client_at, pull(client_at, 0)).find("first") != std::string::npos);
+}
+
 } // namespace cafmq::remoting_failover_test

@@ -144,7 +144,8 @@ struct broker_session_state {
 
   client_memberships memberships; ///< only with `parts->forwarding`
   bool has_used_broker = false;
-  forwarder_handle forwarder; ///< null: nothing was forwarded lately
+  std::optional<forwarding_state::time_point> heartbeat_due; ///< set by a pull that precedes it
+  forwarder_handle forwarder;                                ///< null: nothing was forwarded lately
   forwarding_state::time_point last_forwarded{};
   caf::actor_id direct_session = 0; ///< that this tunnel's session passes its input to
 };

@@ -16,6 +16,8 @@ using namespace std::chrono_literals;
 
 /// How long a client waits for a queue that another member still works on, before it asks again.
 constexpr auto wait_for_queue = 300ms;
+constexpr auto wait_for_heartbeat = 50ms;
+constexpr auto heartbeat_limit = 1s;
 
 /// The filter that goes with a pull: its own, or what the client subscribes to.
 caf::expected<message_filter> filter_of(const broker_session_state& session,
@@ -30,6 +32,16 @@ caf::expected<message_filter> filter_of(const broker_session_state& session,
   return make_error(errc::subscription_not_exist, "group " + group.value
                                                     + " of this client does not subscribe to topic "
                                                     + topic.value + "; its next heartbeat says so");
+}
+
+/// After a switchover, a Java client's first pull at the new master can overtake the heartbeat that
+/// it sends on each new connection. An error would stop that queue for a second.
+bool awaits_heartbeat(session_pointer self) {
+  auto& session = self->state;
+  if (!session.parts->forwarding || !session.client.value.empty()) return false;
+  const auto now = self->clock().now();
+  if (!session.heartbeat_due) session.heartbeat_due = now + heartbeat_limit;
+  return now < *session.heartbeat_due;
 }
 
 void commit(session_pointer self, const request_context& to, const group_name& group,
@@ -94,8 +106,13 @@ void take_pull(session_pointer self, const command& request, const request_conte
   if (!pull) return refuse(self, to, pull.error());
   if (!is_permitted(self, to, pull->letter)) return; // it may be served from what was read ahead
   auto filter = filter_of(session, *pull);
-  if (!filter) return refuse(self, to, filter.error());
   auto& letter = pull->letter;
+  const local_queue queue{letter.topic, letter.queue};
+  if (!filter) {
+    if (!awaits_heartbeat(self)) return refuse(self, to, filter.error());
+    session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
+    return self->delayed_send(self, wait_for_heartbeat, end_pull{to.opaque});
+  }
   letter.client = session.client;
   letter.suspend = suspend_of(to, letter.suspend);
   letter.filter = std::move(*filter);
@@ -104,7 +121,6 @@ void take_pull(session_pointer self, const command& request, const request_conte
     member != session.consumers.end() && member->second.model == message_model::broadcasting;
   // Apache checks consumeBroadcastEnable only here, and mqadmin turns it off by default.
   letter.broadcasting = broadcasts && !pull->has_filter;
-  const local_queue queue{letter.topic, letter.queue};
   if (const auto next = session.queues.redirect(letter.group, queue, letter.from)) {
     if (broadcasts) session.queues.end_move(letter.group, queue);
     return answer(self, to, moved_answer(*next));
