@@ -60,6 +60,8 @@ message_queue_handle::behavior_type queue_stand_in(message_queue_handle::pointer
     [=](const send_oneway& oneway) { self->send(log, oneway); },
     [=](const pull_messages& pull) -> caf::result<pulled_messages> {
       seen->pulls.push_back(pull);
+      if (pull.from.value > 8)
+        return pulled_messages{pull_status::offset_illegal, {8}, {3}, {8}, 0, {}};
       return pulled_messages{};
     },
     [](const get_queue_bounds&) -> caf::result<queue_bounds> {

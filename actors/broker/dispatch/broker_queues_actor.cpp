@@ -276,14 +276,24 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   auto queue = queue_actor(self, *topic, pull.queue);
   if (!queue) return queue.error();
   const group_settings* own = broker.config.slave_read_enable ? settings : nullptr;
-  if (own == nullptr || (own->usual_replica == 0 && own->slow_replica == 1))
-    return self->delegate(*queue, std::move(pull));
+  const std::int64_t usual = own == nullptr ? 0 : own->usual_replica;
+  const std::int64_t slow = own == nullptr ? 1 : own->slow_replica;
+  const bool has_group_replicas = usual != 0 || slow != 1;
+  const bool is_following = duty_of(broker) == broker_duty::following;
+  if (!has_group_replicas && !is_following) return self->delegate(*queue, std::move(pull));
   auto promise = self->make_response_promise<pulled_messages>();
+  const auto from = pull.from;
   make_request(self, *queue, caf::infinite, std::move(pull))
     .then(
-      [promise, usual = own->usual_replica,
-       slow = own->slow_replica](pulled_messages& found) mutable {
-        found.suggested_member = found.suggested_member == 0 ? usual : slow;
+      [=](pulled_messages& found) mutable {
+        if (has_group_replicas) found.suggested_member = found.suggested_member == 0 ? usual : slow;
+        // A slave's queue can end before the master's or begin after it. Moving the consumer to
+        // these bounds would repeat or skip messages, so it is sent to the master.
+        if (is_following && found.status == pull_status::offset_illegal) {
+          found.status = pull_status::no_new_message;
+          found.next = from;
+          found.suggested_member = 0;
+        }
         promise.deliver(std::move(found));
       },
       [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });

@@ -104,6 +104,28 @@ TEST_CASE("broker: a slave serves old messages where that is set") {
   CHECK(stage.on_disk().groups().empty()); // the master decides which groups there are
 }
 
+TEST_CASE("broker: a slave sends a consumer whose offset it lacks to the master, unmoved") {
+  auto config = member::slave();
+  config.slave_read_enable = true;
+  member stage{config};
+  pull_messages request;
+  request.group = {"g"};
+  request.topic = {"TBW102"};
+  request.from = {20};
+  const auto pull_beyond_end = [&] {
+    const auto found = stage.system.ask<pulled_messages>(stage.broker, request);
+    REQUIRE(found);
+    return *found;
+  };
+  REQUIRE(stage.change(broker_duty::following));
+  const auto at_slave = pull_beyond_end();
+  CHECK(at_slave.status == pull_status::no_new_message);
+  CHECK(at_slave.next == queue_offset{20});
+  CHECK(at_slave.suggested_member == 0);
+  REQUIRE(stage.change(broker_duty::leading));
+  CHECK(pull_beyond_end().status == pull_status::offset_illegal);
+}
+
 TEST_CASE(
   "broker: a slave without its master leads groups from copied offsets, and takes no sends") {
   member stage{member::slave()};
