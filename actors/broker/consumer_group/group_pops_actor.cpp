@@ -152,6 +152,17 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
   });
 }
 
+/// A message that a consumer has given up becomes a dead letter even if nobody pops again.
+void read_given_up(pointer self, const local_queue& queue, queue_offset offset) {
+  const popped_queue::wish wanted{offset, 1};
+  read(self, queue, question(self, queue, wanted, reader_of_returned),
+       [=](popped_state::one_queue& mine, const pulled_messages* found) {
+         if (found == nullptr) return;
+         mine.content.take_again(wanted, *found, self->clock().now());
+         bury_all(self, queue, mine, INT32_MAX); // only pops know the limit of deliveries
+       });
+}
+
 // -- giving ---------------------------------------------------------------------------------------
 
 /// Nothing that is read now can help it, and its time is over.
@@ -290,6 +301,7 @@ bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_poppe
                              self->clock().now()))
     return false;
   note_change(self, *of);
+  if (request.outcome == pop_outcome::hopeless) read_given_up(self, receipt.queue, receipt.offset);
   return true;
 }
 

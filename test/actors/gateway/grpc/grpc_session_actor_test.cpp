@@ -258,6 +258,7 @@ TEST_CASE_FIXTURE(stage, "grpc_session: a FIFO group gets a message group in ord
   CHECK(client.code_of("ForwardMessageToDeadLetterQueue",
                        about<pb::ForwardMessageToDeadLetterQueueRequest>(got[0]))
         == pb::OK);
+  CHECK(stored("%DLQ%billing") == 1);      // without another receive
   CHECK(bodies(client.receive()) == "23"); // a simple consumer gets a run
   const auto dead = client.receive(receive_of("%DLQ%billing")).at(0);
   CHECK(dead.body() == "1");
