@@ -289,6 +289,10 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
   }
   request_context to{slip, std::move(*who)};
   if (forward_or_keep(self, request, to)) return;
+  // Serving it from the parent's queue would return the messages and offsets of other lite topics.
+  if (const auto* lite = request.find("liteTopic"); lite != nullptr && !lite->empty())
+    return answer(self, to,
+                  {response_code::request_code_not_supported, "lite topics need a gRPC client"});
   const auto code = static_cast<request_code>(request.code);
   const auto* found = std::ranges::lower_bound(handlers, code, {}, &handler::code);
   if (found != std::end(handlers) && found->code == code) return found->serve(self, request, to);

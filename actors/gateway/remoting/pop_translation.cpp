@@ -126,7 +126,7 @@ caf::expected<settle_popped> read_settling(const remoting::command& request) {
   auto handle = decode_handle(fields.text("extraInfo"));
   if (static_cast<remoting::request_code>(request.code)
       == remoting::request_code::change_invisible_time) {
-    result.outcome = pop_outcome::again;
+    result.outcome = fields.is_true("suspend") ? pop_outcome::suspended : pop_outcome::again;
     result.after = std::chrono::milliseconds{fields.number("invisibleTime")};
   }
   if (fields.problem()) return fields.problem();

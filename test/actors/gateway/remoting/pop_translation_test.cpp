@@ -133,6 +133,8 @@ TEST_CASE("pop_translation: a handle that is none is refused") {
   REQUIRE(settled);
   CHECK(settled->outcome == pop_outcome::again);
   CHECK(settled->after == std::chrono::milliseconds{5});
+  ack.fields.emplace_back("suspend", "true");
+  CHECK(read_settling(ack)->outcome == pop_outcome::suspended);
 }
 
 } // namespace pop_translation_test
