@@ -30,6 +30,8 @@ def topics(p):
     for attributes in (None, "+message.type=DELAY", "-message.type"):
         p.call("changeTopic", 17, p.topic_fields(topic, 2) | {"attributes": attributes})
         p.call("changeTopic then read", 21, pick=lambda frame: frame.json()["topicConfigTable"][topic])
+    for label, page in (("whole", {}), ("paged", {"topicSeq": 0, "dataVersion": "", "maxTopicNum": 100_000})):
+        p.call(f"allTopicConfigs {label}", 21, page, pick=lambda frame: frame.json()["topicConfigTable"][topic])
     config = {"topicName": p.name("topic"), "readQueueNums": 2, "writeQueueNums": 3, "perm": 4, "topicSysFlag": 2, "order": True,
               "topicFilterType": "SINGLE_TAG", "attributes": {"+message.type": "DELAY"}}
     p.call("updateTopics", 18, body={"topicConfigList": [config]})
@@ -58,6 +60,8 @@ def groups(p):
     for attributes in ({}, {"-priority.factor": ""}):
         p.call("updateGroups", 225, body={"groupConfigList": [{"groupName": group, "retryQueueNums": 2, "attributes": attributes}]})
         p.call("updateGroups then read", 201, pick=lambda frame: frame.json()["subscriptionGroupTable"][group])
+    for label, page in (("whole", {}), ("paged", {"groupSeq": 0, "dataVersion": "", "maxGroupNum": 100_000})):
+        p.call(f"allGroups {label}", 201, page, pick=lambda frame: frame.json()["subscriptionGroupTable"][group])
     topic = p.topic(1, 3)
     for label, change in p.variations("deleteGroup", groupName=[p.name("unknown")], cleanOffset=[None, True], members=[1]):
         group = p.group(retryMaxTimes=3)
@@ -93,7 +97,7 @@ def offsets(p):
         p.offset(f"{label} then offset", copy, topic)
     p.vary("consumeStats", 208, {"consumerGroup": group}, consumerGroup=[p.name("unknown")], topic=[topic, "unknown"],
            topicList=[topic, "unknown"])
-    p.vary("timeSpan", 303, {"group": group, "topic": topic}, topic=["unknown"])
+    p.vary("timeSpan", 303, {"group": group, "topic": topic}, topic=["unknown"], group=[p.group()])
     p.vary("groupsOfTopic", 300, {"topic": p.topic()}, topic=["unknown"])
     p.call("groupsOfTopic stopped", 300, {"topic": topic}, pick=lambda frame: {"isListed": group in frame.json()["groupList"]})
     p.vary("topicsOfGroup", 343, {"group": group}, group=[p.name("unknown")])
@@ -111,6 +115,7 @@ def members(p):
         p.call(f"{label} then connections", 203, {"consumerGroup": group})
         p.call(f"{label} then subscription", 345, {"group": group, "topic": topic})
         p.call(f"{label} then pull", PULL, p.pull_fields(topic, group) | {"sysFlag": 0}, line=line)
+    p.vary("subscription", 345, {"group": group, "topic": topic}, group=[p.group()], topic=["unknown"])
     for notifies in (True, False):
         group = p.group(notifyConsumerIdsChangedEnable=notifies)
         line = p.member("a", group, topic)
@@ -119,7 +124,7 @@ def members(p):
         p.note(f"membersChanged notifies={notifies}", {"isTold": line.request(40, 30 if notifies else 1) is not None})
     p.vary("members", 38, {"consumerGroup": group}, consumerGroup=[p.name("unknown"), p.group()])
     p.vary("connections", 203, {"consumerGroup": p.name("unknown")})
-    for label, change in p.variations("unregister", consumerGroup=[None, p.name("unknown")], producerGroup=["other"]):
+    for label, change in p.variations("unregister", consumerGroup=[None, p.name("unknown")], producerGroup=["other"], clientID=["other"]):
         group = p.group()
         line = p.member("a", group, topic)
         p.call(label, 35, {"clientID": "a", "consumerGroup": group} | change, line=line)
@@ -159,8 +164,7 @@ def locks(p):
 
 def modes(p):
     topic = p.topic(4)
-    names = p.connect(p.server.name_server_port)
-    until(lambda: names.ask(105, {"topic": topic}).code == 0)
+    p.await_route(topic)
     for label, change in p.variations("mode", topic=["unknown", "%RETRY%g"], mode=["PULL"], popShareQueueNum=[1, 5],
                                       strategyName=["AVG_BY_CIRCLE"]):
         group = p.group()
@@ -176,16 +180,19 @@ def modes(p):
 def clients(p):
     topic, group, client = p.topic(1, 1), p.group(), p.name("client")
     line = p.member(client, group, topic)
-    sent = p.send(topic, "direct")
-    for name, code, fields in (("runningInfo", 307, {"jstackEnable": True}),
-                               ("consumeDirectly", 309, {"msgId": sent["msgId"], "topic": topic})):
+    sent, other = p.send(topic, "direct"), p.send(topic, "other")
+    direct = {"topic": [None], "brokerName": ["broker-a"], "topicSysFlag": [1], "groupSysFlag": [1]}
+    for name, code, fields, choices in (("runningInfo", 307, {"jstackEnable": True}, {"jstackEnable": [False]}),
+                                        ("consumeDirectly", 309, {"msgId": sent["msgId"], "topic": topic}, direct)):
         fields = fields | {"consumerGroup": group, "clientId": client}
-        response = p.line.begin(code, fields)
-        asked = line.request(code)
-        line.respond(asked, {"from": "client"})
-        p.note(f"{name} asks", {"header": asked.fields, "messages": decode_records(asked.body)})
-        p.see(name, code, response())
+        for label, change in p.variations(name, **choices):
+            response = p.line.begin(code, fields | change)
+            asked = line.request(code)
+            line.respond(asked, {"from": "client"})
+            p.note(f"{label} asks", {"header": asked.fields, "messages": decode_records(asked.body)})
+            p.see(label, response())
         p.call(f"{name} offline", code, fields | {"clientId": "nobody"})
+        p.call(f"{name} unknown", code, fields | {"clientId": "nobody", "consumerGroup": p.group(), "msgId": other["msgId"]})
     producers = p.name("producers")
     p.producer(p.name("client"), producers)
     p.vary("producers", 204, {"producerGroup": producers}, producerGroup=["unknown"])
@@ -211,4 +218,23 @@ def broker(p):
     p.call("cleanUp then pull", PULL, p.pull_fields(topic))
 
 
-CASES = [topics, groups, offsets, members, shared_id, locks, modes, clients, broker]
+def exporter(p):
+    """The calls from which rocketmq-exporter makes its series of topics and groups, for a running, a stopped and a failing group."""
+    topic = p.topic(2, 4)
+    running, stopped, failing = p.group(), p.group(), p.group()
+    p.member("c", running, topic, consumeType="CONSUME_PASSIVELY").ask(PULL, p.pull_fields(topic, running))
+    for group, offset in ((running, 3), (stopped, 1), (failing, 4)):
+        p.commit(group, topic, offset)
+    p.must(36, {"offset": p.stored(topic)[0]["position"], "group": failing, "delayLevel": -1, "originTopic": topic})
+    p.await_end(f"%DLQ%{failing}", 1)
+    for kind, name in (("topic", topic), ("retries", f"%RETRY%{running}"), ("deadLetters", f"%DLQ%{failing}")):
+        p.await_route(name)
+        p.call(f"exporter {kind}", 202, {"topic": name})
+    p.call("exporter groups", 300, {"topic": topic})
+    for group in (running, stopped, failing):
+        p.call("exporter members", 203, {"consumerGroup": group}, pick=lambda frame: {"count": len(frame.json()["connectionSet"])})
+        p.call("exporter lag", 208, {"consumerGroup": group, "topic": topic})
+    p.call("exporter latency", PULL, p.pull_fields(topic, offset=1) | {"maxMsgNums": 1})
+
+
+CASES = [topics, groups, offsets, members, shared_id, locks, modes, clients, broker, exporter]

@@ -150,7 +150,7 @@ def grpc_transaction(p):
         client.see(f"end {resolution}", "EndTransaction", end)
     p.note("grpc end then receive", {"tags": client.drain("tag")})
     client.see("end again", "EndTransaction", end)
-    producer = Client(p, client.topic["name"])
+    producer = Client(p, routed_topic(p, "TRANSACTION"))  # Apache may still check the decided messages of the other topic
     producer.start("PRODUCER")
     producer.call("Heartbeat", {"client_type": "PRODUCER"})
     producer.send(tag="orphan", message_type="TRANSACTION", born_timestamp=timestamp(time.time()))
@@ -197,6 +197,7 @@ def grpc_lite(p):
     former = member(group)
     sync("exclusive", former, "PARTIAL_ADD", "x")
     sync("exclusive", member(group), "PARTIAL_ADD", "x")
+    former.poll(auto_renew=True)  # CafMQ tells it while it receives, as a push consumer always does
     p.note("grpc lite displaced", former.next_command()["notify_unsubscribe_lite_command"])
     send("d1", "d2")
     sync("run", first, "PARTIAL_ADD", "d", offset_option={"policy": "MIN"})

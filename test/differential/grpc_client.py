@@ -15,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "grpc"))
 
 import grpc_checks  # noqa: E402
 
-OK, NO_MESSAGE, GET_ROUTE = 20000, 40401, 105
+OK = 20000
 # Of these only the presence is compared.
 OPAQUE = {"receipt_handle", "recall_handle", "transaction_id", "store_host", "store_timestamp", "delivery_timestamp", "endpoints"}
 
@@ -53,8 +53,7 @@ def timestamp(seconds):
 def routed_topic(p, kind=None, queues=1):
     """Apache's proxy remembers for a while that a topic had no route."""
     name = p.topic(queues, attributes=kind and f"+message.type={kind}")
-    names = p.connect(p.server.name_server_port)
-    assert until(lambda: names.ask(GET_ROUTE, {"topic": name}).code == 0), f"{p.server.name}: {name} gets no route"
+    p.await_route(name)
     return name
 
 
@@ -101,7 +100,7 @@ class Client:
             settings["subscription"] = {"group": self.group, "long_polling_timeout": "5s", "subscriptions": [
                 {"topic": self.topic, "expression": {"type": "TAG", "expression": "*"}}]}
         self.commands.put(sdk().json.ParseDict({"settings": settings}, sdk().calls.TelemetryCommand()))
-        self.telemetry = self.stub.Telemetry(iter(self.commands.get, None), metadata=self.headers, timeout=5 * LIMIT_SECONDS)
+        self.telemetry = self.stub.Telemetry(iter(self.commands.get, None), metadata=self.headers, timeout=2 * LIMIT_SECONDS)
         return self.next_command()
 
     def message(self, body="Ym9keQ==", user_properties=None, **own):

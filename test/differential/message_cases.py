@@ -6,8 +6,12 @@ from player import PULL, SEND, now_ms, until
 from wire import decode_records, encode_batch
 
 SHORT_NAMES = dict(zip(("producerGroup topic defaultTopic defaultTopicQueueNums queueId sysFlag bornTimestamp flag properties "
-                        "reconsumeTimes unitMode maxReconsumeTimes batch").split(), "abcdefghijklm", strict=True))
+                        "reconsumeTimes unitMode maxReconsumeTimes batch bname").split(), "abcdefghijklmn", strict=True))
 FAR = 4_000_000_000_000
+# Values of the header that sends, batches and replies share, with which a message is stored.
+SEND_CHOICES = {"producerGroup": ["other"], "defaultTopic": ["other"], "defaultTopicQueueNums": [1], "queueId": [-1], "sysFlag": [1, 2],
+                "bornTimestamp": [0], "flag": [-7], "reconsumeTimes": [None, 3], "unitMode": [None, True], "maxReconsumeTimes": [0],
+                "batch": [None], "bname": ["broker-a"]}
 
 
 def short(fields):
@@ -20,9 +24,7 @@ def bodies(messages):
 
 def send(p):
     for code in (10, 310):
-        for label, change in p.variations("send", producerGroup=["other"], topic=["no good", "SCHEDULE_TOPIC_XXXX"], defaultTopic=["other"],
-                                          defaultTopicQueueNums=[1], queueId=[-1, 5], sysFlag=[1, 2], bornTimestamp=[0], flag=[-7],
-                                          reconsumeTimes=[None, 3], unitMode=[None, True], maxReconsumeTimes=[0], batch=[None],
+        for label, change in p.variations("send", **SEND_CHOICES | {"queueId": [-1, 5]}, topic=["no good", "SCHEDULE_TOPIC_XXXX"],
                                           properties=["UNIQ_KEY\1k\2WAIT\1false\2", "UNIQ_KEY\1k\2é\1ü \2", "UNIQ_KEY\1k\2DELAY\0010\2"]):
             topic = p.topic()
             fields = p.send_fields(topic) | change
@@ -35,23 +37,30 @@ def send(p):
         p.call(f"send creates {queues}", 351, {"topic": topic})
     p.call("send read-only", SEND, p.send_fields(p.topic(perm=4)), b"x")
     p.call("send too-large", SEND, p.send_fields(p.topic()), b"x" * (4 * 1024 * 1024 + 1))
-    topic = p.topic()
-    p.call("batch", 320, short(p.send_fields(topic) | {"batch": True}),
-           encode_batch([(b"one", {"UNIQ_KEY": "k1", "TAGS": "a"}), (b"two", {"UNIQ_KEY": "k2", "own": "x"})]))
-    p.await_end(topic, 2)
-    p.call("batch then pull", PULL, p.pull_fields(topic))
+
+
+def batch(p):
+    body = encode_batch([(b"one", {"UNIQ_KEY": "k1", "TAGS": "a"}), (b"two", {"UNIQ_KEY": "k2", "own": "x"})])
+    for label, change in p.variations("batch", **SEND_CHOICES | {"batch": [False]}, topic=["no good"]):
+        topic = p.topic()
+        if p.call(label, 320, short(p.send_fields(topic) | {"batch": True} | change), body).code == 0:
+            p.await_end(topic, 1)
+            p.call(f"{label} then pull", PULL, p.pull_fields(topic))
 
 
 def reply(p):
     requester = p.producer(p.name("client"), p.prefix), f"{p.prefix}_client1"
     for code in (324, 325):
-        fields = p.send_fields("DefaultCluster_REPLY_TOPIC", CORRELATION_ID="c", REPLY_TO_CLIENT=requester[1], MSG_TYPE="reply")
-        p.codes.add(code)
-        p.line.begin(code, fields if code == 324 else short(fields), b"pong")
-        pushed = requester[0].request(326)
-        requester[0].respond(pushed, b"")
-        properties = dict(one.split("\1") for one in pushed.fields["properties"].split("\2") if one)
-        p.note("reply", {"body": pushed.body.decode(), "header": pushed.fields | {"properties": properties}})
+        for label, change in p.variations("reply", **SEND_CHOICES, topic=["no good"]):
+            fields = p.send_fields("DefaultCluster_REPLY_TOPIC", CORRELATION_ID="c", REPLY_TO_CLIENT=requester[1], MSG_TYPE="reply")
+            fields |= change
+            response = p.line.begin(code, fields if code == 324 else short(fields), b"pong")
+            if "topic" not in change:
+                pushed = requester[0].request(326)
+                requester[0].respond(pushed, b"")
+                properties = dict(one.split("\1") for one in pushed.fields["properties"].split("\2") if one)
+                p.note(f"{label} pushed", {"body": pushed.body.decode(), "header": pushed.fields | {"properties": properties}})
+            p.see(label, response())
 
 
 def pull(p):
@@ -60,7 +69,7 @@ def pull(p):
         p.vary("pull", code, p.pull_fields(topic, group, offset=36), consumerGroup=[p.group(consumeEnable=False), "no good"],
                topic=["unknown", p.topic(perm=2)], queueId=[-1, 1, 2], queueOffset=[-1, 0, 40, 41], maxMsgNums=[1, 100], sysFlag=[0, 6],
                subscription=["a", "a || b", "c", None], subVersion=[9], expressionType=[None], maxMsgBytes=[1], requestSource=[0],
-               proxyFrowardClientId=["x"], suspendTimeoutMillis=[1])
+               proxyFrowardClientId=["x"], suspendTimeoutMillis=[1], commitOffset=[5], liteTopic=["a"], bname=["broker-a"])
     p.call("pull many", PULL, p.pull_fields(topic, group) | {"maxMsgNums": 100})
     p.vary("pull sql", PULL, p.pull_fields(topic, group, offset=30) | {"expressionType": "SQL92", "subscription": "price > 37"},
            subscription=["price >", "TAGS = 'a' AND price BETWEEN 31 AND 34", "absent IS NULL AND price = '39'"])
@@ -69,7 +78,7 @@ def pull(p):
     p.offset("pull commits then offset", group, topic)
     held = p.line.begin(PULL, p.pull_fields(topic, group, queue=1) | {"sysFlag": 6, "suspendTimeoutMillis": 30_000})
     p.send(topic, "news", 1)
-    p.see("pull waits", PULL, held())
+    p.see("pull waits", held())
 
 
 def lookup(p):
@@ -79,13 +88,15 @@ def lookup(p):
     query = {"topic": topic, "key": "k1", "maxNum": 32, "beginTimestamp": 0, "endTimestamp": FAR}
     until(lambda: p.line.ask(12, query | {"key": "k3"}).code == 0)
     p.vary("query", 12, query, topic=["unknown"], key=["none", "all"], maxNum=[1], beginTimestamp=[FAR - 1], endTimestamp=[5],
-           indexType=["K"])
+           indexType=["K"], lastKey=["k0"])
     p.call("query id", 12, query | {"key": records[2]["properties"]["UNIQ_KEY"], "_UNIQUE_KEY_QUERY": True})
     place = {"topic": topic, "queueId": 0}
     for name, code in (("max", 30), ("min", 31), ("earliest", 32)):
         p.vary(name, code, place, topic=["unknown"], queueId=[1, 9], committed=[False])
-    p.vary("search", 29, place | {"timestamp": 5}, topic=["unknown"], queueId=[1, 9], timestamp=[FAR], boundaryType=["LOWER", "UPPER"])
-    p.vary("queryCq", 321, place | {"index": 1, "count": 2}, topic=["unknown"], index=[0, 3, 9], count=[9], consumerGroup=["nobody"])
+    p.vary("search", 29, place | {"timestamp": 5}, topic=["unknown"], queueId=[1, 9], timestamp=[FAR], boundaryType=["LOWER", "UPPER"],
+           liteTopic=["", "a"])
+    p.vary("queryCq", 321, place | {"index": 1, "count": 2}, topic=["unknown"], index=[0, 3, 9], count=[9], consumerGroup=["nobody"],
+           queueId=[1])
     p.vary("topicStats", 202, {"topic": topic}, topic=["unknown"])
 
 
@@ -187,8 +198,9 @@ def pop(p):
 def acknowledge(p):
     topic, group = p.topic(1, 4), p.group()
     first, second, third, _ = p.pop(topic, group, invisibleTime=3000)
-    p.vary("ack", 200051, p.receipt_fields(group, first), topic=["unknown"], queueId=[9], offset=[99], extraInfo=["nonsense"])
-    for label, change in p.variations("invisible", topic=["unknown"], queueId=[9], offset=[99]):
+    p.vary("ack", 200051, p.receipt_fields(group, first), topic=["unknown"], queueId=[9], offset=[99], extraInfo=["nonsense"],
+           consumerGroup=[p.group()], liteTopic=[""])
+    for label, change in p.variations("invisible", topic=["unknown"], queueId=[9], offset=[99], extraInfo=["nonsense"]):
         if change:
             p.call(label, 200053, p.receipt_fields(group, second) | {"invisibleTime": 600_000} | change)
     p.call("invisible", 200053, p.receipt_fields(group, second) | {"invisibleTime": 600_000, "suspend": False})
@@ -202,6 +214,17 @@ def acknowledge(p):
     p.note("pop again", {"messages": [one | {"handle": None} for one in again]})
 
 
+def invisibility(p):
+    topic, changed = p.topic(1, 1), []
+    for label, change in p.variations("renew", consumerGroup=[p.group()], invisibleTime=[0], suspend=[None, True], liteTopic=[""]):
+        group = p.group()
+        fields = p.receipt_fields(group, p.pop(topic, group)[0]) | {"invisibleTime": 1000, "suspend": False}
+        if p.call(label, 200053, fields | change).code == 0 and "consumerGroup" not in change:
+            changed.append((label, group))
+    for label, group in changed:
+        p.note(f"{label} then pop", {"reconsumeTimes": [one["reconsumeTimes"] for one in until(lambda g=group: p.pop(topic, g))]})
+
+
 def notification(p):
     topic, group = p.topic(2, 1), p.group()
     fields = {"consumerGroup": group, "topic": topic, "queueId": -1, "pollTime": 0, "bornTime": 0}
@@ -213,7 +236,7 @@ def notification(p):
     p.pop(topic, group)
     held = p.line.begin(200054, fields | {"consumerGroup": group, "pollTime": 30_000, "bornTime": now_ms()})
     p.send(topic, "news", 1)
-    p.see("notification waits", 200054, held())
+    p.see("notification waits", held())
 
 
 def priority(p):
@@ -258,4 +281,4 @@ def sequence(p):
         p.call(f"{label} then group", 352, {"group": pulling})
 
 
-CASES = [send, reply, pull, lookup, delay, transaction, retry, pop, acknowledge, notification, priority, sequence]
+CASES = [send, batch, reply, pull, lookup, delay, transaction, retry, pop, acknowledge, invisibility, notification, priority, sequence]

@@ -7,13 +7,15 @@ import time
 from wire import LIMIT_SECONDS, Connection, decode_records, encode_properties, text_of
 
 SEND, PULL, QUERY_OFFSET, COMMIT, UPDATE_TOPIC, MAX_OFFSET, HEARTBEAT, UPDATE_GROUP, POP = 10, 11, 14, 15, 17, 30, 34, 200, 200050
+ROUTE = 105
+SERVED = {0, 19, 20, 21, 39}  # response codes that come with a header and a body
 WITH_RECORDS = {11, 12, 33, 39, 361, POP}
 # Only the presence of these is compared: they hold log positions, addresses, times and rates.
 UNSTABLE = re.compile(r"msgId|offsetMsgId|recallHandle|position|commitLogOffset|tranStateTableOffset|physic\w+|ORIGIN_MESSAGE_ID|"
                       r"\w+Addr|remoteIP|\w+Host|reviveQid|POP_CK|index\w+|dataVersion|\w+Tps|delayTime|stats\w+|\w+MaxOffset|"
                       r"totalGroupNum|totalTopicNum|\w+StampStr")
 SETS = {"topicList", "groupList", "consumerIdList", "connectionSet", "lockOKMQSet", "messageQueueAssignments", "consumeTimeSpanSet",
-        "tagsSet", "codeSet", "subscriptionDataSet"}
+        "tagsSet", "codeSet", "subscriptionDataSet", "brokerDatas", "queueDatas", "policies", "entries", "actions", "sourceIps"}
 
 
 def flatten(value, path, into):
@@ -39,9 +41,9 @@ def now_ms():
     return int(time.time() * 1000)
 
 
-def until(find):
+def until(find, seconds=LIMIT_SECONDS):
     """The first result of `find` that is not empty, or the last one."""
-    deadline = time.monotonic() + LIMIT_SECONDS
+    deadline = time.monotonic() + seconds
     while not (found := find()) and time.monotonic() < deadline:
         time.sleep(0.05)
     return found
@@ -53,12 +55,13 @@ class Player:
     def __init__(self, server, case, seed, mixes):
         self.server, self.prefix, self.mixes = server, f"{case}{seed}", mixes
         self.random = random.Random(self.prefix)
-        self.connections, self.observed, self.codes, self.count = [], [], set(), 0
+        self.connections, self.observed, self.count = [], [], 0
+        self.compared = []  # the requests whose responses were recorded
         self.closers = []  # of gRPC clients
-        self.line = self.connect()
+        self.line, self.names = self.connect(), self.connect(server.name_server_port)
 
-    def connect(self, port=None):
-        self.connections.append(Connection(port or self.server.port))
+    def connect(self, port=None, user=None):
+        self.connections.append(Connection(port or self.server.port, user or self.server.deployment.user))
         return self.connections[-1]
 
     def close(self):
@@ -73,15 +76,15 @@ class Player:
         return f"{self.prefix}_{kind}{self.count}"
 
     def note(self, label, value):
-        self.observed.append((label, flatten(value, "", {})))
+        self.observed.append((label, {path: self.server.without_ports(text) for path, text in flatten(value, "", {}).items()}))
 
-    def see(self, label, code, frame, pick=None):
+    def see(self, label, frame, pick=None):
         """`pick` chooses a part of a body that also tells of other cases."""
-        self.codes.add(code)
+        self.compared.append(frame.request)
         seen = {"code": frame.code}
-        if frame.code in (0, 19, 20, 21, 39):
+        if frame.code in SERVED:
             seen["header"] = frame.fields
-            if code in WITH_RECORDS:
+            if frame.request[1] in WITH_RECORDS:
                 seen["messages"] = decode_records(frame.body)
             elif frame.body:
                 seen["body"] = pick(frame) if pick else frame.json()
@@ -89,7 +92,7 @@ class Player:
         return frame
 
     def call(self, label, code, fields=None, body=b"", pick=None, line=None):
-        return self.see(label, code, (line or self.line).ask(code, fields or {}, body), pick)
+        return self.see(label, (line or self.line).ask(code, fields or {}, body), pick)
 
     def variations(self, name, **choices):
         """Yields a label and changed fields: none, each value of each field, and then seeded mixtures. None omits a field."""
@@ -99,10 +102,10 @@ class Player:
         for change in changes:
             yield " ".join([name, *(f"{field}={text_of(value)[:24].replace(' ', '')}" for field, value in change.items())]), change
 
-    def vary(self, name, code, fields, pick=None, **choices):
+    def vary(self, name, code, fields, pick=None, line=None, **choices):
         """For requests that change nothing."""
         for label, change in self.variations(name, **choices):
-            self.call(label, code, fields | change, pick=pick)
+            self.call(label, code, fields | change, pick=pick, line=line)
 
     def must(self, code, fields, body=b"", line=None):
         frame = (line or self.line).ask(code, fields, body)
@@ -137,6 +140,9 @@ class Player:
     def await_end(self, topic, end, queue=0):
         """Apache's broker fills its queues after it has responded."""
         assert until(lambda: self.end_of(topic, queue) >= end), f"{self.server.name}: {topic} does not get {end} messages"
+
+    def await_route(self, topic):
+        assert until(lambda: self.names.ask(ROUTE, {"topic": topic}).code == 0), f"{self.server.name}: {topic} gets no route"
 
     def send(self, topic, body, queue=0, **properties):
         sent = self.must(SEND, self.send_fields(topic, queue, **properties), body.encode()).fields

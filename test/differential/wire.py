@@ -1,12 +1,14 @@
 """RocketMQ's remoting frames and stored records, as far as the differential test needs them."""
 
+import base64
+import hmac
 import json
 import queue
 import re
 import socket
 import struct
 import threading
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 LIMIT_SECONDS = 60
 
@@ -17,6 +19,7 @@ class Frame:
     fields: dict
     body: bytes
     opaque: int
+    request: tuple = ()  # of a response: the port, code and fields of its request
 
     def json(self):
         """fastjson also writes numbers and objects as keys."""
@@ -29,9 +32,10 @@ def text_of(value):
 
 
 class Connection:
-    """Requests of the server wait in `inbox`."""
+    """Requests of the server wait in `inbox`. `user` is the name and password with which requests are signed."""
 
-    def __init__(self, port):
+    def __init__(self, port, user=None):
+        self.port, self.user = port, user
         self.socket = socket.create_connection(("127.0.0.1", port), LIMIT_SECONDS)
         self.socket.settimeout(None)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -52,8 +56,13 @@ class Connection:
     def write(self, code, fields, body, opaque, flag):
         if not isinstance(body, bytes):
             body = json.dumps(body).encode()
+        fields = {name: text_of(value) for name, value in fields.items() if value is not None}
+        if self.user:
+            fields["AccessKey"] = self.user[0]
+            signed = "".join(value for _, value in sorted(fields.items())).encode() + body
+            fields["Signature"] = base64.b64encode(hmac.digest(self.user[1].encode(), signed, "sha1")).decode()
         header = json.dumps({"code": code, "flag": flag, "opaque": opaque, "language": "JAVA", "version": 479,
-                             "extFields": {name: text_of(value) for name, value in fields.items() if value is not None}}).encode()
+                             "extFields": fields}).encode()
         self.socket.sendall(struct.pack(">II", 4 + len(header) + len(body), len(header)) + header + body)
 
     def begin(self, code, fields, body=b""):
@@ -61,7 +70,7 @@ class Connection:
         self.opaque += 1
         response = self.open[self.opaque] = queue.Queue()
         self.write(code, fields, body, self.opaque, 0)
-        return lambda: response.get(timeout=LIMIT_SECONDS)
+        return lambda: replace(response.get(timeout=LIMIT_SECONDS), request=(self.port, code, dict(fields)))
 
     def ask(self, code, fields, body=b""):
         return self.begin(code, fields, body)()
