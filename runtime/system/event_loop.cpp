@@ -41,7 +41,10 @@ void event_loop::wake_event::handle_event(caf::io::network::operation) {
 }
 
 event_loop::event_loop(caf::actor_system& actors, stall_watch& watch, std::string name)
-    : default_multiplexer(&actors), watch_(watch), name_(std::move(name)) {}
+    : default_multiplexer(&actors), watch_(watch), name_(std::move(name)) {
+  // CAF takes the constructing thread for the loop's, and would let it run `dispatch` itself.
+  thread_id(std::thread::id{});
+}
 
 event_loop* event_loop::current() { return loop_of_thread; }
 
