@@ -22,7 +22,7 @@ CONTROLLERS = 3
 class OurCluster:
     name = "CafMQ"
     stays_for_next_run = False
-    controlled_nodes = ("a", "b")
+    controlled_nodes: tuple[str, ...] = ("a", "b")
 
     def __init__(self, work_directory=None, program=PROGRAM):
         self._program = str(program)

@@ -1,6 +1,7 @@
 """CafMQ's side of bench/deployed, with its native client. Each measurement has a new cluster."""
 
-# mypy: disable-error-code="import-not-found"
+# The older modules of bench/ have no type annotations.
+# mypy: allow-untyped-calls
 
 import functools
 import re
@@ -27,7 +28,7 @@ def parse_produce_rate(lines: list[str]) -> int:
     raise BenchError(f"cafmq produce did not store all messages: {' | '.join(lines[:3])}")
 
 
-class OurDeployments(OurCluster):  # type: ignore[misc]
+class OurDeployments(OurCluster):
     name = "CafMQ (native client)"
     slow_to_warm = False
     controlled_nodes = ("a", "b", "c")

@@ -1,6 +1,7 @@
 """A master and a synchronous slave with users, loaded by Apache's programs over TLS. Both sides get the same files."""
 
-# mypy: disable-error-code="import-not-found"
+# The older modules of bench/ have no type annotations.
+# mypy: allow-untyped-calls
 
 import json
 import time
@@ -41,15 +42,15 @@ class SummedCpu:
         return float(sum(history.between(begin, end) for history in self._histories))
 
 
-class SecuredApache(Served):  # type: ignore[misc]
+class SecuredApache(Served):
     def measurements(self) -> dict[str, Callable[[bool], Iterator[dict[str, Any]]]]:
         return {MEASUREMENT: self._produce_and_consume}
 
-    def _java(self, main_class: str, arguments: list[str], heap: tuple[str, ...], **options: Any) -> Child:
+    def _java(self, main_class: str, arguments: list[str], heap: tuple[str, ...], on_line: Any = None, processors: Any = None) -> Any:
         if main_class.startswith(EXAMPLES):
             arguments = [*arguments, "-a", "true", "-ak", USER[0], "-sk", USER[1]]
             heap = (*heap, "-Dtls.enable=true")
-        return super()._java(main_class, arguments, heap, **options)
+        return super()._java(main_class, arguments, heap, on_line, processors)
 
     def _start_replica(self, number: int, role: str) -> tuple[Child, int]:
         port = ports.free_port(neighbours=(-2, 1))
@@ -80,10 +81,11 @@ class SecuredApache(Served):  # type: ignore[misc]
         code, _, _ = remoting_request.ask(self._broker_port, SEND_MESSAGE_V2, fields, b"probe", user=user, timeout_seconds=30)
         return bool(code == remoting_request.SUCCESS)
 
-    def _launch_pair(self) -> Child:
-        """Returns the slave. The name server and both brokers use a certificate that they make at their start."""
+    def _launch_pair(self) -> tuple[Child, Child]:
+        """Returns master and slave. The name server and both brokers use a certificate that they make at their start."""
         self._launch_name_server()
-        self._broker, self._broker_port = self._start_replica(0, "SYNC_MASTER")
+        master, self._broker_port = self._start_replica(0, "SYNC_MASTER")
+        self._broker = master
         remoting_request.create_topic(self._broker_port, TOPIC, QUEUES, ADMIN)
         self._create_user()
         slave, _ = self._start_replica(1, "SLAVE")
@@ -91,12 +93,12 @@ class SecuredApache(Served):  # type: ignore[misc]
                    timeout_seconds=START_SECONDS, child=slave, what="a replicated send", poll_seconds=1)
         if self._is_acknowledged(None):
             raise BenchError("the broker accepts sends without a user")
-        return slave
+        return master, slave
 
     def _produce_and_consume(self, quick: bool) -> Iterator[dict[str, Any]]:
         """The rate is what the consumer got."""
-        slave = self._launch_pair()
-        with CpuHistory(self._broker.pid) as master_cpu, CpuHistory(slave.pid) as slave_cpu:
+        master, slave = self._launch_pair()
+        with CpuHistory(master.pid) as master_cpu, CpuHistory(slave.pid) as slave_cpu:
             reader = self._follow()
             writer = self._produce(SIZE, ("Producer", "-w", "64"))
             for sent in self._windows(writer, warm_seconds(quick)):
@@ -106,5 +108,5 @@ class SecuredApache(Served):  # type: ignore[misc]
                 yield self._figure(got, SummedCpu(master_cpu, slave_cpu), sendRate=RateLines.rate(sent[1]))
 
 
-class SecuredCafMq(SecuredApache, CafMq):  # type: ignore[misc]
+class SecuredCafMq(SecuredApache, CafMq):
     """The same, with `cafmq node` as each server."""

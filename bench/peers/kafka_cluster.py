@@ -1,6 +1,7 @@
 """Apache Kafka from Maven Central: three nodes, each a broker and a controller."""
 
-# mypy: disable-error-code="import-not-found"
+# The older modules of bench/ have no type annotations.
+# mypy: allow-untyped-calls
 
 import functools
 import pathlib
@@ -16,7 +17,7 @@ HEAP = ("-Xms512m", "-Xmx512m")
 PROGRAM = pathlib.Path(__file__).with_name("KafkaLoad.java")
 
 
-class KafkaCluster(ReplicatedPeer):  # type: ignore[misc]
+class KafkaCluster(ReplicatedPeer):
     name = f"Kafka {VERSION} (Java producer)"
     slow_to_warm = True
 

@@ -1,6 +1,7 @@
 """A current NATS JetStream with a file stream of three replicas, built from the Go module proxy."""
 
-# mypy: disable-error-code="import-not-found"
+# The older modules of bench/ have no type annotations.
+# mypy: allow-untyped-calls
 
 import functools
 import hashlib
@@ -18,7 +19,7 @@ BUILD_SECONDS = 1800
 SOURCE = pathlib.Path(__file__).with_name("nats_load.go")
 
 
-class NatsCluster(ReplicatedPeer):  # type: ignore[misc]
+class NatsCluster(ReplicatedPeer):
     name = f"NATS JetStream {SERVER_VERSION} (nats.go)"
 
     def __init__(self, work_directory: str | None = None) -> None:

@@ -1,7 +1,7 @@
 """What all sides of the comparison with three replicas share: the load, and how a client reports it."""
 
-# The modules of bench/ have no type annotations, and are found only at run time.
-# mypy: disable-error-code="import-not-found"
+# The older modules of bench/ have no type annotations.
+# mypy: allow-untyped-calls
 
 import functools
 from collections.abc import Callable
@@ -36,7 +36,7 @@ def figure_of(result: dict[str, Any], rate: int) -> Figure:
     return {"unit": "ms", "value": result["sendP99Ms"]}
 
 
-class ReplicatedPeer(Peer):  # type: ignore[misc]
+class ReplicatedPeer(Peer):
     """Three servers, and a load program on their own client library. It takes the body size, a count and a rate."""
 
     def __init__(self, work_directory: str | None = None) -> None:
