@@ -18,9 +18,14 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "proxy"))
+
+import port_forwarding  # noqa: E402
+
 ROOT = HERE.parent.parent
 CACHE = pathlib.Path(os.environ.get("CACHE", pathlib.Path.home() / ".cache/cafmq-clients")) / "grpc"
 PROGRAM = os.environ.get("CAFMQ", str(ROOT / "build/cafmq"))
+NODE_SETTINGS: dict[str, Any] = {}  # of each node
 LIMIT_SECONDS = 300
 USER = ["tester", "right-secret"]
 ACCOUNTS = f"""accounts:
@@ -106,7 +111,7 @@ class Cluster(contextlib.AbstractContextManager["Cluster"]):
 
     def start(self, name: str, config: Any = None) -> None:
         if config is not None:
-            (self.folder / f"{name}.json").write_text(json.dumps(config))
+            (self.folder / f"{name}.json").write_text(json.dumps(config | {"node": config.get("node", {}) | NODE_SETTINGS}))
         with open(self.folder / "nodes.log", "a") as log:
             child = self.nodes[name] = subprocess.Popen([PROGRAM, "node", "--config", f"{name}.json", "--json"], cwd=self.folder,
                                                         stdout=subprocess.PIPE, stderr=log, text=True)
@@ -115,6 +120,9 @@ class Cluster(contextlib.AbstractContextManager["Cluster"]):
 
     def cafmq(self, *words: str, **options: Any) -> str:
         return call(PROGRAM, *words, "-n", self.endpoint, **options)
+
+    def lists_topic(self, topic: str, name_server: str) -> bool:
+        return topic in subprocess.run([PROGRAM, "topic", "list", "-n", name_server], capture_output=True, text=True, check=False).stdout
 
     def __exit__(self, *_: Any) -> None:
         for child in self.nodes.values():
@@ -191,9 +199,14 @@ def enforced_tls() -> str:
 class Traffic:
     """An SDK in its mode "failover": it sends and consumes all the time."""
 
-    def __init__(self, cluster: Cluster, command: list[str]) -> None:
-        self.client = cluster.nodes["client"] = subprocess.Popen([*command, "failover", cluster.endpoint, *USER], stdin=subprocess.PIPE,
-                                                                 stdout=subprocess.PIPE, text=True)
+    def __init__(self, cluster: Cluster, command: list[str], forwarded_to: list[int] | None = None) -> None:
+        """With `forwarded_to`, it reaches nothing but a load balancer before these ports."""
+        if forwarded_to:
+            self.client = port_forwarding.isolated([*command, "failover", port_forwarding.ADDRESS, *USER], forwarded_to)
+        else:
+            self.client = subprocess.Popen([*command, "failover", cluster.endpoint, *USER], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                           text=True)
+        cluster.nodes["client"] = self.client
         self.next_report()
 
     def next_report(self) -> dict[str, int]:
@@ -223,6 +236,27 @@ def restart(command: list[str]) -> str:
         cluster.start("broker")
         report = traffic.report()
         return verdict("restart", report["consumed"] == report["sent"], report)
+
+
+def balanced() -> str:
+    """Behind a load balancer, each name server dies in turn. Sends may fail, but none that has succeeded is lost."""
+    with Cluster() as cluster:
+        ports = {name: free_port() for name in ("names-1", "names-2")}
+        addresses = [f"127.0.0.1:{port}" for port in ports.values()]
+        for name, port in ports.items():
+            cluster.start(name, {"namesrv": {"listenPort": port}})
+        cluster.start("broker", {"broker": {"listenPort": free_port(), "namesrvAddr": addresses}, "store": {"storePathRootDir": "store"}})
+        cluster.cafmq("topic", "create", "orders")
+        traffic = Traffic(cluster, java(), list(ports.values()))
+        result = ""
+        for name in ports:
+            cluster.nodes[name].kill()
+            cluster.nodes[name].wait()
+            report = traffic.report()
+            result += verdict(f"{name} killed", report["consumed"] == report["sent"], report)
+            cluster.start(name)
+            wait_until(lambda: all(cluster.lists_topic("orders", address) for address in addresses), "the broker's registration")
+        return result
 
 
 def failover(command: list[str]) -> str:

@@ -14,14 +14,17 @@ import org.apache.rocketmq.remoting.RPCHook;
 /**
  * Apache's Java client with its default settings. Arguments: ADDRESS USER PASSWORD, and then one of these:
  *
- * <p>work STOP-FILE: it prints "ready", works until the file exists, and fails unless every send succeeded and every kind of consumer
- * got every message.
+ * <p>work STOP-FILE: it works until the file exists, and fails unless every send succeeded and every kind of consumer got every message.
+ * It prints "ready" when messages flow, and again 50 messages after each line of input.
+ *
+ * <p>resend STOP-FILE: the same, but it repeats a failed send, as an application must whose connection was cut.
  *
  * <p>refused TEXT: it fails unless a send is refused with this text.
  */
 public class Clients {
   static final int KEYS = 8;
   static String address;
+  static boolean resends;
 
   static void check(boolean holds, String why) { if (!holds) throw new AssertionError(why); }
 
@@ -52,6 +55,19 @@ public class Clients {
   static void await(String what, Callable<Boolean> holds) throws Exception {
     for (long end = System.currentTimeMillis() + 90_000; !holds.call(); Thread.sleep(20))
       check(System.currentTimeMillis() < end, "timed out: " + what);
+  }
+
+  static void send(Callable<SendResult> attempt) throws Exception {
+    await("a send", () -> {
+      try {
+        SendResult sent = attempt.call();
+        check(sent.getSendStatus() == SendStatus.SEND_OK, sent.toString());
+        return true;
+      } catch (Exception failure) {
+        if (resends) return false;
+        throw failure;
+      }
+    });
   }
 
   static void expectRefusal(String user, String password, String text) throws Exception {
@@ -99,15 +115,14 @@ public class Clients {
     producer.start();
     List<MessageQueue> queues = producer.fetchPublishMessageQueues("orders");
     int count = 0;
-    for (; count <= KEYS || !Files.exists(stop); count++, Thread.sleep(10)) {
-      SendResult sent = producer.send(message("orders", count), queues.get(count % KEYS % queues.size()));
-      check(sent.getSendStatus() == SendStatus.SEND_OK, "send " + count + ": " + sent);
-      producer.sendMessageInTransaction(message("payments", count), null);
+    for (int reportAt = KEYS; !Files.exists(stop); count++, Thread.sleep(10)) {
+      int number = count;
+      send(() -> producer.send(message("orders", number), queues.get(number % KEYS % queues.size())));
+      send(() -> producer.sendMessageInTransaction(message("payments", number), null));
       for (MessageExt one : puller.poll(0)) pulled.add(number(one));
-      if (count == KEYS) {
-        await("the first messages", () -> ordered.size() > KEYS && pushed.size() >= KEYS);
-        System.out.println("ready");
-      }
+      if (count == KEYS) await("the first messages", () -> ordered.size() > KEYS && pushed.size() >= KEYS);
+      if (System.in.available() > 0 && System.in.read() == '\n') reportAt = count + 50;
+      if (count == reportAt) System.out.println("ready");
     }
     int all = count;
     await("the push consumer", () -> pushed.size() == all);
@@ -125,6 +140,7 @@ public class Clients {
   public static void main(String[] arguments) {
     try {
       address = arguments[0];
+      resends = arguments[3].equals("resend");
       if (arguments[3].equals("refused")) {
         expectRefusal(arguments[1], arguments[2], arguments[4]);
       } else {

@@ -7,7 +7,6 @@ import socket
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 
 PORT = 7_000
 ADDRESS = f"127.0.0.1:{PORT}"
@@ -39,16 +38,13 @@ def balance(channel: socket.socket, ports: list[int]) -> None:
                     client.close()
 
 
-@contextlib.contextmanager
-def isolated(command: list[str], ports: list[int]) -> Iterator[subprocess.Popen[str]]:
+def isolated(command: list[str], ports: list[int]) -> subprocess.Popen[str]:
     """The command reaches only ADDRESS, which leads to `ports` on this namespace's loopback. Its input and output are pipes."""
     outside, inside = socket.socketpair()
     threading.Thread(target=balance, args=(outside, ports), daemon=True).start()
     with inside:
-        child = subprocess.Popen(["unshare", "--map-root-user", "--net", sys.executable, __file__, str(inside.fileno()), *command],
-                                 pass_fds=[inside.fileno()], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-    with child:
-        yield child
+        return subprocess.Popen(["unshare", "--map-root-user", "--net", sys.executable, __file__, str(inside.fileno()), *command],
+                                pass_fds=[inside.fileno()], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
 def main() -> None:

@@ -233,6 +233,10 @@ public class Features {
   }
 
   public static void main(String[] arguments) throws Exception {
+    Thread.currentThread().setUncaughtExceptionHandler((thread, why) -> { // the SDK's threads would keep the process alive
+      why.printStackTrace();
+      System.exit(1);
+    });
     ClientConfigurationBuilder builder = ClientConfiguration.newBuilder().setEndpoints(arguments[1]);
     if (arguments.length > 2) builder.setCredentialProvider(new StaticSessionCredentialsProvider(arguments[2], arguments[3]));
     config = builder.build();
