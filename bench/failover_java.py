@@ -194,7 +194,10 @@ def play(case: Case, cluster: Ours | Apache, count: int) -> Iterator[dict[str, f
             with contextlib.suppress(BenchError):  # what is missing then is reported as lost
                 wait_until(lambda: wanted <= read.ids(), timeout_seconds=DRAIN_SECONDS, what="all messages", poll_seconds=0.5)
 
+        backlog = sent.ids()
         calm_down()
+        wait_for(1, sender)
+        await_delivery(sent.ids() - backlog)  # so the consumer has caught up in each queue
         earlier, failed, repeats = sent.ids(), sent.failed, read.repeats()
         for _ in range(count):
             event = time.monotonic()
