@@ -109,6 +109,22 @@ def try_delay():
     expect(time.monotonic() - begin >= 3, True)
 
 
+def try_recall():
+    topic = fresh("topic")
+    sent = json.loads(run("produce", topic, "--delay", "8s", "--json", said="a\n")[0])
+    run("message", "recall", sent["msgId"])
+    run("produce", topic, "--delay", "9s", said="b\n")
+    expect(consumed(topic, 1), ["b"])
+
+
+def try_priority():
+    topic = fresh("topic")
+    run("topic", "create", topic, "--type", "priority", "--queues", "3")
+    run("produce", topic, "--priority", "0", said="low\n")
+    run("produce", topic, "--priority", "2", said="high\n")
+    expect(consumed(topic, 1, "--pop"), ["high"])
+
+
 def try_broadcast():
     topic, group = filled("a\nb\n"), fresh("group")
     words = ["consume", topic, "--group", group, "--from", "first", "--mode", "broadcasting"]
@@ -181,7 +197,8 @@ def try_restart():
 TRIALS = {"send": try_send, "batch": try_batch, "choose the queue": try_queue_choice, "delay": try_delay,
           "transaction": try_transaction, "orderly": try_orderly, "broadcast": try_broadcast, "lite pull": try_lite_pull,
           "pop": try_pop, "tags": try_tags, "SQL92": try_sql, "retry": try_retry, "dead letters": try_dead_letters,
-          "query": try_query, "request and reply": try_request, "trace": try_trace, "broker killed": try_restart}
+          "query": try_query, "request and reply": try_request, "trace": try_trace, "recall": try_recall,
+          "priority": try_priority, "broker killed": try_restart}
 
 for name in sys.argv[1:] or TRIALS:
     result = "works"

@@ -148,6 +148,38 @@ public class Features {
     });
   }
 
+  static void recall() throws Exception {
+    withProducer((p, topic) -> {
+      SendResult recalled = null;
+      for (String body : Arrays.asList("recalled", "kept")) {
+        Message m = new Message(topic, body.getBytes());
+        set(m, "setDelayTimeSec", recalled == null ? 8L : 10L);
+        SendResult result = p.send(m);
+        if (recalled == null) recalled = result;
+      }
+      Object handle = SendResult.class.getMethod("getRecallHandle").invoke(recalled);
+      DefaultMQProducer.class.getMethod("recallMessage", String.class, String.class).invoke(p, topic, handle);
+      try (Reader reader = new Reader(fresh("group")).start(topic, "*")) {
+        reader.await(Collections.singletonList("kept"));
+        check(!reader.got.contains("recalled"), "the recalled message came");
+      }
+    });
+  }
+
+  static void priority() throws Exception {
+    withProducer((p, topic) -> {
+      Process create = new ProcessBuilder(System.getenv("PROGRAM"), "topic", "create", topic, "--type", "priority", "--queues", "3",
+          "-n", NAME_SERVER).start();
+      check(create.waitFor() == 0, "the topic was not created");
+      for (int priority : new int[] {2, 0, 0, 1}) {
+        Message m = new Message(topic, "m".getBytes());
+        set(m, "setPriority", priority);
+        int queue = p.send(m).getMessageQueue().getQueueId();
+        check(queue == priority, "priority " + priority + " is in queue " + queue);
+      }
+    });
+  }
+
   static void transaction() throws Exception {
     String topic = fresh("topic");
     TransactionMQProducer p = new TransactionMQProducer(fresh("senders"), USER);
@@ -391,6 +423,8 @@ public class Features {
     TRIALS.put("request and reply", Features::request);
     TRIALS.put("trace", Features::trace);
     TRIALS.put("asked by a tool", Features::tool);
+    TRIALS.put("recall", Features::recall);
+    TRIALS.put("priority", Features::priority);
     TRIALS.put("broker killed", Features::restart);
     for (String name : wanted.length > 0 ? Arrays.asList(wanted) : TRIALS.keySet()) {
       String result = "works";
