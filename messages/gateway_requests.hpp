@@ -20,14 +20,19 @@ struct group_settings_table {
   std::map<group_name, group_settings> groups;
 };
 
-/// How many messages of a topic a group has returned for a retry. Response: `send_back_counts`.
-struct get_send_backs {
-  group_name group;
+/// What has lately gone into a topic, out of it to a group, or back from the group for a retry.
+/// Response: `recent_traffic`.
+struct get_recent_traffic {
+  enum type : std::uint8_t { stored, delivered, returned };
+  type kind = stored;
   topic_name topic;
+  group_name group{};
 };
 
-struct send_back_counts {
-  message_counts counts;
+/// The totals are those since the broker's start.
+struct recent_traffic {
+  message_counts messages{};
+  message_counts bytes{}; ///< not counted of returned messages
 };
 
 /// Runs retention now. Response: `retention_done`, after its first round. Error: io_error.
@@ -42,15 +47,15 @@ struct retention_done {};
 struct prepare_stop {};
 
 using gateway_host_handle =
-  typed_handle<group_settings_table(get_group_settings), send_back_counts(get_send_backs),
+  typed_handle<group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
                retention_done(run_retention), group_config(get_group_config)>;
 
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::get_group_settings)
 CAFMQ_LOCAL_MESSAGE(cafmq::group_settings_table)
-CAFMQ_LOCAL_MESSAGE(cafmq::get_send_backs)
-CAFMQ_LOCAL_MESSAGE(cafmq::send_back_counts)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_recent_traffic)
+CAFMQ_LOCAL_MESSAGE(cafmq::recent_traffic)
 CAFMQ_LOCAL_MESSAGE(cafmq::run_retention)
 CAFMQ_LOCAL_MESSAGE(cafmq::retention_done)
 CAFMQ_LOCAL_MESSAGE(cafmq::prepare_stop)

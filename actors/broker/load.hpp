@@ -58,13 +58,14 @@ struct broker_counters {
 
   /// `topic`: where the messages are from; null: it was deleted. Tools only look, and count for
   /// nothing.
-  void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic) {
+  void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic,
+                    topic_meter::time_point now) {
     if ((found.count == 0 && found.next == pull.from) || is_tools_group(pull.group)) return;
     const auto bytes = static_cast<std::int64_t>(found.records.size());
     messages_out += found.count;
     bytes_out += bytes;
     if (topic != nullptr && !pull.group.value.empty())
-      topic->count_out(pull.group, pull.queue, found.next, found.count, bytes);
+      topic->count_out(pull.group, pull.queue, found.next, found.count, bytes, now);
   }
 };
 

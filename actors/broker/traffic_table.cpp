@@ -21,8 +21,10 @@ void size_tally::count(std::span<const std::uint8_t> records) {
 
 std::int64_t size_tally::messages() const { return std::reduce(counts.begin(), counts.end()); }
 
-void topic_meter::count_in(message_type type, const size_tally& stored) {
+void topic_meter::count_in(message_type type, const size_tally& stored, time_point now) {
   std::lock_guard lock{mutex_};
+  stored_.messages.add(stored.messages(), now);
+  stored_.bytes.add(stored.bytes, now);
   auto& sum = in_[type];
   sum.bytes += stored.bytes;
   for (std::size_t i = 0; i < sum.counts.size(); ++i)
@@ -30,11 +32,11 @@ void topic_meter::count_in(message_type type, const size_tally& stored) {
 }
 
 void topic_meter::count_out(const group_name& group, queue_id queue, queue_offset next,
-                            std::int64_t messages, std::int64_t bytes) {
+                            std::int64_t messages, std::int64_t bytes, time_point now) {
   std::lock_guard lock{mutex_};
   auto& sum = out_[group];
-  sum.messages += messages;
-  sum.bytes += bytes;
+  sum.flow.messages.add(messages, now);
+  sum.flow.bytes.add(bytes, now);
   sum.next[queue] = next;
 }
 
@@ -44,6 +46,17 @@ queue_offset topic_meter::given(const group_name& group, queue_id queue) const {
   if (reader == out_.end()) return {};
   const auto found = reader->second.next.find(queue);
   return found == reader->second.next.end() ? queue_offset{} : found->second;
+}
+
+flow_meter topic_meter::stored() const {
+  const std::lock_guard lock{mutex_};
+  return stored_;
+}
+
+flow_meter topic_meter::delivered(const group_name& group) const {
+  const std::lock_guard lock{mutex_};
+  const auto reader = out_.find(group);
+  return reader == out_.end() ? flow_meter{} : reader->second.flow;
 }
 
 void topic_meter::forget(const group_name& group) {
@@ -57,7 +70,7 @@ void topic_meter::add_to(broker_traffic& sum) const {
   for (const auto& [type, stored] : in_)
     sum.topics.push_back({topic_, {}, stored.messages(), stored.bytes, type, stored.counts});
   for (const auto& [group, read] : out_)
-    sum.topics.push_back({topic_, group, read.messages, read.bytes});
+    sum.topics.push_back({topic_, group, read.flow.messages.total(), read.flow.bytes.total()});
 }
 
 std::shared_ptr<topic_meter> traffic_table::of(const topic_name& topic) {

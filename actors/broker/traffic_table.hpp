@@ -10,6 +10,7 @@
 #include <span>
 #include <vector>
 
+#include "actors/support/rate_meter.hpp"
 #include "messages/figures.hpp"
 
 namespace cafmq {
@@ -23,26 +24,35 @@ struct size_tally {
   std::int64_t messages() const;
 };
 
+/// Messages and their bytes over time.
+struct flow_meter {
+  rate_meter messages;
+  rate_meter bytes;
+};
+
 /// What went into one topic, and out of it to each group. Any thread may use it.
 class topic_meter {
 public:
+  using time_point = rate_meter::time_point;
+
   explicit topic_meter(topic_name topic) : topic_(std::move(topic)) {}
 
-  void count_in(message_type type, const size_tally& stored);
+  void count_in(message_type type, const size_tally& stored, time_point now);
   /// `next`: where the group reads on in the queue.
   void count_out(const group_name& group, queue_id queue, queue_offset next, std::int64_t messages,
-                 std::int64_t bytes);
+                 std::int64_t bytes, time_point now);
   void count_rollback() { ++rolled_back_; }
   /// Behind what was read for the group last; 0: nothing was.
   queue_offset given(const group_name& group, queue_id queue) const;
+  flow_meter stored() const;
+  flow_meter delivered(const group_name& group) const;
   void forget(const group_name& group);
   /// What was stored comes first, then the groups, sorted.
   void add_to(broker_traffic& sum) const;
 
 private:
   struct reading {
-    std::int64_t messages = 0;
-    std::int64_t bytes = 0;
+    flow_meter flow;
     std::map<queue_id, queue_offset> next;
   };
 
@@ -50,6 +60,7 @@ private:
   std::atomic<std::int64_t> rolled_back_{0};
   mutable std::mutex mutex_;
   std::map<message_type, size_tally> in_;
+  flow_meter stored_;
   std::map<group_name, reading> out_;
 };
 

@@ -173,9 +173,9 @@ void broker_port::set_request_mode(const principal& who, const group_name& group
   forward(get_topic_configs{topic}).then(apply, done);
 }
 
-void broker_port::count_send_backs(const principal& who, get_send_backs wanted,
-                                   const on_reply<send_back_counts>& done,
-                                   const on_error& failed) const {
+void broker_port::count_traffic(const principal& who, get_recent_traffic wanted,
+                                const on_reply<recent_traffic>& done,
+                                const on_error& failed) const {
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
   ask_host(std::move(wanted)).then(done, failed);
 }

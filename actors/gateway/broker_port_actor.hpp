@@ -28,9 +28,7 @@ using on_error = std::function<void(const caf::error&)>;
 /// Requests that `inspect_broker` covers: they read metadata only.
 template <class Request>
 inline constexpr bool is_inspection =
-  std::is_same_v<
-    Request,
-    describe_group> || std::is_same_v<Request, get_topic_stats> || std::is_same_v<Request, search_offset>;
+  std::is_same_v<Request, describe_group> || std::is_same_v<Request, get_topic_stats>;
 
 /// A broker and a controller, with what they do besides their published interfaces.
 using whole_broker = broker_handle::extend_with<operations_handle>;
@@ -142,8 +140,8 @@ public:
   void set_request_mode(const principal& who, const group_name& group, const topic_name& topic,
                         request_mode mode, const on_error& done) const;
 
-  void count_send_backs(const principal& who, get_send_backs wanted,
-                        const on_reply<send_back_counts>& done, const on_error& failed) const;
+  void count_traffic(const principal& who, get_recent_traffic wanted,
+                     const on_reply<recent_traffic>& done, const on_error& failed) const;
 
   void clean_up(const principal& who, run_retention wanted, const on_error& done) const;
 

@@ -99,14 +99,15 @@ constexpr std::array always_zero{"dispatchBehindBytes",
 
 } // namespace
 
-std::string counts_body(const message_counts& counts, double weight) {
-  const auto item = [=](std::int64_t count, double seconds) {
-    const auto sum = static_cast<double>(count) * weight;
-    return nlohmann::json{{"avgpt", weight}, {"sum", std::llround(sum)}, {"tps", sum / seconds}};
+std::string counts_body(const message_counts& counts, const message_counts& messages) {
+  const auto item = [&](std::int64_t message_counts::*span, double seconds) {
+    const auto sum = static_cast<double>(counts.*span);
+    const auto each = messages.*span == 0 ? 0 : sum / static_cast<double>(messages.*span);
+    return nlohmann::json{{"avgpt", each}, {"sum", counts.*span}, {"tps", sum / seconds}};
   };
-  return nlohmann::json{{"statsDay", item(counts.day, 86'400)},
-                        {"statsHour", item(counts.hour, 3'600)},
-                        {"statsMinute", item(counts.minute, 60)}}
+  return nlohmann::json{{"statsDay", item(&message_counts::day, 86'400)},
+                        {"statsHour", item(&message_counts::hour, 3'600)},
+                        {"statsMinute", item(&message_counts::minute, 60)}}
     .dump();
 }
 

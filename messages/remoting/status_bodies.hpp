@@ -9,8 +9,8 @@ namespace cafmq::remoting {
 
 // A broker's state, under the names that Apache's tools and rocketmq-exporter look for.
 
-/// `weight`: what each message counts, such as its average size.
-std::string counts_body(const message_counts& counts, double weight = 1);
+/// `counts`: of these `messages`, or of their bytes.
+std::string counts_body(const message_counts& counts, const message_counts& messages);
 
 std::string runtime_body(const broker_status& status, wall_time_ms now,
                          std::int64_t disk_total_bytes = 0, std::int64_t disk_free_bytes = 0);

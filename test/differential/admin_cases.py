@@ -1,5 +1,7 @@
 """Cases about members of groups, and about operators. Each function takes a Player."""
 
+import time
+
 from player import HEARTBEAT, PULL, until
 from wire import decode_records
 
@@ -237,4 +239,40 @@ def exporter(p):
     p.call("exporter latency", PULL, p.pull_fields(topic, offset=1) | {"maxMsgNums": 1})
 
 
-CASES = [topics, groups, offsets, members, shared_id, locks, modes, clients, broker, exporter]
+def rates(p):
+    """The values behind the exporter's rates. Apache samples them every 10 s, and each is the sum of the last minute."""
+    topic, idle = p.topic(1, 4), p.topic()
+    pulling, popping, broadcasting, silent = p.group(), p.group(), p.group(), p.group()
+    pulled = p.line.ask(PULL, p.pull_fields(topic, pulling)).body
+    p.line.ask(PULL, p.pull_fields(topic, pulling, offset=3))
+    p.commit(pulling, topic, 1)
+    p.must(36, {"offset": decode_records(pulled)[0]["position"], "group": pulling, "delayLevel": 18})
+    p.member("c", popping, topic, consumeType="CONSUME_POP")
+    p.pop_all(topic, popping)
+    p.member("c", broadcasting, topic, messageModel="BROADCASTING").ask(PULL, p.pull_fields(topic, broadcasting, offset=2))
+    p.commit(silent, topic, 4)
+
+    def stats(name, key):
+        return p.line.ask(315, {"statsName": name, "statsKey": key})
+
+    def minute(frame):
+        return frame.json()["statsMinute"]["sum"]
+
+    counted = [(f"TOPIC_PUT_{unit}", "topic", topic) for unit in ("NUMS", "SIZE")] + [("SNDBCK_PUT_NUMS", "pulling", f"{topic}@{pulling}")]
+    counted += [(f"GROUP_GET_{unit}", label, f"{topic}@{group}") for unit in ("NUMS", "SIZE")
+                for label, group in (("pulling", pulling), ("popping", popping), ("broadcasting", broadcasting))]
+    for name, _, key in counted:
+        until(lambda name=name, key=key: minute(stats(name, key)) > 0, 15)
+    time.sleep(10)  # a sample may have been taken between the requests above
+    for name, label, key in counted:
+        # Records have other properties at each broker, so bytes are compared in messages of the average size.
+        size = len(pulled) / 4 if name.endswith("SIZE") else 1
+        p.see(f"rate {name} {label}", stats(name, key), pick=lambda frame, size=size: {"sum": round(minute(frame) / size)})
+    for name, key in (("TOPIC_PUT_NUMS", idle), ("TOPIC_PUT_SIZE", idle), ("GROUP_GET_NUMS", f"{topic}@{silent}"),
+                      ("GROUP_GET_SIZE", f"{topic}@{silent}"), ("SNDBCK_PUT_NUMS", f"{topic}@{popping}")):
+        p.see(f"rate {name} idle", stats(name, key))
+    for label, group in (("popping", popping), ("broadcasting", broadcasting)):
+        p.call(f"retries {label}", 202, {"topic": f"%RETRY%{group}"})
+
+
+CASES = [topics, groups, offsets, members, shared_id, locks, modes, clients, broker, exporter, rates]

@@ -30,6 +30,8 @@ public:
   std::vector<group_member> begin(const std::vector<group_member>& members, time_point now);
   /// Some member may still answer in time.
   bool is_open() const { return !awaited_.empty(); }
+  /// `who` commits only at its own times, so the round does not wait for it.
+  void excuse(const group_member& who) { awaited_.erase(who); }
   /// The time is up.
   void close() { awaited_.clear(); }
 

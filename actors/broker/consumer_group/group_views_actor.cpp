@@ -144,9 +144,14 @@ void ask_for_commits(pointer self) {
   auto& state = self->state;
   auto asked = state.round.begin(members_behind(state), self->clock().now());
   if (asked.empty()) return;
-  for (const auto& who : asked)
-    if (auto to = state.processes.find(who.process); to != state.processes.end())
+  for (const auto& who : asked) {
+    const auto member = state.membership.members().find(who.client);
+    if (member != state.membership.members().end()
+        && member->second.sharing.strategy == choosing_strategy)
+      state.round.excuse(who); // RocketMQ's protocol has no request for a commit
+    else if (auto to = state.processes.find(who.process); to != state.processes.end())
       self->send(to->second, commit_wanted{state.parts.group, state.broker});
+  }
   self->delayed_send(self, commit_round::answer_limit, end_commit_round{});
 }
 

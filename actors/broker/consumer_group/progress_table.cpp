@@ -9,16 +9,13 @@ void progress_table::consumed(const local_queue& queue, queue_offset from, queue
                               time_point now) {
   moved(queue, now);
   if (from.value < 0 || to <= from) return;
-  auto& of_topic = topics_[queue.topic];
-  if (of_topic.total == 0) of_topic.meter.count(0, now);
-  of_topic.total += to - from;
-  of_topic.meter.count(of_topic.total, now);
+  topics_[queue.topic].add(to - from, now);
 }
 
 std::map<topic_name, message_counts> progress_table::consumed(time_point now) const {
   std::map<topic_name, message_counts> result;
-  for (const auto& [topic, known] : topics_)
-    result.emplace(topic, known.meter.counts(now));
+  for (const auto& [topic, meter] : topics_)
+    result.emplace(topic, meter.counts(now));
   return result;
 }
 

@@ -49,11 +49,7 @@ private:
 
   time_point start_;
   std::map<local_queue, entry> queues_;
-  struct consumption {
-    std::int64_t total = 0;
-    rate_meter meter;
-  };
-  std::map<topic_name, consumption> topics_;
+  std::map<topic_name, rate_meter> topics_;
 };
 
 /// A queue is stuck when messages wait in it and nothing was consumed for so long.

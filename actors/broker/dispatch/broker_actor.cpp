@@ -189,7 +189,7 @@ inbox::behavior_type broker_handlers(pointer self) {
     [=](const topic_route_changed& news) { take_route(self, news.route); },
     while_serving(self, service::writing, take_due),
     [=](const get_group_settings& request) { return list_settings(self->state, request); },
-    [=](const get_send_backs& request) { return count_send_backs(self, request); },
+    [=](const get_recent_traffic& request) { return traffic_of(self, request); },
     [=](const get_group_config& request) { return config_of(self->state, request.group); },
     [=](const run_retention& request) { return pass_to_log(self, request); },
     [=](const change_settings& wanted) { return take_settings(self, wanted); },

@@ -7,6 +7,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_retries_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
@@ -124,6 +125,17 @@ caf::result<access_answer> ask_for_access(pointer self, access_request& request)
     return make_error(errc::no_permission,
                       "this broker has no users; aclEnable=true asks for them");
   return self->delegate(keeper, std::move(request));
+}
+
+recent_traffic traffic_of(pointer self, const get_recent_traffic& query) {
+  if (query.kind == get_recent_traffic::returned)
+    return {count_send_backs(self, query.group, query.topic)};
+  const auto topic = self->state.parts.counters->topics.find(query.topic);
+  if (!topic) return {};
+  const auto flow =
+    query.kind == get_recent_traffic::stored ? topic->stored() : topic->delivered(query.group);
+  const auto now = self->clock().now();
+  return {flow.messages.counts(now), flow.bytes.counts(now)};
 }
 
 void count_messages(pointer self) {

@@ -10,6 +10,7 @@ caf::result<found_messages> view(pointer self, const view_message& query);
 caf::result<found_messages> find_by_key(pointer self, const query_messages& query);
 caf::result<broker_status> status(pointer self, const get_broker_status& query);
 caf::result<access_answer> ask_for_access(pointer self, access_request& request);
+recent_traffic traffic_of(pointer self, const get_recent_traffic& query);
 /// Now and then, so that the status knows the rates.
 void count_messages(pointer self);
 

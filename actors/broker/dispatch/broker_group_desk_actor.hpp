@@ -35,11 +35,7 @@ struct group_desk {
   };
   std::map<group_name, unsaved_settings> unsaved;
 
-  struct send_back_meter {
-    std::int64_t total = 0;
-    rate_meter meter;
-  };
-  std::map<group_name, std::map<topic_name, send_back_meter>> send_backs;
+  std::map<group_name, std::map<topic_name, rate_meter>> send_backs;
 
   std::uint32_t priority_pops = 0;
 

@@ -55,19 +55,17 @@ void note_send_backs(pointer self, const return_messages& returned) {
     const auto origin = find_property(record.properties, property::retry_topic);
     const topic_name topic{std::string{origin.empty() ? record.topic : origin}};
     if (open_topic(self->state, topic) == nullptr) return;
-    auto& [total, meter] = self->state.groups->send_backs[returned.group][topic];
-    if (total == 0) meter.count(0, now);
-    meter.count(++total, now);
+    self->state.groups->send_backs[returned.group][topic].add(1, now);
   });
 }
 
 } // namespace
 
-send_back_counts count_send_backs(pointer self, const get_send_backs& request) {
+message_counts count_send_backs(pointer self, const group_name& group, const topic_name& topic) {
   const auto& groups = self->state.groups->send_backs;
-  const auto group = groups.find(request.group);
-  if (group == groups.end() || !group->second.contains(request.topic)) return {};
-  return {group->second.at(request.topic).meter.counts(self->clock().now())};
+  const auto found = groups.find(group);
+  if (found == groups.end() || !found->second.contains(topic)) return {};
+  return found->second.at(topic).counts(self->clock().now());
 }
 
 caf::result<send_receipt> take_return(pointer self, return_messages& returned) {

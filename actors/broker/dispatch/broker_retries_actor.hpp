@@ -8,6 +8,6 @@ namespace cafmq::front_door {
 /// letters.
 caf::result<send_receipt> take_return(pointer self, return_messages& returned);
 
-send_back_counts count_send_backs(pointer self, const get_send_backs& request);
+message_counts count_send_backs(pointer self, const group_name& group, const topic_name& topic);
 
 } // namespace cafmq::front_door

@@ -39,7 +39,7 @@ using inbox = extended_handle<
   void(watch_topics), void(topic_route_changed), send_receipt(deliver_due),
   transactions_checked(check_transactions), reign(force_master),
   lite_topics_synced(sync_lite_topics), popped_lite(pop_lite), group_updated(configure_group),
-  group_settings_table(get_group_settings), send_back_counts(get_send_backs),
+  group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
   retention_done(run_retention), group_config(get_group_config), settings_changed(change_settings),
   settings_changed(reload_settings), drain_status(get_drain_status), send_receipt(adopt_messages),
   group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),

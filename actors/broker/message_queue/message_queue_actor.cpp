@@ -62,7 +62,8 @@ std::optional<pulled_messages> read(pointer self, const pull_messages& pull) {
   state.min = result->min;
   state.max = result->max;
   state.history = result->history;
-  if (state.meter) state.parts.counters->count_pulled(pull, *result, state.meter.get());
+  if (state.meter)
+    state.parts.counters->count_pulled(pull, *result, state.meter.get(), self->clock().now());
   return result;
 }
 

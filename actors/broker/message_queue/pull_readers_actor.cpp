@@ -21,7 +21,8 @@ pull_reader_handle::behavior_type pull_reader_actor(pull_reader_handle::pointer 
       auto found = parts.read(pull);
       if (!found) return self->delegate(parts.cold_reader, std::move(pull));
       if (const auto& counters = parts.counters)
-        counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get());
+        counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get(),
+                               self->clock().now());
       return std::move(*found);
     },
   };

@@ -100,7 +100,8 @@ caf::result<pulled_messages> take_pull(cold_reader_pointer self,
   auto found = read(self, *view, pull, *filter);
   const auto& restorer = self->state.restorer;
   if (const auto& counters = self->state.counters; found && counters)
-    counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get());
+    counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get(),
+                           self->clock().now());
   if (!found || found->damaged.empty() || !restorer) return reply(std::move(found));
   auto promise = self->make_response_promise<pulled_messages>();
   self->request(restorer, caf::infinite, restore_damage{})

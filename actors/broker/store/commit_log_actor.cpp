@@ -95,8 +95,9 @@ void commit_log_state::note(const send_batch& batch) {
 }
 
 void commit_log_state::count_stored() {
+  const auto stored_at = now();
   for (const auto& [topic, type, sizes] : runs) {
-    topic->count_in(type, sizes);
+    topic->count_in(type, sizes, stored_at);
     parts.counters->messages_in += sizes.messages();
     parts.counters->bytes_in += sizes.bytes;
   }

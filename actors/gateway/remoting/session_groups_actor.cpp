@@ -64,8 +64,7 @@ void join(session_pointer self, const countdown& heartbeat, join_consumer_group 
   for (const auto& one : wanted.subscriptions)
     if (const auto parsed = subscription_expression::parse(one.expression, one.type))
       member.filters[one.topic] = parsed->filter();
-  const bool needs_topic = member.filters.contains(retry_topic_of(wanted.group))
-                           && !std::exchange(member.has_retry_topic, true);
+  const bool needs_topic = !std::exchange(member.has_retry_topic, true);
   const countdown open{needs_topic ? 2U : 1U, heartbeat};
   if (needs_topic)
     session.broker.ensure_retry_topic(

@@ -1,7 +1,7 @@
-#include <algorithm>
 #include <caf/typed_event_based_actor.hpp>
-#include <functional>
-#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
@@ -15,56 +15,26 @@ namespace cafmq::gateway {
 
 namespace {
 
-using on_counts = std::function<void(const message_counts&)>;
-
-/// How many messages `topic` has got lately, by the offsets that its queues had then.
-void count_stored(session_pointer self, const topic_name& topic, const request_context& to,
-                  const on_counts& done) {
-  const auto search = [=](const topic_stats& stats) {
-    constexpr std::pair<std::int64_t message_counts::*, wall_time_ms> spans[] = {
-      {&message_counts::minute, 60'000},
-      {&message_counts::hour, 3'600'000},
-      {&message_counts::day, 86'400'000}};
-    const auto sum = std::make_shared<message_counts>();
-    // An error means that the topic has just lost a queue.
-    const countdown open{stats.queues.size() * std::size(spans),
-                         [=](const caf::error&) { done(*sum); }};
-    const auto now = self->state.parts->clock();
-    for (const auto& queue : stats.queues)
-      for (const auto& [member, span] : spans)
-        self->state.broker.inspect(
-          to.who, search_offset{topic, queue.queue, now - span},
-          [=, counted = member, max = queue.bounds.max](const found_offset& found) {
-            (*sum).*counted += std::max<std::int64_t>(max - found.offset, 0);
-            open.finish();
-          },
-          open);
-  };
-  self->state.broker.inspect(to.who, get_topic_stats{topic}, search, refusal{self, to});
+/// As at Apache, a series exists from the first message that it counts.
+void show_series(session_pointer self, const request_context& to, const std::string& series,
+                 const message_counts& counts, const message_counts& messages) {
+  if (messages.total == 0)
+    return answer(self, to,
+                  {remoting::response_code::system_error, "nothing was counted for " + series});
+  answer(self, to, {}, remoting::counts_body(counts, messages));
 }
 
-void count_consumed(session_pointer self, const topic_name& topic, const group_name& group,
-                    const request_context& to, const on_counts& done) {
-  const auto find = [=](const group_description& found) {
-    const auto counts = found.consumed.find(topic);
-    done(counts == found.consumed.end() ? message_counts{} : counts->second);
-  };
-  self->state.broker.inspect(to.who, describe_group{group}, find, refusal{self, to});
-}
-
-/// The broker keeps no sizes by time, so each message counts with the average since its start.
-void show_bytes(session_pointer self, const topic_name& topic, const group_name& group,
-                const request_context& to, const message_counts& counts) {
-  ask_broker(self, to, get_traffic{}, [=](const broker_traffic& traffic) {
-    double bytes = 0;
-    double messages = 0;
-    for (const auto& one : traffic.topics) {
-      if (one.topic != topic || one.group != group) continue;
-      bytes += static_cast<double>(one.bytes);
-      messages += static_cast<double>(one.messages);
-    }
-    answer(self, to, {}, remoting::counts_body(counts, bytes / std::max(messages, 1.0)));
-  });
+std::optional<get_recent_traffic> traffic_query(std::string_view name, const std::string& key) {
+  if (name == "TOPIC_PUT_NUMS" || name == "TOPIC_PUT_SIZE")
+    return get_recent_traffic{get_recent_traffic::stored, {key}};
+  const auto at = key.find('@');
+  const topic_name topic{key.substr(0, at)};
+  const group_name group{at == std::string::npos ? "" : key.substr(at + 1)};
+  if (name == "GROUP_GET_NUMS" || name == "GROUP_GET_SIZE")
+    return get_recent_traffic{get_recent_traffic::delivered, topic, group};
+  if (name == "SNDBCK_PUT_NUMS")
+    return get_recent_traffic{get_recent_traffic::returned, topic, group};
+  return std::nullopt;
 }
 
 } // namespace
@@ -74,24 +44,19 @@ void show_counts(session_pointer self, const command& request, const request_con
   const std::string name{fields.text("statsName")};
   const std::string key{fields.text("statsKey")};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  const auto at = key.find('@');
-  const topic_name topic{key.substr(0, at)};
-  const group_name group{at == std::string::npos ? "" : key.substr(at + 1)};
-  const auto show = [=](const message_counts& counts) {
-    if (name.ends_with("_SIZE")) return show_bytes(self, topic, group, to, counts);
-    answer(self, to, {}, remoting::counts_body(counts));
-  };
-  if (name == "TOPIC_PUT_NUMS" || name == "TOPIC_PUT_SIZE")
-    return count_stored(self, {key}, to, show);
-  if (name == "GROUP_GET_NUMS" || name == "GROUP_GET_SIZE")
-    return count_consumed(self, topic, group, to, show);
-  if (name == "SNDBCK_PUT_NUMS")
-    return self->state.broker.count_send_backs(
-      to.who, {group, topic}, [=](const send_back_counts& found) { show(found.counts); },
+  const auto series = name + " of " + key;
+  if (auto query = traffic_query(name, key))
+    return self->state.broker.count_traffic(
+      to.who, std::move(*query),
+      [=](const recent_traffic& found) {
+        show_series(self, to, series, name.ends_with("_SIZE") ? found.bytes : found.messages,
+                    found.messages);
+      },
       refusal{self, to});
   if (name == "BROKER_PUT_NUMS" || name == "BROKER_GET_NUMS")
     return ask_broker(self, to, get_broker_status{}, [=](const broker_status& found) {
-      show(name == "BROKER_PUT_NUMS" ? found.messages_in : found.messages_out);
+      const auto& counts = name == "BROKER_PUT_NUMS" ? found.messages_in : found.messages_out;
+      show_series(self, to, series, counts, counts);
     });
   answer(self, to, {remoting::response_code::system_error, "this broker does not count " + name});
 }

@@ -18,8 +18,9 @@ struct fixture {
     pulled_messages found;
     found.count = count;
     found.records = byte_block{{1, 2, 3, 4, 5}};
-    counters.count_pulled(pull, found, orders.get());
+    counters.count_pulled(pull, found, orders.get(), now);
   }
+  topic_meter::time_point now{};
   auto all() const { return counters.topics.all().topics; }
 };
 
@@ -27,8 +28,8 @@ struct fixture {
 
 TEST_CASE_FIXTURE(fixture, "traffic_table: what was stored, and what each group was given") {
   CHECK(all().empty());
-  orders->count_in(message_type::normal, {{3}, 300});
-  orders->count_in(message_type::delay, {{1}, 100});
+  orders->count_in(message_type::normal, {{3}, 300}, now);
+  orders->count_in(message_type::delay, {{1}, 100}, now);
   pull({"mail"}, 0); // no line for nothing
   CHECK(all().size() == 2);
   pull({"mail"}, 2);
@@ -46,10 +47,25 @@ TEST_CASE_FIXTURE(fixture, "traffic_table: deleted topics and groups do not come
   REQUIRE(all().size() == 1);
   CHECK(all()[0].group.value == "pay");
   counters.topics.forget(topic_name{"orders"});
-  orders->count_in(message_type::normal, {{1}, 1}); // a late one
+  orders->count_in(message_type::normal, {{1}, 1}, now); // a late one
   pull({"pay"}, 1);
   CHECK(all().empty());
   CHECK(counters.topics.find({"orders"}) == nullptr);
+}
+
+TEST_CASE_FIXTURE(fixture, "traffic_table: the rate of bytes follows the sizes of that time") {
+  using namespace std::chrono_literals;
+  orders->count_in(message_type::normal, {{1}, 1'000}, now);
+  pull({"mail"}, 1);
+  now += 10min;
+  orders->count_in(message_type::normal, {{2}, 20}, now);
+  pull({"mail"}, 2);
+  CHECK(orders->stored().bytes.counts(now).minute == 20);
+  CHECK(orders->stored().bytes.counts(now).hour == 1'020);
+  CHECK(orders->stored().messages.counts(now).minute == 2);
+  CHECK(orders->delivered({"mail"}).messages.counts(now).minute == 2);
+  CHECK(orders->delivered({"mail"}).bytes.counts(now).hour == 10);
+  CHECK(orders->delivered({"pay"}).messages.total() == 0);
 }
 
 TEST_CASE_FIXTURE(fixture, "traffic_table: those who only look count for nothing") {
@@ -77,7 +93,7 @@ TEST_CASE_FIXTURE(fixture, "traffic_table: a group has also got past what its fi
   request.queue = {2};
   pulled_messages nothing;
   nothing.next = {40};
-  counters.count_pulled(request, nothing, orders.get());
+  counters.count_pulled(request, nothing, orders.get(), now);
   CHECK(orders->given({"mail"}, {2}).value == 40);
   CHECK(orders->given({"mail"}, {1}).value == 0);
   CHECK(orders->given({"pay"}, {2}).value == 0);

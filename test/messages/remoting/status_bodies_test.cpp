@@ -8,9 +8,11 @@ using namespace cafmq;
 using namespace cafmq::remoting;
 
 TEST_CASE("status_bodies: counts are weighted by the size of a message") {
-  CHECK(counts_body({60, 3'600, 86'400}).find(R"("statsMinute":{"avgpt":1.0,"sum":60,"tps":1.0})")
+  CHECK(counts_body({60, 3'600, 86'400}, {60, 3'600, 86'400})
+          .find(R"("statsMinute":{"avgpt":1.0,"sum":60,"tps":1.0})")
         != std::string::npos);
-  CHECK(counts_body({60, 0, 0}, 10).find(R"("sum":600,"tps":10.0)") != std::string::npos);
+  CHECK(counts_body({600, 0, 0}, {60, 0, 0}).find(R"("avgpt":10.0,"sum":600,"tps":10.0)")
+        != std::string::npos);
 }
 
 TEST_CASE("status_bodies: sizes and send times are in the formats that the exporter parses") {

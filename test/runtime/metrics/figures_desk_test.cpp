@@ -20,7 +20,7 @@ TEST_CASE("figures_desk: a broker that hangs with its disk does not hang those w
   });
   const auto counters = std::make_shared<broker_counters>();
   counters->messages_in = 7;
-  counters->topics.of({"orders"})->count_in(message_type::normal, {{7}, 700});
+  counters->topics.of({"orders"})->count_in(message_type::normal, {{7}, 700}, {});
   {
     figures_desk desk{*system,
                       {caf::actor_cast<broker_handle>(mute), counters,
