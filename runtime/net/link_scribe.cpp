@@ -134,6 +134,7 @@ public:
   bool is_early() const { return policy_.is_early; }
 
   void flush(const manager_ptr& manager) {
+    if (wr_buf().empty()) return; // CAF also flushes after each read
     stream::flush(manager);
     ++flushes_;
     if (!state_.writing || waits_for_loop() || (when_ == writing::in_pauses && !is_pause())) return;
