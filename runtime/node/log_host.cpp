@@ -47,6 +47,10 @@ void log_host::flush_ends() {
   flush_begun_ = 0;
 }
 
+void log_host::expect_replica() {
+  if (auto* loop = dynamic_cast<event_loop*>(&sockets_)) loop->expect_response();
+}
+
 log_host::clock::duration log_host::flush_time() const {
   const auto begun = flush_begun_.load();
   return begun == 0 ? clock::duration{0} : clock::now().time_since_epoch() - clock::duration{begun};

@@ -30,6 +30,7 @@ public:
   void allow_visits(bool allowed) override { are_visits_allowed_ = allowed; }
   void flush_begins() override;
   void flush_ends() override;
+  void expect_replica() override;
 
 protected:
   void expect_file_work() override { file_work_comes_ = true; }

@@ -2,6 +2,7 @@
 
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <cerrno>
+#include <chrono>
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <system_error>
@@ -156,7 +157,23 @@ void event_loop::run_job(job next) {
     caf::intrusive_ptr_release(next.actor);
 }
 
+/// False: nothing has happened.
+bool event_loop::poll_busily() {
+  const auto end = std::chrono::steady_clock::now() + busy_poll::limit;
+  while (std::chrono::steady_clock::now() < end) {
+    if (poll_once(false) || has_jobs()) return true;
+    std::this_thread::yield(); // the peer may be on this core
+  }
+  return false;
+}
+
 void event_loop::poll_sockets() {
+  if (expects_response_ && !has_jobs() && expects_response_.exchange(false)
+      && busy_poll_.is_due()) {
+    const bool has_arrived = poll_busily();
+    busy_poll_.record(has_arrived);
+    if (has_arrived) return;
+  }
   std::unique_lock lock{mutex_};
   const bool may_sleep = is_sleeping_ = ready_.empty();
   lock.unlock();

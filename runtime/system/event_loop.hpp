@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <caf/actor_system.hpp>
 #include <caf/execution_unit.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
@@ -13,6 +14,8 @@
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "runtime/system/busy_poll.hpp"
 
 namespace cafmq {
 
@@ -49,6 +52,10 @@ public:
   /// For actors that use the store. They may run beside the loop's other actors, so they share
   /// nothing with them but messages and thread-safe objects.
   caf::execution_unit& disk_home() { return disk_home_; }
+
+  /// A response will come soon, so the loop may poll for it before it next sleeps. Any thread may
+  /// call it.
+  void expect_response() { expects_response_ = true; }
 
   /// Gives the loop to a spare thread if the disk job of the last call still runs. False: there has
   /// been no disk job since then.
@@ -91,11 +98,14 @@ private:
   void run_job(job next);
   bool has_jobs();
   void poll_sockets();
+  bool poll_busily();
 
   stall_watch& watch_;
   const std::string name_;
   disk_unit disk_home_{*this};
   wake_event wake_{*this};
+  std::atomic<bool> expects_response_{false};
+  busy_poll busy_poll_;
 
   std::mutex mutex_; // guards what follows
   std::deque<job> ready_;

@@ -133,6 +133,7 @@ void commit_log_state::close_burst() {
     send.receipt.status = status;
     acknowledge(std::move(send));
   });
+  if (copies.size() == 1 && parts.home != nullptr) parts.home->expect_replica();
   count_stored();
   tell_advanced(advanced);
   if (copies.rule() == copy_rule::all_copies) tell_advanced(store().confirm(copies.copied()));
@@ -140,7 +141,7 @@ void commit_log_state::close_burst() {
   settle();
   if (store().is_disk_filling()) clean();
   tell_change();
-  if (store().bytes_since_checkpoint() > checkpoint_bytes_max) flush(true);
+  flush_if_large();
 }
 
 void commit_log_state::tell_advanced(const std::vector<advanced_queue>& advanced) {

@@ -3,12 +3,23 @@
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/log_home.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/codec/record.hpp"
 
 // A commit log that has copies on other members, or is one.
 
 namespace cafmq::writing {
+
+namespace {
+
+bool is_one_record(const log_piece& piece) {
+  const auto bytes = piece.bytes.span();
+  return !bytes.empty() && record_size(bytes) == std::ssize(bytes);
+}
+
+} // namespace
 
 caf::error commit_log_state::not_master() const {
   return make_error(errc::is_slave, "this broker is not the master now; nothing was stored");
@@ -144,8 +155,9 @@ caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
   tell_source(); // a master that has lost messages may come for them
   if (store().is_disk_filling()) clean();
   tell_change();
-  if (store().bytes_since_checkpoint() > checkpoint_bytes_max) flush(true);
+  flush_if_large();
   if (!done) return done.error();
+  if (is_one_record(piece) && parts.home != nullptr) parts.home->expect_replica();
   return copy_appended{store().end()};
 }
 

@@ -14,6 +14,9 @@ namespace {
 
 /// RocketMQ counts dirty data in pages.
 constexpr std::int64_t page_bytes = 4096;
+/// Under heavy load a flush does not wait for its interval. While the file system allocates blocks
+/// for a flush, appends to that file wait, and the wait grows with the size of the flush.
+constexpr std::int64_t unsynced_bytes_max = std::int64_t{8} * 1024 * 1024;
 
 } // namespace
 
@@ -27,6 +30,11 @@ void commit_log_state::flush_tick() {
   bool thorough = now() >= thorough_due || store().wants_thorough_flush();
   bool enough = store().unsynced_bytes() >= config.flush_commit_log_least_pages * page_bytes;
   if (thorough || enough || now() >= log_flush_due) flush(thorough);
+}
+
+void commit_log_state::flush_if_large() {
+  const bool thorough = store().bytes_since_checkpoint() > checkpoint_bytes_max;
+  if (thorough || store().unsynced_bytes() > unsynced_bytes_max) flush(thorough);
 }
 
 void commit_log_state::flush(bool thorough) {

@@ -120,6 +120,7 @@ struct commit_log_state {
 
   // Flushing.
   void flush_tick();
+  void flush_if_large();
   void flush(bool thorough);
   void finish(std::shared_ptr<const flush_job> job, const caf::error& problem);
   void start_flusher();

@@ -48,6 +48,7 @@ public:
     copied_ = copied;
     has_copies_ = has_copies;
   }
+  std::size_t size() const { return waiting_.size(); }
   log_position copied() const { return copied_; }
   std::int32_t replicas() const { return replicas_; }
   /// D20: no message is acknowledged now.

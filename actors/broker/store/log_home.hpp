@@ -19,6 +19,8 @@ public:
   virtual void allow_visits(bool allowed) = 0;
   virtual void flush_begins() = 0;
   virtual void flush_ends() = 0;
+  /// A lone send is being replicated, so the other replica will soon be heard from.
+  virtual void expect_replica() = 0;
 
 protected:
   /// The next message changes files: it may wait for a disk that is quick otherwise.
