@@ -103,6 +103,8 @@ class SecuredApache(Served):
             writer = self._produce(SIZE, ("Producer", "-w", "64"))
             for sent in self._windows(writer, warm_seconds(quick)):
                 got = self._line_after(reader, sent[0])
+                if RateLines.rate(got[1]) == 0:
+                    raise BenchError(f"the consumer got nothing: {reader.child.tail()}")
                 if not self._is_acknowledged(USER):
                     raise BenchError("the slave stopped confirming sends during the run")
                 yield self._figure(got, SummedCpu(master_cpu, slave_cpu), sendRate=RateLines.rate(sent[1]))

@@ -1,6 +1,8 @@
 #include "messages/remoting/command.hpp"
 
+#include <algorithm>
 #include <simdjson.h>
+#include <string>
 
 #include "messages/codec/big_endian.hpp"
 #include "messages/remoting/frame.hpp"
@@ -14,6 +16,17 @@ namespace {
 constexpr std::int32_t cut_off = 3 * 65'536;
 constexpr std::int32_t first_cut_code = 200'050 - cut_off;
 constexpr std::int32_t last_cut_code = 200'151 - cut_off;
+
+constexpr std::size_t header_fields_max = 128;
+
+/// Most names differ in length or in their first letter.
+auto find_in(auto& fields, std::string_view name) {
+  return std::ranges::find_if(fields, [=](const auto& field) {
+    const auto known = field.first;
+    return known.size() == name.size() && (name.empty() || known.front() == name.front())
+           && known == name;
+  });
+}
 
 const std::uint8_t* bytes_of(const char* text) {
   return reinterpret_cast<const std::uint8_t*>(text);
@@ -55,9 +68,20 @@ private:
   bool failed_ = false;
 };
 
-caf::error unreadable(const char* why) {
-  return make_error(errc::invalid_parameter,
-                    std::string{"the header of a frame cannot be read: "} + why);
+caf::error unreadable(const std::string& why) {
+  return make_error(errc::invalid_parameter, "the header of a frame cannot be read: " + why);
+}
+
+/// The fields are a map, in which the last value of a name counts. With binary headers, the Java
+/// client writes the fields of a signed send or pull twice, and signs them once.
+caf::error set_field(command& to, std::string_view name, std::string_view value) {
+  if (const auto known = find_in(to.fields, name); known != to.fields.end())
+    known->second = value;
+  else if (to.fields.size() < header_fields_max)
+    to.fields.emplace_back(name, value);
+  else
+    return unreadable("it has more than " + std::to_string(header_fields_max) + " fields");
+  return {};
 }
 
 caf::error read_binary(std::string_view header, command& result) {
@@ -73,7 +97,7 @@ caf::error read_binary(std::string_view header, command& result) {
   while (!fields.empty()) {
     const auto name = fields.text<std::int16_t>();
     const auto value = fields.text<std::int32_t>();
-    result.fields.emplace_back(name, value);
+    if (auto failed = set_field(result, name, value)) return failed;
   }
   return from.failed() || fields.failed() ? unreadable("it is too short") : caf::error{};
 }
@@ -81,11 +105,8 @@ caf::error read_binary(std::string_view header, command& result) {
 } // namespace
 
 const std::string_view* command::find(std::string_view name) const {
-  for (const auto& [known, value] : fields) // most differ in length or in their first letter
-    if (known.size() == name.size() && (name.empty() || known.front() == name.front())
-        && known == name)
-      return &value;
-  return nullptr;
+  const auto found = find_in(fields, name);
+  return found == fields.end() ? nullptr : &found->second;
 }
 
 struct command_reader::json_parser {
@@ -153,7 +174,7 @@ caf::error command_reader::read_json(std::string_view header, command& result) {
         ondemand::value content;
         if (field.unescaped_key().get(key) || field.value().get(content))
           return unreadable("its extFields are no valid JSON");
-        result.fields.emplace_back(key, text_of(content));
+        if (auto failed = set_field(result, key, text_of(content))) return failed;
       }
     }
   }

@@ -64,6 +64,34 @@ TEST_CASE("command: escapes, truth values, null and unknown members are understo
   CHECK(read->code == 7);
 }
 
+TEST_CASE("command: a repeated field counts once, with its last value") {
+  for (const auto format : {header_format::binary, header_format::json}) {
+    std::vector<char> frame;
+    append_request(frame, format, request_code::heart_beat, 1, 0,
+                   {{"a", "first"}, {"b", "orders"}, {"a", "last"}, {"b", "orders"}});
+    command_reader reader;
+    const auto read = reader.read(frame);
+    REQUIRE(read);
+    CHECK(read->fields.size() == 2);
+    CHECK(*read->find("a") == "last");
+  }
+}
+
+TEST_CASE("command: a header has at most 128 fields") {
+  for (const auto format : {header_format::binary, header_format::json})
+    for (const int count : {128, 129}) {
+      std::vector<std::string> names;
+      for (int i = 0; i < count; ++i)
+        names.push_back("field" + std::to_string(i));
+      command_fields fields;
+      for (const auto& name : names)
+        fields.emplace_back(name, "");
+      std::vector<char> frame;
+      append_request(frame, format, request_code::heart_beat, 1, 0, fields);
+      CHECK(static_cast<bool>(command_reader{}.read(frame)) == (count == 128));
+    }
+}
+
 TEST_CASE("command: a header that cannot be read is refused") {
   command_reader reader;
   for (const auto* header : {"", "[]", "{", "{\"code\":1,", "\x01\x02", "{\"extFields\":{\"a\""})
