@@ -20,9 +20,9 @@ RUN_SECONDS = 900
 Figure = dict[str, Any]
 
 
-def message_count(rate: int, quick: bool) -> int:
+def message_count(rate: int, quick: bool, slow_to_warm: bool = False) -> int:
     """Of the warm-up, and again of the measurement. A count, not a time, bounds what three replicas write."""
-    return (30 * rate if rate else 1_000_000) // (10 if quick else 1)
+    return ((40 if slow_to_warm else 10) * rate if rate else 1_000_000) // (10 if quick else 1)
 
 
 def figure_of(result: dict[str, Any], rate: int) -> Figure:
@@ -55,5 +55,5 @@ class ReplicatedPeer(Peer):
             self._servers.pop().kill()  # the stores are thrown away
 
     def _send(self, rate: int, quick: bool) -> Figure:
-        command = [*self.launch(), str(SIZE), str(message_count(rate, quick)), str(rate)]
+        command = [*self.launch(), str(SIZE), str(message_count(rate, quick, self.slow_to_warm)), str(rate)]
         return figure_of(CommandLines.result(run_to_end(command, timeout_seconds=RUN_SECONDS)), rate)
