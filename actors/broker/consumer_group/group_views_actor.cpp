@@ -136,7 +136,10 @@ std::vector<group_member> members_behind(const consumer_group_state& state) {
   }
   // Nobody says who consumes a free queue: any member whose program names its queues may.
   for (const auto& [client, member] : state.membership.members())
-    if (has_free_queue && !takes_part(member.sharing)) behind.insert({client, member.sender});
+    if (member.sharing.strategy == popping_strategy)
+      behind.erase({client, member.sender}); // it never commits
+    else if (has_free_queue && !takes_part(member.sharing))
+      behind.insert({client, member.sender});
   return {behind.begin(), behind.end()};
 }
 

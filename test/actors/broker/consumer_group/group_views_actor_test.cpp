@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/group_stage.hpp"
+#include "messages/choosing_members.hpp"
 
 using namespace std::chrono_literals;
 
@@ -95,6 +96,25 @@ TEST_CASE_FIXTURE(fixture,
   system.kill(group, caf::exit_reason::user_shutdown);
   REQUIRE(summary.succeeded());
   CHECK(summary.get()->lag == 50);
+}
+
+TEST_CASE_FIXTURE(fixture, "consumer_group: nobody waits for a member that cannot be asked") {
+  auto request = join_of(a);
+  std::int32_t silent = 0;
+  SUBCASE("it pops") { request.sharing.strategy = popping_strategy; }
+  SUBCASE("it is a remoting client, which commits every five seconds") {
+    request.sharing.strategy = choosing_strategy;
+    silent = 1;
+  }
+  REQUIRE(system.ask_from<group_joined>(a.probe, group, request));
+  tell_queues(1);
+  auto first = look();
+  REQUIRE(first.succeeded());
+  CHECK(first.get()->lag > 0);
+  system.advance(6s);
+  auto second = look();
+  REQUIRE(second.succeeded());
+  CHECK(second.get()->silent_members == silent);
 }
 
 TEST_CASE_FIXTURE(fixture, "consumer_group: a member without two heartbeats is silent") {
