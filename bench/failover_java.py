@@ -92,14 +92,19 @@ class Ours(OurCluster):
 
 
 class Apache(rocketmq_cluster.RocketMqCluster):
+    _has_timers = False  # gRPC consumers are refused without them
+
     def prepare(self) -> None:
         super().prepare()
         rocketmq_proxy.jars(*rocketmq_proxy.PROXY)
 
     def _start_member(self, node: str, broker: str, settings: dict[str, Any]) -> None:
-        super()._start_member(node, broker, settings | {"timerWheelEnable": "true"})  # the default; else it refuses gRPC consumers
+        super()._start_member(node, broker, settings | {"timerWheelEnable": str(self._has_timers).lower()})
 
     def begin(self, path: str) -> str:
+        if self._has_timers != (path == "grpc"):
+            self.stop()
+            self._has_timers = path == "grpc"
         self.start(stories.CONTROLLED)
         if path == "direct":
             return f"{ports.LOOPBACK}:{self._name_server_port}"
