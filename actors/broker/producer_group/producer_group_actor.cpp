@@ -77,8 +77,9 @@ caf::result<group_joined> join(pointer self, const join_producer_group& request,
     self->monitor(address);
   }
   if (joined->replaced) {
-    log::warn("member-replaced", request.client, " has joined producer group ", request.group,
-              " again from another process, which takes the place of the first");
+    // Usual when a remoting client changes its route. A native producer that is replaced warns.
+    log::info("member-replaced", request.client, " has joined producer group ", request.group,
+              " again over another connection, which takes the place of the first");
     self->send(state.processes.at(*joined->replaced),
                member_replaced{request.group, {config.broker_name}});
   }
