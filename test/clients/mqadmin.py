@@ -51,7 +51,7 @@ class Session:
         if expected == "works" and query and self.matches(pattern, self.read(query)):
             return f"proves nothing: /{pattern}/ matches before the command"
         outcome, output = self.mqadmin(command)
-        if not outcome.startswith("success" if expected in ("works", "incomplete") else expected):
+        if not outcome.startswith("success" if expected == "works" else expected):
             return f'expected "{expected}", got "{outcome}"'
         deadline = time.monotonic() + STATE_SECONDS
         while query and not self.matches(pattern, output := self.read(query)) and time.monotonic() < deadline:
