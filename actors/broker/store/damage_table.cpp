@@ -73,6 +73,12 @@ void damage_table::confine(log_position begin, log_position end) {
     std::erase_if(ends_, [&](const auto& gap) { return gap.second <= begin || gap.first >= end; });
   changed_ |= forgotten > 0;
   any_ = !ends_.empty();
+  if (!ends_.empty() && ends_.begin()->first < begin) { // its first segment has expired
+    auto first = ends_.extract(ends_.begin());
+    first.key() = begin;
+    ends_.insert(std::move(first));
+    changed_ = true;
+  }
   if (ends_.empty() || ends_.rbegin()->second <= end) return;
   ends_.rbegin()->second = end; // what follows there is new
   changed_ = true;

@@ -39,6 +39,8 @@ TEST_CASE("damage_table: survives a restart, and ends with the log's segments or
   CHECK(again.all() == std::vector<log_gap>{{{100}, {150}}, {{200}, {250}}});
   again.confine({100}, {220}); // new bytes follow there
   CHECK(again.all() == std::vector<log_gap>{{{100}, {150}}, {{200}, {220}}});
+  again.confine({110}, {220}); // retention has removed its beginning
+  CHECK(again.all() == std::vector<log_gap>{{{110}, {150}}, {{200}, {220}}});
   again.remove({{100}, {150}});
   again.remove({{200}, {250}});
   CHECK_FALSE(again.covers({120}));
