@@ -55,9 +55,9 @@ void commit_log_state::finish(std::shared_ptr<const flush_job> job, const caf::e
   under_way = nullptr;
   if (parts.home != nullptr) parts.home->flush_ends();
   if (problem) log::error("flush-failed", sentence(problem));
-  const bool waited = store().wants_thorough_flush();
+  const bool waited = store().retention_waits();
   store().finish_flush(*job, problem);
-  if (waited && !store().wants_thorough_flush() && !ending) clean(); // it may go on now
+  if (waited && !store().retention_waits() && !ending) start_cleaning();
   tell_change();
   answer_syncs(problem);
   if (auto go_on = std::exchange(after_flush, nullptr)) go_on();

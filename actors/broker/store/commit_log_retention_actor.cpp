@@ -55,6 +55,11 @@ void commit_log_state::retention_tick() {
   const auto before = std::exchange(last_retention_tick, now());
   if (before && now() - *before > config.clean_resource_interval + std::chrono::minutes{1}) return;
   is_search_due |= retention_rounds++ % rounds_per_search == 0;
+  start_cleaning();
+}
+
+/// Only with current positions: older ones may lack a group, a pop or a topic's retention.
+void commit_log_state::start_cleaning() {
   const bool awaits_repair = config.clean_resource_interval * retention_rounds < repair_patience
                              && !store().view()->damage().empty() && !store().refusal();
   if (!position_source)

@@ -130,6 +130,7 @@ struct commit_log_state {
   // Retention: commit_log_retention_actor.cpp.
   void fetch_positions(bool then_clean);
   void retention_tick();
+  void start_cleaning();
   void watch_clock();
   caf::error clean();
   caf::result<retention_done> clean_now(const run_retention& request);

@@ -138,6 +138,7 @@ public:
   /// Whether something waits for a thorough flush: segments that are due, or a start that had to
   /// make queues again and should not have to do so twice.
   bool wants_thorough_flush() const { return retention_waits_ || checkpoint_due_; }
+  bool retention_waits() const { return retention_waits_; }
   /// Applies retention, and first copies pending records out of the segments that it deletes.
   /// `hour` is the local hour. Pre: no burst is open.
   caf::expected<void> clean(wall_time_ms now, int hour, const consumer_positions& consumers = {});
