@@ -20,10 +20,15 @@ bool is_outlived(const log_extent& own, const followed_log& master) {
   return oldest.start.value > 0 && own.epochs.back().number < oldest.number;
 }
 
-/// Whether nothing is lost when the end of the log is cut off and copied anew.
+/// Whether the other log has a record, sound or not, in the place of each one here.
 bool has_all(const log_extent& own, const log_extent& other) {
   return other.end >= own.end && !own.epochs.empty() && !other.epochs.empty()
          && own.epochs.back() == other.epochs.back();
+}
+
+/// Whether nothing is lost when the end of the log is cut off and copied anew.
+bool has_all_sound(const log_extent& own, const log_extent& other) {
+  return has_all(own, other) && other.end + -other.doubtful_bytes >= own.end;
 }
 
 } // namespace
@@ -42,12 +47,12 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
     const auto known_end = own.end + -own.doubtful_bytes;
     const bool has_more = other.common_end >= known_end && other.log.end > known_end;
     if (have_common && has_more && (known_end == own.end || has_all(own, other.log)))
-      return {go_on, {}, true};
+      return {go_on, {}, known_end == own.end || has_all_sound(own, other.log)};
     return {nothing_more};
   }
   // A log that was cleared in vain has no epochs: a crash cut its new beginning short.
   if (is_empty(own) || own.epochs.empty()) return {begin_anew};
-  if (have_common) return {go_on, {}, has_all(own, other.log)};
+  if (have_common) return {go_on, {}, has_all_sound(own, other.log)};
   if (is_outlived(own, other)) return {begin_anew, {}, other.common_end == own.end};
   if (reigns || other.common_end.value > 0) return {begin_anew};
   return {
@@ -61,8 +66,7 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
 bool can_replace_damaged_end(const log_extent& own, const followed_log& other) {
   const auto damage = own.end + -own.doubtful_bytes;
   return own.doubtful_bytes > 0 && damage >= std::max(own.begin, other.log.begin)
-         && other.common_end >= own.end && has_all(own, other.log)
-         && other.log.end + -other.log.doubtful_bytes >= own.end;
+         && other.common_end >= own.end && has_all_sound(own, other.log);
 }
 
 bool loses_to_stale_master(const log_extent& own, const followed_log& other, bool is_synchronous) {

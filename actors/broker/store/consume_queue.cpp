@@ -289,6 +289,34 @@ caf::expected<void> consume_queue::write_out() {
 
 caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit& unit) {
   assert(offset >= min() && offset < max());
+  return overwrite(offset, unit);
+}
+
+/// From the back to the front, so that the files never have a blank behind a unit.
+caf::expected<void> consume_queue::prepend(std::span<const queue_unit> units) {
+  const auto from = min() + -std::ssize(units);
+  if (min() == max()) {
+    if (auto begun = begin_at(from); !begun) return begun;
+    append(from, units);
+    return caf::unit;
+  }
+  if (auto written = write_out(); !written) return written;
+  for (auto unit = units.rbegin(); unit != units.rend(); ++unit) {
+    const auto offset = min() + -1;
+    if (offset.value < first_) {
+      if (auto file = file_of(offset.value, true); !file) return file.error();
+      if (auto filled = fill_blanks(units_per_file()); !filled) return filled;
+    }
+    if (auto written = overwrite(offset, *unit); !written) return written;
+    std::lock_guard lock{mutex_};
+    first_ = std::min(first_, offset.value / units_per_file() * units_per_file());
+    min_ = offset.value;
+    min_position_ = unit->position;
+  }
+  return caf::unit;
+}
+
+caf::expected<void> consume_queue::overwrite(queue_offset offset, const queue_unit& unit) {
   if (offset.value < written_) {
     const auto path = path_of_file(offset.value);
     auto file = directory_.open(path);

@@ -75,6 +75,8 @@ public:
   void show_all() { show_until({INT64_MAX}); }
   /// Puts another unit in the place of one that is there. Error: io_error.
   caf::expected<void> replace(queue_offset offset, const queue_unit& unit);
+  /// Adds units, at least one, that end at `min()`. Error: io_error.
+  caf::expected<void> prepend(std::span<const queue_unit> units);
   std::size_t unwritten() const { return static_cast<std::size_t>(end() - written_); }
   /// Writes what gathered in memory to the files. Error: io_error; what was not written stays in
   /// memory.
@@ -106,6 +108,7 @@ private:
   template <class IsWanted>
   caf::expected<std::int64_t> first_unit(const store_file& file, IsWanted is_wanted) const;
   static caf::expected<queue_unit> unit_in(const store_file& file, std::int64_t index);
+  caf::expected<void> overwrite(queue_offset offset, const queue_unit& unit);
   caf::expected<void> fill_blanks(std::int64_t count);
   caf::expected<std::vector<queue_unit>> read_files(std::int64_t from, std::int64_t to) const;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "actors/broker/store/dispatch.hpp"
 #include "actors/broker/store/log_gaps.hpp"
@@ -54,6 +55,27 @@ std::optional<log_gap> damage_between(const store_contents& contents, log_positi
   return last;
 }
 
+/// A queue whose first messages were damaged has begun behind them. Those between this record and
+/// that beginning are still damaged.
+caf::expected<void> extend_front(const store_contents& contents, stored_queue& queue,
+                                 const record_view& record, const queue_unit& unit) {
+  auto& units = queue.units;
+  const auto next = units.min() < units.max() ? units.min_position() : contents.log.capacity();
+  const auto behind = record.position + record.size;
+  const auto lost = units.min() - record.offset - 1;
+  std::vector front{unit};
+  if (lost > 0) {
+    auto gap = damage_between(contents, contents.log.begin(), next);
+    if (!gap || gap->end <= behind || lost > (next - behind) / std::int64_t{record_fixed_bytes_v1})
+      return caf::unit;
+    gap->begin = std::max(gap->begin, behind);
+    front.insert(front.end(), static_cast<std::size_t>(lost), redispatch::lost_unit(*gap));
+  }
+  if (next < behind) return caf::unit; // the offsets have begun anew since
+  queue.dirty = true;
+  return units.prepend(front);
+}
+
 /// The units of lost messages point to the damaged bytes as a whole. The last messages of a queue
 /// may have none. `healed`: where the bytes begin that the record came with.
 caf::expected<void> correct_unit(store_contents& contents, const record_view& record,
@@ -63,7 +85,7 @@ caf::expected<void> correct_unit(store_contents& contents, const record_view& re
     return caf::unit;
   const auto queue = contents.queues.find_or_add(record.topic, record.queue);
   auto& units = queue->units;
-  if (record.offset < units.min()) return caf::unit;
+  if (record.offset < units.min()) return extend_front(contents, *queue, record, place.unit);
   if (record.offset < units.max()) {
     queue->dirty = true;
     return units.replace(record.offset, place.unit);

@@ -19,6 +19,25 @@ caf::error misfit(log_position at) {
                                            + " does not continue this log");
 }
 
+/// The master could not read the last messages of the queue, and has given their offsets to others.
+/// If any of them is sound here, it has to go: the log is copied anew from there.
+caf::expected<void> free_offsets(store_contents& contents, stored_queue& queue,
+                                 const record_view& next) {
+  const auto taken =
+    queue.units.read(next.offset, static_cast<std::size_t>(queue.next - next.offset));
+  if (!taken) return taken.error();
+  if (taken->empty()) return misfit(next.position);
+  const log_gap first{taken->front().position, taken->front().position + taken->front().size};
+  const auto is_lost = [&](const queue_unit& one) { return contents.damage.covers(one.position); };
+  if (!std::ranges::all_of(*taken, is_lost)) {
+    contents.damage.add(first);
+    return misfit(next.position);
+  }
+  if (auto cut = queue.units.truncate(first.begin); !cut) return cut;
+  redispatch::enter_lost(queue, next.offset, first); // others that were in the same bytes
+  return caf::unit;
+}
+
 } // namespace
 
 caf::expected<void> message_store::lead(std::int64_t epoch) {
@@ -245,16 +264,11 @@ caf::expected<void> message_store::find_copied_queue(const record_view& record, 
     if (auto written = commit(); !written) return written;
     published_early_ = publish(now);
     const bool is_empty = queue.units.min() == queue.units.max();
-    if (record.offset < queue.next) { // its topic was deleted and made again
-      if (record.offset.value > 0) {
-        // The master could not read the last messages of the queue. Here they are sound, and have
-        // to go: the log is copied anew from there.
-        if (const auto same = queue.units.read(record.offset, 1); same && !same->empty())
-          contents_->damage.add(
-            {same->front().position, same->front().position + same->front().size});
-        return misfit(record.position);
-      }
-      if (auto cleared = queue.units.clear(); !cleared) return cleared;
+    if (record.offset < queue.next) {
+      // Its topic was deleted and made again, or it began behind damage that is now copied again.
+      auto freed = record.offset.value > 0 && !is_empty ? free_offsets(*contents_, queue, record)
+                                                        : queue.units.clear();
+      if (!freed) return freed;
     } else {
       const auto gap = damage_behind(queue.units.end_position(), record.position);
       // A queue may begin behind 0 also because its first messages have expired.

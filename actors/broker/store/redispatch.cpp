@@ -58,10 +58,13 @@ caf::expected<void> redispatch::begin_again(const record_view& record) {
   return entered ? caf::expected<void>{caf::unit} : entered.error();
 }
 
+queue_unit redispatch::lost_unit(const log_gap& where) {
+  return {where.begin, static_cast<std::int32_t>(std::min(where.bytes(), lost_size_max)), 0};
+}
+
 void redispatch::enter_lost(stored_queue& queue, queue_offset end, const log_gap& where) {
-  const auto size = static_cast<std::int32_t>(std::min<std::int64_t>(where.bytes(), lost_size_max));
   for (auto offset = queue.units.max(); offset < end; offset = offset + 1)
-    append(queue, offset, {where.begin, size, 0});
+    append(queue, offset, lost_unit(where));
 }
 
 void redispatch::append(stored_queue& queue, queue_offset offset, const queue_unit& unit) {

@@ -36,6 +36,7 @@ public:
   caf::expected<void> begin_again(const record_view& record);
   /// The messages of `queue` up to `end` were in damaged bytes: their units point there.
   static void enter_lost(stored_queue& queue, queue_offset end, const log_gap& where);
+  static queue_unit lost_unit(const log_gap& where);
 
 private:
   outcome enter_queue(const record_view& record, const queue_unit& unit);

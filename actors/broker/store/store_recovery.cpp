@@ -191,6 +191,10 @@ private:
       return entered;
     auto queue = contents_.queues.find(record.topic, record.queue);
     if (record.offset < queue->units.max()) {
+      // The queue began behind damaged messages, which were repaired since.
+      if (queue->units.min() == queue->units.max() && record.offset.value > 0
+          && is_followed_by_next(record))
+        return outcome::units_are_missing;
       if (record.offset.value > 0 || !is_followed_by_next(record)) return entered;
       if (auto begun = dispatch_.begin_again(record); !begun) return begun.error();
       return outcome::entered;
