@@ -1,5 +1,6 @@
 #include "runtime/admin/unread_queues.hpp"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -16,7 +17,8 @@ std::vector<unread_messages> unread_messages_in(const topic_name& topic, const b
   std::set<queue_id> consumed; // by some group, at least in part
   for (const auto& group : groups)
     for (const auto& queue : group.queues) {
-      if (queue.queue.topic != topic || !held.contains(queue.queue.id)) continue;
+      // A queue that holds nothing may still owe a group its unacknowledged pops.
+      if (queue.queue.topic != topic || !range.contains(queue.queue.id)) continue;
       consumed.insert(queue.queue.id);
       if (queue.lag() > 0)
         unread.push_back(
@@ -30,7 +32,11 @@ std::vector<unread_messages> unread_messages_in(const topic_name& topic, const b
 std::vector<unread_messages> unread_in(const cluster_questions& cluster, const broker_info& broker,
                                        const topic_name& topic, queue_range range) {
   const auto stored = cluster.ask_broker<topic_stats>(broker, get_topic_stats{topic, range.end});
-  if (unread_messages_in(topic, broker.name, stored, {}, range).empty()) return {};
+  const auto was_used = [&](const auto& one) {
+    const auto& [queue, bounds] = one;
+    return range.contains(queue) && bounds.max.value > 0;
+  };
+  if (std::ranges::none_of(stored.queues, was_used)) return {};
   std::vector<group_description> groups;
   for (const auto& summary : cluster.ask_broker<group_list>(broker, list_groups{}).groups) {
     if (!summary.consumers || summary.model == message_model::broadcasting) continue;

@@ -66,7 +66,11 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
   done.lite_parent = lite_parent;
   make_request(self, self->state.parts.host, caf::infinite, std::move(letter))
     .then([=](const send_receipt&) { settle_pops(self, done); },
-          [=](const caf::error& why) { // it is tried again
+          [=](const caf::error& why) {
+            auto again = done;
+            again.outcome = pop_outcome::again;
+            again.after = std::chrono::seconds{5};
+            settle_pops(self, again);
             log::warn("dead-letter-not-stored", "a message of group ", done.group,
                       " that failed too often is not with its dead letters yet: ", sentence(why));
           });
