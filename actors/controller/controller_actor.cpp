@@ -74,6 +74,7 @@ void begin(controller_pointer self, const begin_reign& next,
 void begin_due_reigns(controller_pointer self) {
   auto& state = self->state;
   if (state.led_term == 0) return;
+  if (state.parts->clock) state.course->set_wall_time(state.parts->clock());
   for (const auto& next : state.course->due(self->clock().now()))
     begin(self, next, [](const caf::expected<reign>&) {});
 }

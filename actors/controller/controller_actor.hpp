@@ -15,6 +15,7 @@ struct controller_parts {
   store_directory& disk; ///< outlives the actor; nobody else uses it
   connector_handle connector;
   random_source random;
+  wall_clock clock{}; ///< null: epochs count from 1
 };
 
 /// Starts one of the controllers that decide together who is the master of a broker name.

@@ -66,6 +66,11 @@ void reign_course::begin(time_point now) {
   under_way_.clear();
 }
 
+void reign_course::set_wall_time(wall_time_ms now) {
+  constexpr wall_time_ms start_of_2024 = 1'704'067'200'000; // RocketMQ's epochs have 31 bits
+  used_epochs_ = std::max<std::int64_t>(0, (now - start_of_2024) / 1'000);
+}
+
 void reign_course::hear(const report_member& report, time_point now) {
   auto& name = names_.try_emplace(report.broker, name_state{{}, now, began_}).first->second;
   const auto known = name.members.find(report.member);
@@ -116,7 +121,9 @@ member_told reign_course::answer(const report_member& report, time_point now) co
   if (is_master)
     result.gone = gone(report.broker, now);
   else if (rules_.may_elect_unclean
-           || (is_known && name->second.forced_epoch == agreed->reign.epoch))
+           || (is_known
+               && (name->second.forced_epoch == agreed->reign.epoch
+                   || name->second.succeeded.contains(report.member))))
     allow_discarding(result, report.member);
   return result;
 }
@@ -225,7 +232,7 @@ void reign_course::keep_in_sync(const registered_reign& former, const name_state
 }
 
 begin_reign reign_course::reign_of(const member_state& master, const registered_reign* former,
-                                   const name_state& name) {
+                                   const name_state& name) const {
   begin_reign result;
   auto& next = result.next;
   next.reign.broker = master.report.broker;
@@ -237,7 +244,7 @@ begin_reign reign_course::reign_of(const member_state& master, const registered_
     result.former_epoch = former->reign.epoch;
     result.former_revision = former->reign.revision;
   }
-  auto epoch = result.former_epoch;
+  auto epoch = former != nullptr ? result.former_epoch : used_epochs_;
   for (const auto& [id, one] : name.members)
     epoch = std::max({epoch, one.report.epoch, one.report.last_epoch.number});
   next.reign.in_sync = {next.reign.master};
@@ -282,6 +289,12 @@ std::vector<begin_reign> reign_course::due(time_point now) {
     if (!next && !name.takeover)
       next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
     if (!next) continue;
+    const auto& master = name.members.at(next->next.reign.master);
+    if (former != nullptr && !former->waits_for_copies && master.standing.is_verified
+        && is_in_sync_still(*former, master.report))
+      name.succeeded.insert(former->reign.in_sync.begin(), former->reign.in_sync.end());
+    else
+      name.succeeded.clear();
     under_way_.insert(broker);
     result.push_back(std::move(*next));
   }

@@ -31,6 +31,10 @@ public:
 
   reign_course(const reign_register& agreed, rules by) : agreed_(agreed), rules_(by) {}
 
+  /// Controllers without state cannot know which epochs absent replicas have. So the first epoch of
+  /// a broker name is at least the seconds since 2024: unrelated logs then share none.
+  void set_wall_time(wall_time_ms now);
+
   /// This controller leads from now on. The former one may have granted leases until now.
   void begin(time_point now);
 
@@ -84,6 +88,9 @@ private:
     time_point first_heard;
     time_point master_heard; ///< in this reign: when its master got it, or was heard of last
     std::optional<pending_takeover> takeover{};
+    /// Were in sync at an ordinary asynchronous failover, so their successor may lack even all of
+    /// their messages.
+    std::set<std::int64_t> succeeded{};
     std::int64_t forced_epoch = 0; ///< of the last reign that an operator forced
   };
 
@@ -108,8 +115,8 @@ private:
                                         time_point now) const;
   static void keep_in_sync(const registered_reign& former, const name_state& name,
                            registered_reign& next);
-  static begin_reign reign_of(const member_state& master, const registered_reign* former,
-                              const name_state& name);
+  begin_reign reign_of(const member_state& master, const registered_reign* former,
+                       const name_state& name) const;
 
   // reign_overruling.cpp
   /// Before the first reign: replicas that are not running, and that the others have known or that
@@ -130,6 +137,7 @@ private:
   const reign_register& agreed_;
   rules rules_;
   time_point began_{};
+  std::int64_t used_epochs_ = 0; ///< earlier controllers may have given out this many
   std::map<broker_name, name_state> names_;
   std::set<broker_name> under_way_;
 };

@@ -37,8 +37,9 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
                        const connector_handle& connector, const link_rule& link) {
   auto role = std::unique_ptr<controller_role>{new controller_role{system}};
   role->disk_ = make_directory(config.controller_store_path);
-  role->controller_ = spawn_controller(system, placement::own_thread, config,
-                                       {*role->disk_, connector, system_random()});
+  role->controller_ =
+    spawn_controller(system, placement::own_thread, config,
+                     {*role->disk_, connector, system_random(), system_wall_clock()});
   if (auto problem = await_start(system, role->controller_)) return problem;
   const auto opened =
     publish(system, role->controller_, config.bind_address, config.listen_port, {{}, link});

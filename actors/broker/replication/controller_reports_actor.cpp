@@ -49,8 +49,8 @@ void take_answer(pointer self, std::size_t from, const member_told& told,
       std::ranges::count(told.reign.in_sync, state.config.broker_id) > 0;
   // The lease counts from the question: the controllers have waited for at least as long when they
   // name another master.
-  const bool is_granted = told.reign.epoch == state.now.epoch && told.lease.count() > 0;
-  if (is_granted && is_master(state) && !state.has_resigned)
+  // Without a new lease the old one ends too: a successor is about to take over.
+  if (told.reign.epoch == state.now.epoch && is_master(state) && !state.has_resigned)
     state.parts.lease->hold_until(sent + told.lease);
 }
 

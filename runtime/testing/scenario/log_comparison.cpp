@@ -54,14 +54,20 @@ bytes without_zeros_behind(bytes all) {
 
 /// A message that the disk has damaged, and nobody has read since.
 bool is_damaged(bytes record) {
-  return check_record(record, body_check::crc).kind != record_kind::valid;
+  const auto found = check_record(record, body_check::crc);
+  return found.kind != record_kind::valid
+         || is_torn(found.record, record.subspan(static_cast<std::size_t>(found.size)));
+}
+
+bool is_sound(bytes rest) {
+  return !is_damaged(rest) || check_record(rest).kind == record_kind::blank;
 }
 
 /// How many bytes neither has sound: then both go on with the same record. 0: one of them has it.
 std::size_t damaged_in_both(bytes one, bytes other) {
-  if (!is_damaged(other)) return 0;
+  if (is_sound(other)) return 0;
   for (std::size_t at = 1; at < std::min(one.size(), other.size()); ++at)
-    if (!is_damaged(one.subspan(at))) return is_damaged(other.subspan(at)) ? 0 : at;
+    if (is_sound(one.subspan(at))) return is_sound(other.subspan(at)) ? at : 0;
   return 0;
 }
 
@@ -77,7 +83,9 @@ std::int64_t first_difference(bytes one, bytes other, bool is_closed) {
   constexpr std::size_t blank_head = 8;
   for (std::int64_t at = 0;;) {
     const auto found = check_record(one);
-    if (found.kind == record_kind::invalid) {
+    const bool is_lost_in_both = found.kind == record_kind::valid && is_damaged(one)
+                                 && is_damaged(other) && record_size(other) != found.size;
+    if (found.kind == record_kind::invalid || is_lost_in_both) {
       if (std::ranges::equal(without_zeros_behind(one), without_zeros_behind(other))) return -1;
       if (is_closed && !has_sound_record(one) && !has_sound_record(other)) return -1;
       const auto damaged = damaged_in_both(one, other);

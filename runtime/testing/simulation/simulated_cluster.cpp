@@ -248,8 +248,9 @@ void simulated_cluster::start_controller(machine& one) {
   config.controller_id = 1 + (own - config.controller_peers.begin());
   role.disk->now.is_deaf = false;
   role.handle = inside(one.name, [&] {
-    return spawn_controller(system.system(), placement::shared_thread, config,
-                            {*role.disk, network.spawn_connector(one.process), system.random()});
+    return spawn_controller(
+      system.system(), placement::shared_thread, config,
+      {*role.disk, network.spawn_connector(one.process), system.random(), clock(one.name)});
   });
   const auto handle = caf::actor_cast<caf::actor>(role.handle);
   const std::weak_ptr<machine> self = machines_.at(one.name); // gone with the cluster

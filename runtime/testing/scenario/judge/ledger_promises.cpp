@@ -72,10 +72,13 @@ story_time shortest_delay(const story& of, const sender_role& sender) {
   const auto [name, value] = delay_property(sender.delay);
   const auto level = name == property::delay ? std::stoi(value) : sender.delay_level;
   if (level == 0) return sender.delay;
-  auto shortest = story_time::max();
+  std::vector<delay_levels> tables;
   for (const auto& table : values_of(of, "messageDelayLevel"))
-    shortest = std::min<story_time>(
-      shortest, delay_levels::parse(table).value_or(delay_levels{}).delay(level));
+    tables.push_back(delay_levels::parse(table).value_or(delay_levels{}));
+  auto shortest = story_time::max();
+  for (const auto& at_send : tables) // a short table stores it on its last level
+    for (const auto& later : tables)
+      shortest = std::min<story_time>(shortest, later.delay(at_send.capped(level)));
   return shortest;
 }
 

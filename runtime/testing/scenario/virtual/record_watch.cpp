@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "actors/broker/metadata_store/metadata_files.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
@@ -116,8 +118,7 @@ void record_watch::look() {
 }
 
 void record_watch::has_started(const std::string& process) {
-  if (changed_.erase(process) > 0)
-    seen_[process] = contents_of(cluster_, story_, {process}, reading::up_to_a_gap);
+  if (changed_.erase(process) > 0) seen_[process] = contents_of(cluster_, story_, {process});
 }
 
 /// What is missing behind the start of the log was truncated, not expired.
@@ -178,6 +179,7 @@ void record_watch::around(const std::vector<std::string>& processes,
 void record_watch::replace(const std::string& process, const std::function<void()>& change) {
   around({process}, change);
   const bool is_controller = broker_name_of(story_, process).empty();
+  if (is_controller) elected_.clear();
   for (const auto& broker : story_.brokers)
     if (broker.name == process || (is_controller && required_ends_.contains(broker.name)))
       must_catch_up(broker.name);
@@ -201,6 +203,16 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   });
   if (may_lose && contents_of(cluster_, story_, {process}).end >= required_ends_[process])
     discard_for(process);
+}
+
+void record_watch::elects(const std::string& process) {
+  if (!is_long_running(story_) || !elected_.insert(broker_name_of(story_, process)).second) return;
+  const auto& files = cluster_.metadata(process).files;
+  const auto identity =
+    read_identity_json(files.contains(identity_file) ? files.at(identity_file) : "");
+  has_unrelated_logs_ |= (!identity || identity->members.empty())
+                         && contents_of(cluster_, story_, {process}).end == 0
+                         && contents_of(cluster_, story_, replicas_of(process)).end > 0;
 }
 
 void record_watch::discard_for(const std::string& process) {

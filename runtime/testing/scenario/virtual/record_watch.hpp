@@ -49,6 +49,11 @@ public:
   void must_catch_up(const std::string& process);
   /// A replica became the master. A failover of an ASYNC_MASTER may discard what it lacks.
   void leads(const std::string& process, bool has_controllers);
+  /// The controllers have named this replica as the master.
+  void elects(const std::string& process);
+  /// Controllers without state have elected a new, empty replica while another one had messages.
+  /// Nobody could know that, so the operator has to decide.
+  bool has_unrelated_logs() const { return has_unrelated_logs_; }
   /// Notes the records that other replicas have and this one lacks as destroyed.
   void discard_for(const std::string& process);
 
@@ -67,6 +72,8 @@ private:
   std::map<std::string, log_contents> seen_;          ///< by replica, at the last look
   std::set<std::string> changed_;                     ///< by a step, and not started since
   std::set<std::string> fixed_masters_;
+  std::set<std::string> elected_; ///< broker names, by the present controllers
+  bool has_unrelated_logs_ = false;
   std::vector<audit_entry> entries_;
 };
 

@@ -259,11 +259,19 @@ bool virtual_performance::accepts_loss(const std::string& broker, const std::str
   return true;
 }
 
+bool virtual_performance::may_have_unrelated_logs() const {
+  return records_.has_unrelated_logs() || may_miss_slaves(story_, events_);
+}
+
+bool virtual_performance::may_have_set_aside() const {
+  return records_.has_unrelated_logs() || has_step(story_, {deed::wipe_disk, deed::restore});
+}
+
 /// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
 /// and the slave does not follow. The operator keeps the longer log, by a restart of the master or
 /// a wipe of the slave, or by forcing it if controllers were added since.
 bool virtual_performance::restart_outgrown_master(const std::string& broker) {
-  if (!may_miss_slaves(story_, events_)) return false;
+  if (!may_have_unrelated_logs()) return false;
   std::string longest;
   log_position end{-1};
   std::vector<std::string> refusing;
@@ -328,12 +336,11 @@ void virtual_performance::help_to_settle(settling& so_far) {
       const auto resends = [&](const broker_role* replica) {
         return (replica->name == master && !uses_controllers(broker)
                   ? has_step(story_, {deed::wipe_disk, deed::restore})
-                  : may_miss_slaves(story_, events_))
+                  : may_have_unrelated_logs())
                && resend_truncated_on(cluster_.system, cluster_.broker(master),
                                       cluster_.disk(replica->name));
       };
-      if (has_step(story_, {deed::wipe_disk, deed::restore}))
-        records_.look(); // before the files are deleted
+      if (may_have_set_aside()) records_.look(); // before the files are deleted
       if (std::ranges::any_of(members_of(story_, broker), resends)) {
         so_far.last_help = now();
         return;

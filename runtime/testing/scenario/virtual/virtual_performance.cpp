@@ -61,14 +61,18 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       if (news->what == happening::leads) records_.leads(who, uses_controllers(who));
       tell(std::move(*news));
     };
+    const auto note_reign = [&](const reign& now) {
+      duties_.told(cluster_.system.scheduler().name_of(to), now);
+      if (now.epoch > 0) records_.elects(now.address.substr(0, now.address.find(':')));
+    };
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
     else if (what.match_elements<copy_log>())
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
     else if (what.match_elements<member_told>())
-      duties_.told(cluster_.system.scheduler().name_of(to), what.get_as<member_told>(0).reign);
+      note_reign(what.get_as<member_told>(0).reign);
     else if (what.match_elements<reign_changed>())
-      duties_.told(cluster_.system.scheduler().name_of(to), what.get_as<reign_changed>(0).reign);
+      note_reign(what.get_as<reign_changed>(0).reign);
     for (const auto& receipt : receipts_in(what)) {
       tell_if_new(duties_.acknowledged(who, receipt));
       if (!points_.empty()) reached(log_moment::after_answer, who);
@@ -357,7 +361,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   };
   await_quiet();
   // A quiet cluster may have set messages aside, or have a slave that does not follow.
-  while (is_long && has_step(story_, {deed::wipe_disk, deed::restore}) && now() < deadline) {
+  while (is_long && may_have_set_aside() && now() < deadline) {
     const auto last_help = so_far.last_help;
     cluster_.system.advance(longest_wait);
     help_to_settle(so_far);

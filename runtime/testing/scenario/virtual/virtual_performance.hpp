@@ -144,6 +144,8 @@ private:
   void resend(const std::string& group);
   caf::error force_master(const std::string& broker);
   bool accepts_loss(const std::string& broker, const std::string& refusal);
+  bool may_have_unrelated_logs() const;
+  bool may_have_set_aside() const;
   bool restart_outgrown_master(const std::string& broker);
   void note_commits(const std::string& broker);
   void help_to_settle(settling& so_far);
