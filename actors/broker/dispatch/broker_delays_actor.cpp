@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/delay_rules.hpp"
@@ -159,9 +160,9 @@ void recall_by_name(pointer self, const recall_message& wish,
 caf::result<message_recalled> take_recall(pointer self, const recall_message& wish) {
   constexpr wall_time_ms too_late = 1'000;
   constexpr std::int32_t found_max = 64;
-  if (self->state.parts.counters->moves_timers)
+  if (may_have_moved_timers(self->state))
     return make_error(errc::message_not_found, "broker " + self->state.config.broker_name
-                                                 + " has moved its timers to "
+                                                 + " moves its timers to "
                                                  + self->state.config.drain_to
                                                  + "; use cafmq message recall " + wish.unique_key);
   if (wish.due > 0 && open_topic(self->state, wish.topic) == nullptr)

@@ -18,6 +18,7 @@ namespace cafmq::front_door {
 struct drain_desk {
   drain_handle actor; ///< null: this broker is not being drained
   drain_status status;
+  bool began_here = false; ///< this master has led since before the drain
 };
 
 namespace {
@@ -40,6 +41,7 @@ void tend_drain(pointer self) {
     end_drain(self);
     announce_topics(self);
   }
+  if (!is_wanted) desk.began_here = duty_of(broker) == broker_duty::leading;
   if (!is_wanted || desk.actor || !broker.parts.make_drain) return;
   desk.status = {.phase = drain_phase::preparing, .target = {target}};
   desk.actor =
@@ -75,6 +77,12 @@ void take_progress_of_drain(pointer self, drain_progressed& news) {
 
 bool has_left_write_routes(const state& broker) {
   return broker.drain->status.phase >= drain_phase::withdrawing;
+}
+
+bool may_have_moved_timers(const state& broker) {
+  const auto& desk = *broker.drain;
+  return !broker.config.drain_to.empty()
+         && (!desk.began_here || desk.status.phase == drain_phase::closed);
 }
 
 caf::result<drain_status> report_drain(pointer self, const get_drain_status&) {

@@ -12,6 +12,8 @@ void end_drain(pointer self);
 bool bury_drain(pointer self, const caf::actor_addr& who);
 void take_progress_of_drain(pointer self, drain_progressed& news);
 bool has_left_write_routes(const state& broker);
+/// Also before a restart or a failover, after which the drain begins with its first phase.
+bool may_have_moved_timers(const state& broker);
 caf::result<drain_status> report_drain(pointer self, const get_drain_status& request);
 
 /// Passes timers on to the target. After a drain was cancelled they stay here.

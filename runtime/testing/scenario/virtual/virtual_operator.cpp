@@ -295,6 +295,19 @@ bool virtual_performance::restart_outgrown_master(const std::string& broker) {
   return true;
 }
 
+/// To its own master, or to another one if that is being drained.
+bool virtual_performance::resend_truncated(const std::string& replica) {
+  auto targets = broker_names(story_);
+  std::ranges::stable_partition(
+    targets, [&](const std::string& one) { return one == broker_name_of(story_, replica); });
+  if (!has_step(story_, {deed::drain})) targets.resize(1);
+  return std::ranges::any_of(targets, [&](const std::string& broker) {
+    const auto master = master_of(broker);
+    return !master.empty()
+           && resend_truncated_on(cluster_.system, cluster_.broker(master), cluster_.disk(replica));
+  });
+}
+
 /// Only of groups without a running consumer: nobody can hold an older offset then.
 void virtual_performance::note_commits(const std::string& broker) {
   if (!is_long_running(story_) || broker_name_of(story_, broker) != broker
@@ -337,8 +350,7 @@ void virtual_performance::help_to_settle(settling& so_far) {
         return (replica->name == master && !uses_controllers(broker)
                   ? has_step(story_, {deed::wipe_disk, deed::restore})
                   : may_have_unrelated_logs())
-               && resend_truncated_on(cluster_.system, cluster_.broker(master),
-                                      cluster_.disk(replica->name));
+               && resend_truncated(replica->name);
       };
       if (may_have_set_aside()) records_.look(); // before the files are deleted
       if (std::ranges::any_of(members_of(story_, broker), resends)) {

@@ -146,6 +146,7 @@ private:
   bool accepts_loss(const std::string& broker, const std::string& refusal);
   bool may_have_unrelated_logs() const;
   bool may_have_set_aside() const;
+  bool resend_truncated(const std::string& replica);
   bool restart_outgrown_master(const std::string& broker);
   void note_commits(const std::string& broker);
   void help_to_settle(settling& so_far);
