@@ -59,6 +59,7 @@ void transaction_table::end(queue_offset offset, queue_offset first, transaction
     known_.erase(known);
   }
   copied_meanwhile_.erase(offset);
+  if (has(first) && at(first).end == transaction_end::open) finish(first, how); // it is damaged
   if (first != offset && has(first)) at(first).end = how; // for whoever asks again
   settle();
 }
