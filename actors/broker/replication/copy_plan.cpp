@@ -43,7 +43,7 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
     // This master began with an empty disk while the slave was away. Its own log is set aside.
     if (other.common_end.value < 0 && other.log.end > own.end) return {begin_anew};
     // This log is so old that the slave has expired the records that would continue it.
-    if (own.end < other.log.begin) return {begin_anew};
+    if (own.end < other.log.begin) return {begin_anew, {}, other.common_end == own.end};
     const auto known_end = own.end + -own.doubtful_bytes;
     const bool has_more = other.common_end >= known_end && other.log.end > known_end;
     if (have_common && has_more && (known_end == own.end || has_all(own, other.log)))

@@ -140,8 +140,8 @@ void look_again_or_lead(pointer self) {
     return lead(self);
   }
   if (std::exchange(state.problem,
-                    "this master has an empty disk, and no name server answers who may have its "
-                    "messages; it waits up to "
+                    "this master has an empty disk or has lost power, and no name server answers "
+                    "who may have its messages; it waits up to "
                       + std::to_string(recovery_patience.count() / 1'000) + " s for one")
         .empty())
     log::warn("name-server-awaited", state.problem);

@@ -189,10 +189,16 @@ caf::expected<log_piece> read_log(const store_contents& contents, log_position f
 
 caf::expected<log_piece> read_records(const store_contents& contents, log_position begin,
                                       log_position end) {
-  auto from = begin;
+  const auto log_begin = contents.log.read_begin();
+  if (auto kept = contents.retained.snapshot()->between(begin, std::min(end, log_begin), 1);
+      !kept.empty()) {
+    const auto at = check_record(kept).record.position;
+    return log_piece{at, byte_block{std::move(kept)}, {contents.copy_end.load()}, {}, false, {}};
+  }
+  auto from = std::max(begin, log_begin);
   for (const auto& gap : contents.damage.all())
     if (gap.begin <= from && from < gap.end) from = gap.end;
-  if (from < end && from >= contents.log.read_begin()) {
+  if (from < end) {
     const auto there = copyable(contents, from).bytes;
     const auto bytes = there.first(std::min(there.size(), static_cast<std::size_t>(end - from)));
     auto size = sound_part(contents, bytes, from, healing_bytes_max);

@@ -4,6 +4,7 @@
 
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/redispatch.hpp"
+#include "actors/broker/store/store_inventory.hpp"
 #include "actors/broker/store/truncated_records.hpp"
 #include "config/planted_bug.hpp"
 
@@ -148,6 +149,7 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   go_on_at(how.begin);
   synced_ = checkpoint_end_ = manifest_.begin = how.begin;
   contents_->retained.set_deletions({});
+  manifest_.synced = list_contents(*contents_); // the log cannot tell where its queues begin
   return save_manifest();
 }
 

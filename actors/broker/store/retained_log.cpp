@@ -28,6 +28,13 @@ std::optional<queue_offset> retained_set::first(const local_queue& queue) const 
   return oldest.file->entry(oldest.section->first).offset;
 }
 
+std::map<local_queue, queue_offset> retained_set::ends() const {
+  std::map<local_queue, queue_offset> result;
+  for (const auto& [queue, parts] : queues_)
+    result.emplace(queue, parts.back().file->entry(parts.back().section->end - 1).offset + 1);
+  return result;
+}
+
 void retained_set::for_each(const local_queue& queue, queue_offset from,
                             const std::function<bool(const retained_record&)>& visit) const {
   const auto found = queues_.find(queue);

@@ -30,6 +30,8 @@ public:
 
   /// The lowest retained offset of a queue.
   std::optional<queue_offset> first(const local_queue& queue) const;
+  /// For each queue, the offset behind its last retained record.
+  std::map<local_queue, queue_offset> ends() const;
   /// Calls `visit` for the queue's records from `from` on, until it returns false.
   void for_each(const local_queue& queue, queue_offset from,
                 const std::function<bool(const retained_record&)>& visit) const;

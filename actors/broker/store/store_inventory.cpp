@@ -169,12 +169,14 @@ std::string incomplete_folder(const store_contents& contents,
 
 caf::expected<void> restore_expired_queues(store_contents& contents,
                                            const store_checkpoint_contents& expected) {
-  for (const auto& one : expected.queues) {
-    if (one.end_position > contents.log.begin() || is_deleted(contents, one)) continue;
-    const auto queue = contents.queues.find_or_add(one.queue.topic.value, one.queue.id);
-    if (queue->units.max() >= one.max || queue->units.end_position() > contents.log.begin())
-      continue;
-    if (auto begun = queue->units.begin_at(one.max); !begun) return begun;
+  auto ends = contents.retained.snapshot()->ends();
+  for (const auto& one : expected.queues)
+    if (one.end_position <= contents.log.begin() && !is_deleted(contents, one))
+      ends[one.queue] = std::max(ends[one.queue], one.max);
+  for (const auto& [name, end] : ends) {
+    const auto queue = contents.queues.find_or_add(name.topic.value, name.id);
+    if (queue->units.max() >= end || queue->units.end_position() > contents.log.begin()) continue;
+    if (auto begun = queue->units.begin_at(end); !begun) return begun;
     queue->dirty = true;
   }
   return caf::unit;
