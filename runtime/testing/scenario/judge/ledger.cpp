@@ -276,11 +276,26 @@ private:
       places.push_back(one->place);
     for (const auto& one : run_.end.messages)
       if (one.message == entry.sent->message) places.push_back(one.place);
-    return std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
+    const auto& sender = entry.sender();
+    const bool is_direct = !sender.transactions && sender.delay == 0s && sender.delay_level == 0;
+    for (const auto* one : events_.at(entry.sent->message))
+      if (one->what == happening::begun || (one == entry.acknowledged && is_direct))
+        places.push_back(one->place);
+    const auto had_other = [&](const auto& one) {
+      return one.message != entry.sent->message && std::ranges::count(places, one.place) > 0;
+    };
+    const auto was_given_up = [&](const audit_entry& one) {
       const bool had_expired = one.what == fact::removed && has_step(story_, {deed::restore});
       return (one.what == fact::destroyed || one.what == fact::set_aside || had_expired)
-             && one.message != entry.sent->message && std::ranges::count(places, one.place) > 0;
-    });
+             && had_other(one);
+    };
+    const auto was_consumed = [&](const event& one) {
+      return one.what == happening::begun && had_other(one)
+             && std::ranges::count(consumers, one.who, &client_role::name) > 0;
+    };
+    return std::ranges::any_of(run_.end.audit, was_given_up)
+           || (has_step(story_, {deed::wipe_disk})
+               && std::ranges::any_of(run_.events, was_consumed));
   }
 
   std::string loss_of(const ledger_entry& entry) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
+#include "actors/broker/store/log_epochs.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
@@ -61,21 +62,34 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
   return true;
 }
 
+/// Unrelated logs have their own positions, so what one has expired says nothing of the other.
+bool are_related(simulation::simulated_cluster& cluster, const std::vector<std::string>& replicas) {
+  std::set<std::int64_t> first_epochs;
+  for (const auto& replica : replicas)
+    if (log_epochs epochs{cluster.disk(replica)};
+        replicas.size() > 1 && epochs.load() && epochs.newest() > 0)
+      first_epochs.insert(epochs.all().front().number);
+  return first_epochs.size() <= 1;
+}
+
 log_contents contents_of(simulation::simulated_cluster& cluster, const story& of,
                          const std::vector<std::string>& replicas,
                          reading how = reading::everything) {
   log_contents all;
+  std::vector<std::int64_t> begins;
   for (const auto& replica : replicas)
     for (const std::string folder : {"commitlog", "retained"}) {
       auto& disk = cluster.disk(replica);
       const auto files = disk.files(folder);
       if (!files || files->empty()) continue;
-      if (folder == "commitlog")
-        all.begin = std::max(all.begin, segment_offset(files->front().name).value_or(0));
+      if (folder == "commitlog") begins.push_back(segment_offset(files->front().name).value_or(0));
       for (const auto& file : *files)
         if (!read_records(disk, folder + "/" + file.name, broker_name_of(of, replica), how, all))
           break;
     }
+  if (!begins.empty())
+    all.begin =
+      are_related(cluster, replicas) ? std::ranges::max(begins) : std::ranges::min(begins);
   return all;
 }
 

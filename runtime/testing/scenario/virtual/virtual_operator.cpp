@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/broker/store/truncated_records.hpp"
 #include "config/field_table.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/delay.hpp"
@@ -301,10 +302,16 @@ bool virtual_performance::resend_truncated(const std::string& replica) {
   std::ranges::stable_partition(
     targets, [&](const std::string& one) { return one == broker_name_of(story_, replica); });
   if (!has_step(story_, {deed::drain})) targets.resize(1);
+  const auto files = truncated_files(cluster_.disk(replica));
+  if (!files || files->empty()) return false;
   return std::ranges::any_of(targets, [&](const std::string& broker) {
     const auto master = master_of(broker);
-    return !master.empty()
-           && resend_truncated_on(cluster_.system, cluster_.broker(master), cluster_.disk(replica));
+    if (master.empty()) return false;
+    // The command names the limit that refuses a message, and keeps the files.
+    static_cast<void>(
+      set_while_running(master, {"maxMessageSize=4194304", "timerMaxDelaySec=31536000",
+                                 "rejectTransactionMessage=false"}));
+    return resend_truncated_on(cluster_.system, cluster_.broker(master), cluster_.disk(replica));
   });
 }
 
@@ -375,6 +382,9 @@ void virtual_performance::help_to_settle(settling& so_far) {
       return;
     }
   }
+  // A timer that fires at the end of a skip meets a lapsed lease. Retries with a long backoff
+  // succeed only between skips.
+  if (so_far.skips == skips_max / 2 && now() < so_far.last_help + 70s) return;
   if (!has_delayed || so_far.skips++ >= skips_max) return;
   skip(longest_wait_of(story_));
   so_far.last_help = now();

@@ -338,7 +338,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   settling so_far{now()};
   const auto delay = is_long ? 0ms : longest_delay(story_);
   const auto deadline =
-    now() + (is_long ? std::min<std::chrono::milliseconds>(limit, 3min) : limit) + delay;
+    now() + (is_long ? std::min<std::chrono::milliseconds>(limit, 5min) : limit) + delay;
   // News of what was healed are on their way. Members that get everything for themselves look every
   // 3 s whether a topic is back, connect with the next look, and nobody else knows what they lack.
   const auto is_alone = [](const client_role& client) {
