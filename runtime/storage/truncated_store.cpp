@@ -21,12 +21,14 @@ bool is_waiting(const record_view& record) {
          || record.topic == parked_topic;
 }
 
-/// The same for a message where it waits and in its own topic.
-using write_identity = std::tuple<std::string, std::string, wall_time_ms, std::int32_t>;
+/// The same for a message where it waits and in its own topic. Applications reuse ids.
+using write_identity =
+  std::tuple<std::string, std::string, wall_time_ms, std::int32_t, std::size_t>;
 write_identity identity_of(const record_view& record) {
   return {is_waiting(record) ? own_topic_of(record.properties) : std::string{record.topic},
           std::string{find_property(record.properties, property::unique_key)},
-          record.born_timestamp, record.reconsume_times};
+          record.born_timestamp, record.reconsume_times,
+          std::hash<std::string_view>{}(record.body)};
 }
 
 /// The waiting messages, and which of them have ended.

@@ -110,11 +110,11 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
   due.batch.topic.value = timer_topic;
   due.batch.drafts = byte_block{recall_of(waiting)};
   const auto fail = [promise](caf::error& why) mutable { promise.deliver(std::move(why)); };
-  auto recall = [=, position = waiting.position,
-                 born = waiting.born_timestamp](const found_messages& copies) mutable {
+  auto recall = [=, position = waiting.position, born = waiting.born_timestamp,
+                 body = std::string{waiting.body}](const found_messages& copies) mutable {
     bool is_delivered = false;
     for_each_record(copies.records.span(), [&](const record_view& copy) {
-      is_delivered |= copy.position > position && copy.born_timestamp == born
+      is_delivered |= copy.position > position && copy.born_timestamp == born && copy.body == body
                       && find_property(copy.properties, property::unique_key) == key;
     });
     if (is_delivered) {

@@ -66,7 +66,10 @@ caf::result<metadata_saved> write_topics(pointer self, const save_topics& all) {
   auto& parts = state.parts;
   auto written = parts.files.replace(topics_file, parts.tables.topics_text(all));
   if (!written) return written.error();
-  state.offsets_changed |= parts.tables.set_topics(all);
+  if (parts.tables.set_topics(all)) { // the two files disagree until then
+    state.offsets_changed = true;
+    flush(self);
+  }
   topics_changed(self);
   return await_topics(self);
 }

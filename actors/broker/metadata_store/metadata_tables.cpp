@@ -121,7 +121,13 @@ bool metadata_tables::take_topics(topics_document topics) {
   std::size_t dropped = 0;
   for (auto& [group, its_topics] : offsets_)
     dropped += std::erase_if(its_topics, has_gone);
-  return dropped > 0;
+  // The offsets of a recovered topic must be saved with its new time of creation.
+  const auto is_recovered = [&](const auto& entry) {
+    return !before.contains(entry.first) && topics_.topics.contains(entry.first);
+  };
+  return dropped > 0 || std::ranges::any_of(offsets_, [&](const auto& group) {
+           return std::ranges::any_of(group.second, is_recovered);
+         });
 }
 
 bool metadata_tables::set_offsets(const save_offsets& changed) {

@@ -134,7 +134,7 @@ check_inventory(store_contents& contents, store_manifest& manifest, wall_time_ms
   if (log.begin() > manifest.begin) {
     const std::chrono::milliseconds reserved = contents.config.file_reserved_time;
     const auto path = segment_path(log, manifest.begin);
-    if (now - manifest.oldest_modified < reserved.count())
+    if (clock_jumps{manifest.clock_jumps}.age(manifest.oldest_modified, now) < reserved.count())
       return incomplete_store(contents.directory, path, "is missing");
     remarks.push_back(path + " had expired and was deleted by another program; timers, retries and "
                       + "dead letters in it are lost");

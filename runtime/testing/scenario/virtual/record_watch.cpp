@@ -123,6 +123,9 @@ void record_watch::add(audit_entry entry) {
 void record_watch::starts(const std::string& process) {
   if (!broker_name_of(story_, process).empty() && !required_ends_.contains(process))
     must_catch_up(process);
+  if (!is_long_running(story_) || broker_name_of(story_, process).empty()) return;
+  started_[process] = cluster_.system.now();
+  if (!changed_.contains(process)) look_at(process);
 }
 
 void record_watch::look() {
@@ -154,7 +157,7 @@ void record_watch::look_at(const std::string& replica) {
     for (const auto& file : *files)
       read_records(disk, "truncated/" + file.name, {}, reading::everything, set_aside);
   for (auto& [key, entry] : before.records) {
-    const bool has_expired = std::get<0>(key) < seen.begin;
+    const bool has_expired = std::get<0>(key) < std::max(before.begin, seen.begin);
     if (set_aside.records.contains(key)) {
       if (fixed_masters_.contains(replica))
         add({.what = audit_entry::kind::set_aside,
@@ -210,7 +213,16 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   else
     fixed_masters_.insert(process);
   look(); // before the others truncate
-  if (!has_controllers || !is_long_running(story_)) return;
+  if (!is_long_running(story_)) return;
+  if (!has_controllers) {
+    const bool has_waited = cluster_.system.now() - started_[process] >= std::chrono::seconds{30};
+    has_late_slave_ |=
+      has_waited
+      && !missing_records(contents_of(cluster_, story_, replicas_of(process)),
+                          contents_of(cluster_, story_, {process}, reading::up_to_a_gap))
+            .empty();
+    return;
+  }
   const auto replicas = members_of(story_, broker_name_of(story_, process));
   const bool may_lose = std::ranges::any_of(replicas, [&](const broker_role* one) {
     return setting(settings_of(story_, *one), "brokerRole") != "SYNC_MASTER";

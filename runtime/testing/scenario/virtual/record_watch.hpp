@@ -54,6 +54,8 @@ public:
   /// Controllers without state have elected a new, empty replica while another one had messages.
   /// Nobody could know that, so the operator has to decide.
   bool has_unrelated_logs() const { return has_unrelated_logs_; }
+  /// A fixed master has given up waiting for a slave that has records which it lacks.
+  bool has_late_slave() const { return has_late_slave_; }
   /// Notes the records that other replicas have and this one lacks as destroyed.
   void discard_for(const std::string& process);
 
@@ -73,7 +75,9 @@ private:
   std::set<std::string> changed_;                     ///< by a step, and not started since
   std::set<std::string> fixed_masters_;
   std::set<std::string> elected_; ///< broker names, by the present controllers
+  std::map<std::string, caf::actor_clock::time_point> started_;
   bool has_unrelated_logs_ = false;
+  bool has_late_slave_ = false;
   std::vector<audit_entry> entries_;
 };
 

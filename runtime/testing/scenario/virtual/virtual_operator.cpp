@@ -265,7 +265,8 @@ bool virtual_performance::may_have_unrelated_logs() const {
 }
 
 bool virtual_performance::may_have_set_aside() const {
-  return records_.has_unrelated_logs() || has_step(story_, {deed::wipe_disk, deed::restore});
+  return records_.has_unrelated_logs() || records_.has_late_slave()
+         || has_step(story_, {deed::wipe_disk, deed::restore});
 }
 
 /// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
@@ -352,11 +353,15 @@ void virtual_performance::help_to_settle(settling& so_far) {
         so_far.last_help = now();
         return;
       }
+      // The groups went with the disk, and their consumers say that they may not create them.
+      if (may_have_unrelated_logs()
+          && std::ranges::count(values_of(story_, "autoCreateSubscriptionGroup"), "false") > 0)
+        static_cast<void>(set_while_running(master, {"autoCreateSubscriptionGroup=true"}));
       // As doctor advises, where a fixed master has taken a slave's log, or led without a slave.
       const auto resends = [&](const broker_role* replica) {
         return (replica->name == master && !uses_controllers(broker)
                   ? has_step(story_, {deed::wipe_disk, deed::restore})
-                  : may_have_unrelated_logs())
+                  : may_have_unrelated_logs() || records_.has_late_slave())
                && resend_truncated(replica->name);
       };
       if (may_have_set_aside()) records_.look(); // before the files are deleted
