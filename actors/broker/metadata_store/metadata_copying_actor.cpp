@@ -218,7 +218,11 @@ caf::result<metadata_taken> take(pointer self, const metadata_copy& copy) {
     state.offsets_changed = true;
     progress_changed(self, progress.group);
   }
-  return metadata_taken{};
+  if (copy.topics.empty() || copy.groups.empty() || !state.offsets_changed) return metadata_taken{};
+  // The first copy is saved at once. A group without offsets would start at the end after a crash.
+  auto promise = self->make_response_promise<metadata_taken>();
+  after_flush(self, [promise](const caf::error&) mutable { promise.deliver(metadata_taken{}); });
+  return promise;
 }
 
 caf::result<all_progress> list_progress(pointer self) {

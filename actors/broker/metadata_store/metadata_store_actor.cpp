@@ -230,10 +230,14 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts par
 
 } // namespace
 
+void metadata_store::after_flush(pointer self, std::function<void(const caf::error&)> then) {
+  self->state.next_waiters.push_back(std::move(then));
+  flush(self);
+}
+
 caf::result<metadata_saved> metadata_store::flush_all(pointer self) {
   auto promise = self->make_response_promise<metadata_saved>();
-  self->state.next_waiters.push_back([=](const caf::error& problem) { answer(promise, problem); });
-  flush(self);
+  after_flush(self, [=](const caf::error& problem) { answer(promise, problem); });
   return promise;
 }
 

@@ -87,5 +87,6 @@ using pointer = inbox::stateful_pointer<metadata_store_state>;
 
 /// Answers when all offsets that are known now are on the disk.
 caf::result<metadata_saved> flush_all(pointer self);
+void after_flush(pointer self, std::function<void(const caf::error&)> then);
 
 } // namespace cafmq::metadata_store

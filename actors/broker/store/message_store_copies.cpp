@@ -20,23 +20,16 @@ caf::error misfit(log_position at) {
                                            + " does not continue this log");
 }
 
-/// The master could not read the last messages of the queue, and has given their offsets to others.
-/// If any of them is sound here, it has to go: the log is copied anew from there.
+/// The master has given offsets out again. Messages that have them and are sound here have to go:
+/// the log is copied anew from there.
 caf::expected<void> free_offsets(store_contents& contents, stored_queue& queue,
                                  const record_view& next) {
-  const auto taken =
-    queue.units.read(next.offset, static_cast<std::size_t>(queue.next - next.offset));
-  if (!taken) return taken.error();
-  if (taken->empty()) return misfit(next.position);
-  const log_gap first{taken->front().position, taken->front().position + taken->front().size};
-  const auto is_lost = [&](const queue_unit& one) { return contents.damage.covers(one.position); };
-  if (!std::ranges::all_of(*taken, is_lost)) {
-    contents.damage.add(first);
-    return misfit(next.position);
-  }
-  if (auto cut = queue.units.truncate(first.begin); !cut) return cut;
-  redispatch::enter_lost(queue, next.offset, first); // others that were in the same bytes
-  return caf::unit;
+  const auto dropped = redispatch::drop_lost(contents, queue, next.offset);
+  if (!dropped) return dropped.error();
+  if (*dropped) return caf::unit;
+  if (const auto same = queue.units.read(next.offset, 1); same && !same->empty())
+    contents.damage.add({same->front().position, same->front().position + same->front().size});
+  return misfit(next.position);
 }
 
 } // namespace

@@ -67,6 +67,20 @@ void redispatch::enter_lost(stored_queue& queue, queue_offset end, const log_gap
     append(queue, offset, lost_unit(where));
 }
 
+caf::expected<bool> redispatch::drop_lost(const store_contents& contents, stored_queue& queue,
+                                          queue_offset next) {
+  const auto is_lost = [&](const queue_unit& one) { return contents.damage.covers(one.position); };
+  if (const auto last = queue.units.last(); next < queue.units.min() || !last || !is_lost(*last))
+    return false;
+  const auto taken = queue.units.read(next, static_cast<std::size_t>(queue.units.max() - next));
+  if (!taken) return taken.error();
+  if (taken->empty() || !std::ranges::all_of(*taken, is_lost)) return false;
+  const auto& first = taken->front();
+  if (auto cut = queue.units.truncate(first.position); !cut) return cut.error();
+  enter_lost(queue, next, {first.position, first.position + first.size}); // in the same bytes
+  return true;
+}
+
 void redispatch::append(stored_queue& queue, queue_offset offset, const queue_unit& unit) {
   queue.units.append(offset, unit);
   queue.next = offset + 1;

@@ -36,6 +36,11 @@ public:
   caf::expected<void> begin_again(const record_view& record);
   /// The messages of `queue` up to `end` were in damaged bytes: their units point there.
   static void enter_lost(stored_queue& queue, queue_offset end, const log_gap& where);
+  /// A master that could not read the last messages of a queue gives their offsets to others. Lets
+  /// the queue end at `next`, and returns true, if all its messages from there on are damaged here
+  /// too. Error: io_error.
+  static caf::expected<bool> drop_lost(const store_contents& contents, stored_queue& queue,
+                                       queue_offset next);
   static queue_unit lost_unit(const log_gap& where);
 
 private:

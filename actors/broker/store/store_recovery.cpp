@@ -191,11 +191,14 @@ private:
       return entered;
     auto queue = contents_.queues.find(record.topic, record.queue);
     if (record.offset < queue->units.max()) {
+      if (!is_followed_by_next(record)) return entered;
       // The queue began behind damaged messages, which were repaired since.
-      if (queue->units.min() == queue->units.max() && record.offset.value > 0
-          && is_followed_by_next(record))
+      if (queue->units.min() == queue->units.max() && record.offset.value > 0)
         return outcome::units_are_missing;
-      if (record.offset.value > 0 || !is_followed_by_next(record)) return entered;
+      const auto dropped = redispatch::drop_lost(contents_, *queue, record.offset);
+      if (!dropped) return dropped.error();
+      if (*dropped) return dispatch_.enter(record);
+      if (record.offset.value > 0) return entered;
       if (auto begun = dispatch_.begin_again(record); !begun) return begun.error();
       return outcome::entered;
     }

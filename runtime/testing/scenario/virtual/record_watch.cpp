@@ -123,9 +123,11 @@ void record_watch::add(audit_entry entry) {
 void record_watch::starts(const std::string& process) {
   if (!broker_name_of(story_, process).empty() && !required_ends_.contains(process))
     must_catch_up(process);
-  if (!is_long_running(story_) || broker_name_of(story_, process).empty()) return;
   started_[process] = cluster_.system.now();
-  if (!changed_.contains(process)) look_at(process);
+}
+
+void record_watch::will_copy(const std::string& process) {
+  if (is_long_running(story_) && !changed_.contains(process)) look_at(process);
 }
 
 void record_watch::look() {

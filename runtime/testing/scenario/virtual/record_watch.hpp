@@ -35,6 +35,8 @@ public:
   /// Call it before each start of a process.
   void starts(const std::string& process);
   void has_started(const std::string& process);
+  /// A replica may truncate its log now.
+  void will_copy(const std::string& process);
   /// A step will change the disk of a replica. What is missing after its next start is not noted.
   void will_change(const std::string& process);
   /// Notes the records that were removed since the last look. Call it before a clock jumps, and at

@@ -69,6 +69,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
     else if (what.match_elements<copy_log>())
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
+    else if (what.match_elements<followed_log>())
+      records_.will_copy(cluster_.system.scheduler().name_of(to));
     else if (what.match_elements<member_told>())
       note_reign(what.get_as<member_told>(0).reign);
     else if (what.match_elements<reign_changed>())
