@@ -157,6 +157,7 @@ struct consumer_group_state {
   group_membership::process next_ticket = 1;
   bool is_rebalance_due = false; ///< a reminder is under way; likewise the next two
   bool is_save_due = false;
+  caf::actor_clock::time_point unsaved_since{};
   std::optional<ownership_table::time_point> overdue_check;
   std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
   std::vector<group_reset> waiting_resets;

@@ -44,6 +44,7 @@ void tell_offsets(pointer self) {
 
 void save_soon(pointer self) {
   if (std::exchange(self->state.is_save_due, true)) return;
+  self->state.unsaved_since = self->clock().now();
   self->delayed_send(self, save_delay, save_changes{});
 }
 
@@ -65,6 +66,8 @@ void save(pointer self) {
   auto& state = self->state;
   state.is_save_due = false;
   commit_pops(self);
+  // The process was suspended, and what was popped before may be about to expire.
+  if (self->clock().now() - state.unsaved_since > std::chrono::minutes{1}) save_pops(self);
   if (state.pops.is_unsaved && !std::exchange(state.pops.is_save_due, true))
     self->delayed_send(self, popped_save_delay, save_popped_soon{});
   tell_offsets(self);

@@ -249,8 +249,9 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
     return make_error(errc::topic_not_exist,
                       "topic " + batch.topic.value + " is just being made or deleted");
   }
-  batch.queue.value %=
-    topic->read_queues > 0 ? topic->read_queues : std::max(topic->write_queues, 1);
+  // A queue that is closed for sends is about to be removed.
+  const auto [fewer, more] = std::minmax(topic->read_queues, topic->write_queues);
+  batch.queue.value %= std::max(fewer > 0 ? fewer : more, 1);
   batch.was_accepted = true;
   batch.taken = self->clock().now();
   if (auto refused = take_room(broker, batch)) return refused;

@@ -58,7 +58,7 @@ store_manifest message_store::current_manifest() const {
   result.fingerprint = contents_->directory.fingerprint();
   result.retained.clear();
   for (const auto& file : contents_->retained.files())
-    result.retained.push_back(file->begin());
+    result.retained.insert(result.retained.end(), {file->begin(), file->end() + -1});
   result.metadata_files = roster_->names();
   result.clock_jumps = jumps_.all();
   result.epochs = contents_->epochs.all();

@@ -77,11 +77,17 @@ caf::error check_full_segments(const store_contents& contents, log_position sync
 
 caf::error check_retained(const store_contents& contents, const store_manifest& manifest) {
   const auto& files = contents.retained.files();
-  for (const auto position : manifest.retained) {
-    const auto is_there = std::ranges::any_of(
-      files, [=](const auto& file) { return file->begin() <= position && position < file->end(); });
-    if (!is_there && position < contents.log.begin())
-      return incomplete_store(contents.directory, retained_log::path_of(position), "is missing");
+  const auto lacks = [&](log_position position) {
+    return position < contents.log.begin() && std::ranges::none_of(files, [=](const auto& file) {
+             return file->begin() <= position && position < file->end();
+           });
+  };
+  for (std::size_t i = 0; i + 1 < manifest.retained.size(); i += 2) {
+    const auto path = retained_log::path_of(manifest.retained[i]);
+    if (lacks(manifest.retained[i]))
+      return incomplete_store(contents.directory, path, "is missing");
+    if (lacks(manifest.retained[i + 1]))
+      return incomplete_store(contents.directory, path, "is older than the rest of the store");
   }
   return {};
 }

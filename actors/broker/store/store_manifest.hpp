@@ -50,7 +50,7 @@ struct store_manifest {
   log_position acknowledged;        ///< producers may have had SEND_OK for all before it
   std::string fingerprint;          ///< of the directory
   store_checkpoint_contents synced;
-  std::vector<log_position> retained; ///< the files
+  std::vector<log_position> retained; ///< the first and the last position of each file
   std::set<std::string> metadata_files;
   std::vector<clock_jump> clock_jumps;
   // Second copies, from which their own files are restored.

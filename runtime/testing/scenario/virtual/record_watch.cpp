@@ -243,6 +243,16 @@ void record_watch::elects(const std::string& process) {
                          && contents_of(cluster_, story_, replicas_of(process)).end > 0;
 }
 
+void record_watch::ends_as_master(const std::string& process) {
+  const auto own = contents_of(cluster_, story_, {process});
+  for (auto [key, entry] : contents_of(cluster_, story_, replicas_of(process)).records) {
+    if (entry.message.empty() || std::get<0>(key) >= own.begin || own.records.contains(key))
+      continue;
+    entry.what = audit_entry::kind::removed;
+    add(std::move(entry));
+  }
+}
+
 void record_watch::discard_for(const std::string& process) {
   auto all = contents_of(cluster_, story_, replicas_of(process));
   all.begin = INT64_MAX; // of the shortest log: unrelated logs have their own positions

@@ -58,6 +58,9 @@ public:
   bool has_unrelated_logs() const { return has_unrelated_logs_; }
   /// A fixed master has given up waiting for a slave that has records which it lacks.
   bool has_late_slave() const { return has_late_slave_; }
+  /// Notes what the master has expired and others still have. It may have copied and removed that
+  /// between two looks.
+  void ends_as_master(const std::string& process);
   /// Notes the records that other replicas have and this one lacks as destroyed.
   void discard_for(const std::string& process);
 

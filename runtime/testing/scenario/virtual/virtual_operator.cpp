@@ -397,6 +397,7 @@ void virtual_performance::help_to_settle(settling& so_far) {
 }
 
 void virtual_performance::audit_the_end(const std::string& master) {
+  records_.ends_as_master(master);
   const auto broker = cluster_.broker(master);
   for (const auto& group : groups_in(story_))
     for (auto& message : dead_letters_on(cluster_.system, broker, group))
