@@ -69,7 +69,8 @@ struct broker_parts {
                                       group_host_handle host)>
     make_consumer_group;
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;
-  /// Called when the broker becomes a master: those that deliver delayed messages.
+  /// Called when the broker becomes a master: those that deliver delayed messages. The last one has
+  /// the timers.
   std::vector<std::function<caf::actor(caf::actor_system&, const delay_host_handle&)>> make_delays;
   /// Likewise: who ends transactions. Null: nobody does.
   std::function<transaction_desk_handle(caf::actor_system&, const transaction_host_handle&)>

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/deferred/delay/timer_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -101,7 +102,8 @@ caf::error take_if_delayed(pointer self, send_batch& batch) {
 
 namespace {
 
-/// After the clock was set back, a message that was delivered looks as if it still waited.
+/// After the clock was set back or a drain was ended, a message that is gone looks as if it still
+/// waited. The timers may not know that if the broker crashed before their last mark.
 void recall_unless_delivered(pointer self, const record_view& waiting, const std::string& key,
                              const message_recalled& answer,
                              caf::typed_response_promise<message_recalled> promise) {
@@ -110,6 +112,9 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
   due.batch.topic.value = timer_topic;
   due.batch.drafts = byte_block{recall_of(waiting)};
   const auto fail = [promise](caf::error& why) mutable { promise.deliver(std::move(why)); };
+  auto fail_for = [promise](const std::string& what) mutable {
+    promise.deliver(make_error(errc::message_not_found, "message " + what));
+  };
   auto recall = [=, position = waiting.position, born = waiting.born_timestamp,
                  body = std::string{waiting.body}](const found_messages& copies) mutable {
     bool is_delivered = false;
@@ -117,17 +122,21 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
       is_delivered |= copy.position > position && copy.born_timestamp == born && copy.body == body
                       && find_property(copy.properties, property::unique_key) == key;
     });
-    if (is_delivered) {
-      promise.deliver(
-        make_error(errc::message_not_found, "message " + key + " was delivered already"));
-      return;
-    }
+    if (is_delivered) return fail_for(key + " was delivered already");
     make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
       .then([=](const send_receipt&) mutable { promise.deliver(answer); }, fail);
   };
-  make_request(self, self->state.parts.cold_reader, caf::infinite,
-               query_messages{answer.topic, key, copies_max})
-    .then(recall, fail);
+  auto look_for_copies = [=](const delayed_count& open) mutable {
+    if (open.messages == 0)
+      return fail_for(key + " was delivered already, or moved to another broker by a drain");
+    make_request(self, self->state.parts.cold_reader, caf::infinite,
+                 query_messages{answer.topic, key, copies_max})
+      .then(recall, fail);
+  };
+  const auto& deliverers = self->state.delays->deliverers;
+  if (deliverers.empty() || !deliverers.back()) return look_for_copies({1});
+  self->request(deliverers.back(), caf::infinite, count_timer{waiting.offset})
+    .then(look_for_copies, fail);
 }
 
 /// The key index forgets a message whose segment has expired, though it still waits.

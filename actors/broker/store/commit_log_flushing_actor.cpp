@@ -94,6 +94,7 @@ caf::result<log_synced> commit_log_state::sync_now() {
 
 void commit_log_state::answer_syncs(const caf::error& problem) {
   if (problem) syncs.refuse([&](auto& promise) { promise.deliver(problem); });
+  if (!syncs.empty()) close_burst(); // no flush begins within one
   syncs.settle(store().progress(), [](auto& promise) { promise.deliver(log_synced{}); });
   if (!syncs.empty()) flush(false);
 }

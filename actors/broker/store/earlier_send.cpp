@@ -40,16 +40,16 @@ bool is_same_write(const record_view& stored, const record_view& sent) {
 /// Records of the log that may be `first`, which has `key`.
 std::vector<log_position> candidates(const store_contents& contents, const send_batch& batch,
                                      const record_view& first, std::string_view key) {
-  const auto queue = contents.queues.find(batch.topic.value, batch.queue);
-  if (!queue) return {};
   if (contents.config.message_index_enable) {
     const auto newest = contents.newest_time.load(std::memory_order_relaxed);
     const auto born = std::max<wall_time_ms>(0, first.born_timestamp); // any number, from a client
     auto found =
-      contents.index.find(index_hash(java_hash(key, queue->key_seed)),
+      contents.index.find(index_hash(java_hash(key, java_hash("#", java_hash(batch.topic.value)))),
                           std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max);
     return found ? std::move(*found) : std::vector<log_position>{};
   }
+  const auto queue = contents.queues.find(batch.topic.value, batch.queue);
+  if (!queue) return {};
   const auto max = queue->units.max();
   const auto from = std::max(queue->units.min(), max + -units_looked_at_max);
   const auto units = queue->units.read(from, static_cast<std::size_t>(max - from));
@@ -76,8 +76,9 @@ std::optional<earlier_send> batch_at(const store_contents& contents, const send_
     const auto found = check_record(stored, body_check::crc); // a damaged one is to be sent again
     if (sent.kind != record_kind::valid || found.kind != record_kind::valid) return std::nullopt;
     const auto& record = found.record;
-    if (record.topic != batch.topic.value || record.queue != batch.queue
-        || !is_same_write(record, sent.record))
+    // What has waited here goes to another queue if the topic's queues have changed meanwhile.
+    const bool is_in_place = record.queue == batch.queue || batch.was_accepted;
+    if (record.topic != batch.topic.value || !is_in_place || !is_same_write(record, sent.record))
       return std::nullopt;
     if (!result)
       result =

@@ -299,6 +299,10 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
       return delayed_count{state.index ? state.index->size() + end - state.index->next().value
                                        : end};
     },
+    [=](count_timer one) {
+      const auto& index = self->state.index;
+      return delayed_count{index && index->is_finished(one.offset) ? 0 : 1};
+    },
     [=](const refused_delivery& one) { deliver_again(self, self->state.parts.broker, one); },
   };
 }

@@ -88,6 +88,13 @@ std::vector<due_timer> timer_index::take_due(wall_time_ms now, std::size_t count
   return due;
 }
 
+bool timer_index::is_finished(queue_offset offset) const {
+  const auto place = offset.value % timers_per_block;
+  const auto found = open_.find(offset.value - place);
+  return offset < next_
+         && (found == open_.end() || !found->second[static_cast<std::size_t>(place)]);
+}
+
 void timer_index::finish() {
   for (const auto offset : taken_)
     close(offset);

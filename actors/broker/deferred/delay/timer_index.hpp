@@ -45,6 +45,8 @@ public:
   /// Up to `count_max` messages that are due, by their offsets.
   std::vector<due_timer> take_due(wall_time_ms now, std::size_t count_max);
   bool is_recalled(const std::string& name) const { return recalled_.contains(name); }
+  /// It was delivered, or moved to another broker.
+  bool is_finished(queue_offset offset) const;
   /// What was taken is delivered.
   void finish();
   /// What holds when everything that was taken is delivered.
