@@ -123,7 +123,7 @@ bool metadata_tables::take_topics(topics_document topics) {
     dropped += std::erase_if(its_topics, has_gone);
   // The offsets of a recovered topic must be saved with its new time of creation.
   const auto is_recovered = [&](const auto& entry) {
-    return !before.contains(entry.first) && topics_.topics.contains(entry.first);
+    return !before.contains(entry.first) && created_at(entry.first) != 0;
   };
   return dropped > 0 || std::ranges::any_of(offsets_, [&](const auto& group) {
            return std::ranges::any_of(group.second, is_recovered);

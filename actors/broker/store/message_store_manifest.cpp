@@ -57,8 +57,11 @@ store_manifest message_store::current_manifest() const {
   if (result.acknowledged != store_manifest::everything) result.acknowledged = acknowledged_;
   result.fingerprint = contents_->directory.fingerprint();
   result.retained.clear();
-  for (const auto& file : contents_->retained.files())
-    result.retained.insert(result.retained.end(), {file->begin(), file->end() + -1});
+  result.retained_ends.clear();
+  for (const auto& file : contents_->retained.files()) {
+    result.retained.push_back(file->begin());
+    result.retained_ends.emplace(file->begin(), file->end());
+  }
   result.metadata_files = roster_->names();
   result.clock_jumps = jumps_.all();
   result.epochs = contents_->epochs.all();

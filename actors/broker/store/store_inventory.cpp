@@ -82,11 +82,11 @@ caf::error check_retained(const store_contents& contents, const store_manifest& 
              return file->begin() <= position && position < file->end();
            });
   };
-  for (std::size_t i = 0; i + 1 < manifest.retained.size(); i += 2) {
-    const auto path = retained_log::path_of(manifest.retained[i]);
-    if (lacks(manifest.retained[i]))
-      return incomplete_store(contents.directory, path, "is missing");
-    if (lacks(manifest.retained[i + 1]))
+  for (const auto begin : manifest.retained) {
+    const auto path = retained_log::path_of(begin);
+    if (lacks(begin)) return incomplete_store(contents.directory, path, "is missing");
+    if (const auto known = manifest.retained_ends.find(begin);
+        known != manifest.retained_ends.end() && lacks(known->second + -1))
       return incomplete_store(contents.directory, path, "is older than the rest of the store");
   }
   return {};

@@ -62,6 +62,9 @@ void take_manifest_line(manifest_line line, store_manifest& to) {
     to.synced.index_ends.push_back({next()});
   } else if (keyword == "retained") {
     to.retained.push_back({next()});
+  } else if (keyword == "covers") {
+    const log_position begin{next()};
+    to.retained_ends[begin] = {next()};
   } else if (keyword == "config") {
     to.metadata_files.emplace(line.rest);
   } else if (keyword == "jump") {
@@ -92,6 +95,8 @@ std::string write_manifest(const store_manifest& manifest) {
     add_manifest_line(lines, "index", {end.value});
   for (const auto begin : manifest.retained)
     add_manifest_line(lines, "retained", {begin.value});
+  for (const auto& [begin, end] : manifest.retained_ends)
+    add_manifest_line(lines, "covers", {begin.value, end.value});
   for (const auto& name : manifest.metadata_files)
     add_manifest_line(lines, "config", {}, name);
   for (const auto& jump : manifest.clock_jumps)

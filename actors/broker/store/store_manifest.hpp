@@ -2,6 +2,7 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -50,12 +51,15 @@ struct store_manifest {
   log_position acknowledged;        ///< producers may have had SEND_OK for all before it
   std::string fingerprint;          ///< of the directory
   store_checkpoint_contents synced;
-  std::vector<log_position> retained; ///< the first and the last position of each file
+  std::vector<log_position> retained; ///< the files
   std::set<std::string> metadata_files;
   std::vector<clock_jump> clock_jumps;
   // Second copies, from which their own files are restored.
   std::vector<log_epoch> epochs;
   std::vector<topic_deletion> deletions;
+
+  /// How far each retained file reaches. An older copy of a merged one ends earlier.
+  std::map<log_position, log_position> retained_ends{};
 
   bool operator==(const store_manifest&) const = default;
 };

@@ -103,13 +103,14 @@ TEST_CASE("controller: members get a master, and at once another one when its pr
   CHECK(stage.now().master == 1);
   CHECK(stage.members.at(1).told->lease == 2s);
   CHECK(stage.members.at(2).told->reign.master == 1);
+  const auto first_epoch = stage.now().epoch;
   stage.put_in_sync({1, 2});
   stage.kill(1);
   stage.cluster.system.advance(100ms);
   CHECK(stage.now().master == 2);
   const auto news = stage.members.at(2).keeper.last<reign_changed>();
   REQUIRE(news);
-  CHECK(news->reign.epoch == 2);
+  CHECK(news->reign.epoch == first_epoch + 1);
 }
 
 TEST_CASE("controller: what was agreed on outlives the leading controller, and all of them") {

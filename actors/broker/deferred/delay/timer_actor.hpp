@@ -7,18 +7,12 @@
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/handles.hpp"
-#include "messages/message_carrier.hpp"
 
 namespace caf {
 class actor_system;
 }
 
 namespace cafmq {
-
-/// Answer: `delayed_count`, with 0 if the timer at this offset is known to be finished, else 1.
-struct count_timer {
-  queue_offset offset;
-};
 
 struct timer_parts {
   delay_host_handle broker;
@@ -46,5 +40,3 @@ struct timer_parts {
 caf::actor spawn_timer(caf::actor_system& system, timer_parts parts);
 
 } // namespace cafmq
-
-CAFMQ_LOCAL_MESSAGE(cafmq::count_timer)

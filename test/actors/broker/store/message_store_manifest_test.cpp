@@ -166,7 +166,8 @@ TEST_CASE("manifest: the text keeps every field, and a changed byte is noticed")
                                 {"topics.json"},
                                 {{1, 2}},
                                 {{3, {0}}},
-                                {{{"t"}, {6}}}};
+                                {{{"t"}, {6}}},
+                                {{{0}, {4}}}};
   const auto text = write_manifest(manifest);
   CHECK(read_manifest(text) == manifest);
   for (std::size_t at = 0; at < text.size(); ++at) {
