@@ -63,6 +63,8 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
                               "is missing or unreadable, and so is its .bak");
   for (const auto& name : loaded->found)
     roster->add(name);
+  for (const auto& [name, text] : loaded->only_as_backup)
+    static_cast<void>(ports.metadata.replace(name, text)); // else the .bak stays the only copy
   ports.metadata.replace = [roster, replace = ports.metadata.replace](const std::string& name,
                                                                       const std::string& text) {
     auto written = replace(name, text);

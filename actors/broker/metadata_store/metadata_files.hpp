@@ -2,6 +2,7 @@
 
 #include <caf/expected.hpp>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -34,6 +35,7 @@ struct loaded_metadata {
   store_identity identity;          ///< without an id: the store is new
   std::vector<std::string> remarks; ///< a sentence for each file that could not be read
   std::set<std::string> found{};    ///< the files that were read, or whose .bak was
+  std::map<std::string, std::string> only_as_backup{}; ///< the texts, by the names of their files
 };
 
 /// Reads all of them, as RocketMQ's ConfigManager does: the file; where it is missing or cannot be

@@ -102,7 +102,10 @@ void hear_master(pointer self, const follow_news& news) {
     return;
   }
   if (news.state == follow_state::refused) {
-    state.is_lost = false; // it serves, but other messages
+    // It serves, but other messages. The offsets here would make its consumers skip some.
+    state.is_lost = false;
+    state.may_act = keeper_state::time_point::max();
+    if (state.duty == broker_duty::acting) change(self, broker_duty::following);
     log::warn("slave-cannot-follow", "this slave does not copy the master at ",
               log::as{"address", news.address}, ": ", news.problem);
     return;

@@ -314,6 +314,8 @@ std::vector<advanced_queue> message_store::confirm(log_position end) {
     contents_->log_end.store(hidden_.front().first.value, std::memory_order_release);
     acknowledged_ = hidden_.front().first;
   }
+  // Without this, a crash would leave a log that an empty master may replace.
+  if (!shown.empty() && manifest_.acknowledged.value == 0) static_cast<void>(save_manifest());
   return shown;
 }
 

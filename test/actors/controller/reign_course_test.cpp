@@ -339,4 +339,20 @@ TEST_CASE("reign_course: one that was heard of before the power cut does not cou
   CHECK(stage.settle() == 1);
 }
 
+TEST_CASE("reign_course: controllers without state do not repeat an earlier first epoch") {
+  const auto first_epoch = [](wall_time_ms at) {
+    course_stage stage;
+    stage.course.set_wall_time(at);
+    stage.hear(stage.member(1));
+    stage.now += 500ms;
+    REQUIRE(stage.settle() == 1);
+    return stage.agreed.find(name)->reign.epoch;
+  };
+  constexpr wall_time_ms year_2027 = 1'798'761'600'000;
+  constexpr wall_time_ms year_2090 = 3'786'912'000'000;
+  CHECK(first_epoch(year_2027 + 60'000) == first_epoch(year_2027) + 60);
+  CHECK(first_epoch(year_2090) < INT32_MAX);
+  CHECK(first_epoch(0) == 1);
+}
+
 } // namespace reign_course_test

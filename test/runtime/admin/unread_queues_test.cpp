@@ -49,4 +49,12 @@ TEST_CASE("unread_queues: nothing waits in empty queues, nor in those that stay"
   CHECK(unread_messages_in(orders, broker, stored(), {billing(1, 0)}, {4, 8}).empty());
 }
 
+TEST_CASE("unread_queues: a pop that has outlived its queue's messages is unread") {
+  topic_stats expired;
+  expired.queues.push_back({{2}, {{10}, {10}, 0, 0}});
+  const auto unread = unread_messages_in(orders, broker, expired, {billing(2, 9)}, {2, 4});
+  REQUIRE(unread.size() == 1);
+  CHECK(unread.front() == unread_messages{{orders, broker, {2}}, 1, {"billing"}, {"c1"}});
+}
+
 } // namespace unread_queues_test

@@ -43,11 +43,16 @@ bool rebalance_may_repeat(const evidence& seen, const audience& group) {
 }
 
 bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message) {
+  const auto& own = seen.messages[static_cast<std::size_t>(message)];
+  const auto is_at = [&](const seen_event& event) {
+    const bool went_with_queue =
+      own.copies == 0 && own.queue == event.queue && own.offset == event.offset;
+    return went_with_queue || seen.queue(event.queue).at(event.offset) == message;
+  };
   return has_remoting_consumer(seen, group)
          && std::ranges::any_of(seen.events, [&](const seen_event& event) {
               return event.what == happening::begun && event.queue != unknown
-                     && event.message != message
-                     && seen.queue(event.queue).at(event.offset) == message
+                     && event.message != message && is_at(event)
                      && belongs_to(seen, static_cast<std::size_t>(event.process), group);
             });
 }

@@ -46,7 +46,9 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
     if (magic == rest.end()) break;
     rest = {magic - 4, rest.end()};
     const auto checked = check_record(rest, body_check::crc);
-    const bool is_valid = checked.kind == record_kind::valid;
+    const bool is_valid =
+      checked.kind == record_kind::valid
+      && !is_torn(checked.record, rest.subspan(static_cast<std::size_t>(checked.size)));
     rest = rest.subspan(is_valid ? static_cast<std::size_t>(checked.size) : 1);
     if (!is_valid) continue;
     const auto& record = checked.record;
@@ -168,6 +170,9 @@ void record_watch::look_at(const std::string& replica) {
              .place = entry.place});
       if (!has_expired) continue; // else it may have been copied again before it expired
     }
+    // A damaged end is removed and copied again, which takes a while.
+    if (!has_expired && contents_of(cluster_, story_, replicas_of(replica)).records.contains(key))
+      continue;
     entry.what = has_expired ? audit_entry::kind::removed : audit_entry::kind::not_set_aside;
     if (!has_expired) entry.who = replica;
     add(std::move(entry));

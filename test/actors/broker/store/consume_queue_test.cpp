@@ -149,4 +149,30 @@ TEST_CASE("consume_queue: a file of another size is refused with its name") {
   CHECK(sentence(loaded.error()).find(segment_name(0)) != std::string::npos);
 }
 
+TEST_CASE("consume_queue: units can be put before its beginning, across files") {
+  for (const std::int64_t held : {0, 1, 7})
+    for (const std::int64_t added : {1, 2, 3, 12}) {
+      CAPTURE(held);
+      CAPTURE(added);
+      constexpr std::int64_t begin = 12;
+      memory_directory directory;
+      consume_queue queue{directory, "q", file_bytes};
+      REQUIRE(queue.begin_at({begin}));
+      std::vector<queue_unit> all;
+      for (auto n = begin - added; n < begin + held; ++n) {
+        all.push_back(unit_at(n));
+        if (n >= begin) queue.append({n}, unit_at(n));
+      }
+      REQUIRE(queue.prepend(std::span{all}.first(static_cast<std::size_t>(added))));
+      REQUIRE(queue.write_out());
+      consume_queue reopened{directory, "q", file_bytes};
+      REQUIRE(reopened.load());
+      for (const auto* one : {&queue, &reopened}) {
+        CHECK(one->min().value == begin - added);
+        CHECK(one->min_position() == all.front().position);
+        CHECK(one->read(one->min(), 100).value() == all);
+      }
+    }
+}
+
 } // namespace consume_queue_test

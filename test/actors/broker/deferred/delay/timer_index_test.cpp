@@ -114,4 +114,18 @@ TEST_CASE("timer_index: a mark is read as it was written, and nothing else") {
     CHECK_FALSE(read_timer_mark(wrong));
 }
 
+TEST_CASE("timer_index: it knows which timers are finished, also under the next leader") {
+  timer_index index{{}, start};
+  index.add(start + 1'000);
+  index.add(start + 5'000);
+  CHECK_FALSE(index.is_finished({0}));
+  CHECK(take(index, start + 1'000) == offsets{0});
+  CHECK(index.is_finished({0}));
+  CHECK_FALSE(index.is_finished({1}));
+  CHECK_FALSE(index.is_finished({2})); // it is not known yet
+  const timer_index next{index.mark(), start};
+  CHECK(next.is_finished({0}));
+  CHECK_FALSE(next.is_finished({1}));
+}
+
 } // namespace timer_index_test

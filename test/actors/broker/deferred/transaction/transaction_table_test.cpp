@@ -243,4 +243,16 @@ TEST_CASE("transaction_table: a damaged half message may be mended, or is given 
   CHECK(table.open_count() == 2);
 }
 
+TEST_CASE("transaction_table: a damaged first record ends with its copy") {
+  transaction_table table;
+  table.grow({2});
+  table.learn(again(half("a", 0), 1, 1, start).record());
+  table.pass({{0}}, start);
+  CHECK(table.open_count() == 1);
+  table.end({1}, {0}, transaction_end::committed);
+  CHECK(table.open_count() == 0);
+  CHECK(table.take_lost(start + 3'600 * second).empty());
+  CHECK(table.open_count() == 0);
+}
+
 } // namespace transaction_table_test
