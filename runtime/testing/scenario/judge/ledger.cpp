@@ -193,7 +193,8 @@ private:
     return {};
   }
 
-  /// A broker that starts cannot tell a jump of its clock from the time that it was stopped.
+  /// A broker that starts cannot tell a jump of its clock from the time that it was stopped. Nor
+  /// can a replica know that the clock of the one that has stored a record was behind.
   story_time unseen_clock_jumps(story_time until) const {
     story_time total{0};
     for (const auto& jump : story_.steps) {
@@ -201,7 +202,12 @@ private:
         return one->what == happening::started && one->at >= jump.at && one->at <= until
                && std::ranges::count(jump.who, one->who) > 0;
       };
-      if (jump.what == deed::move_clock && std::ranges::any_of(lives_, restarts))
+      if (jump.what != deed::move_clock) continue;
+      const auto backdates = [&](const event* one) {
+        return one->what == happening::leads && one->at <= until && jump.by < 0s
+               && std::ranges::count(jump.who, one->who) > 0;
+      };
+      if (std::ranges::any_of(lives_, restarts) || std::ranges::any_of(lives_, backdates))
         total += std::chrono::abs(jump.by);
     }
     return total;
