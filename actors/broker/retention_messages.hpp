@@ -35,6 +35,11 @@ struct append_retained {
 };
 using retained_copy_handle = typed_handle<copy_appended(append_retained)>;
 
+/// To the commit log of a returning master: delete nothing until it leads. Its slaves may know of
+/// pops and of retentions that it lacks.
+struct suspend_retention {};
+using retention_switch_handle = typed_handle<void(suspend_retention)>;
+
 /// A `get_records` with an empty log asks for retained records. Earlier releases answer it with
 /// message_not_found, which is correct for them.
 inline get_records retained_request(log_position begin, log_position end) {
@@ -48,3 +53,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::get_consumer_positions)
 CAFMQ_LOCAL_MESSAGE(cafmq::use_position_source)
 CAFMQ_LOCAL_MESSAGE(cafmq::append_retained)
 CAFMQ_LOCAL_MESSAGE(cafmq::retention_facts)
+CAFMQ_LOCAL_MESSAGE(cafmq::suspend_retention)

@@ -246,7 +246,8 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
   state.follower = spawn_log_follower(
     self->system(), config,
     {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
-     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home});
+     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home,
+     state.parts.identity.is_replaced});
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, message); });
   const bool is_master = config.broker_id == 0;
   if (is_master)

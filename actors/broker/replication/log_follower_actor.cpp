@@ -270,7 +270,8 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
     how.begin = other.log.begin;
     how.queue_starts = other.queue_starts;
   }
-  state.wants_metadata = is_anew && state.order.mode == follow_mode::catch_up;
+  state.wants_metadata =
+    (is_anew || state.parts.is_replaced) && state.order.mode == follow_mode::catch_up;
   ask<log_extent>(self, state.parts.commit_log, std::move(how), [=](const log_extent& kept) {
     if (own.doubtful_bytes == 0 && replaces_damaged_end(self->state, kept, other))
       return introduce_sound_part(self, kept);

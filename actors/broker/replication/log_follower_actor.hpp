@@ -21,6 +21,7 @@ struct log_follower_parts {
   std::string copy_id;
   bool lacks_messages = false;         ///< what the disk has damaged is copied anew
   caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
+  bool is_replaced = false; ///< the store is an old copy, so a slave with more has newer metadata
 };
 
 /// Starts the actor that copies log and metadata of another member, once `follow_member` names one.

@@ -346,6 +346,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->state.retention_tick();
       self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
     },
+    [=](suspend_retention) { self->state.is_retention_suspended = true; },
     [=](continue_cleaning) { self->state.clean(); },
     [=](const run_retention& request) { return self->state.clean_now(request); },
     [=](const use_position_source& given) {

@@ -111,7 +111,7 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
       return saved;
     if (auto begun = store().lead(epoch); !begun) return begun;
     if (consumers.is_known()) store().find_starts(consumers, parts.clock());
-    is_copy = false;
+    is_copy = is_retention_suspended = false;
     copies.set_rule(order.rule);
     store().hold_back(order.rule == copy_rule::all_copies);
     if (order.rule != copy_rule::all_copies) tell_advanced(store().confirm(store().end()));

@@ -64,7 +64,7 @@ void commit_log_state::start_cleaning() {
                              && !store().view()->damage().empty() && !store().refusal();
   if (!position_source)
     clean();
-  else if (awaits_repair)
+  else if (awaits_repair || is_retention_suspended)
     fetch_positions(false);
   else if (!std::exchange(awaits_positions, true))
     fetch_positions(true);

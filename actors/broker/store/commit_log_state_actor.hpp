@@ -27,10 +27,10 @@ CAFMQ_LOCAL_MESSAGE(cafmq::writing::continue_cleaning)
 
 namespace cafmq::writing {
 
-using inbox =
-  extended_handle<commit_log_handle, void(commit_burst), void(flush_store), void(clean_store),
-                  void(expire_copies), void(continue_cleaning), void(use_position_source),
-                  copy_appended(append_retained), retention_done(run_retention)>;
+using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
+                              void(clean_store), void(expire_copies), void(continue_cleaning),
+                              void(use_position_source), copy_appended(append_retained),
+                              retention_done(run_retention), void(suspend_retention)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -90,6 +90,7 @@ struct commit_log_state {
   position_source_handle position_source; // null: nothing is known of consumers
   consumer_positions consumers;
   bool awaits_positions = false;
+  bool is_retention_suspended = false;
   std::int64_t retention_rounds = 0;
   std::optional<caf::actor_clock::time_point> last_retention_tick;
   bool is_search_due = false;      // for stalls

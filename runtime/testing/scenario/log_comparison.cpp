@@ -83,11 +83,11 @@ std::int64_t first_difference(bytes one, bytes other, bool is_closed) {
   constexpr std::size_t blank_head = 8;
   for (std::int64_t at = 0;;) {
     const auto found = check_record(one);
+    if (is_closed && !has_sound_record(one) && !has_sound_record(other)) return -1;
     const bool is_lost_in_both = found.kind == record_kind::valid && is_damaged(one)
                                  && is_damaged(other) && record_size(other) != found.size;
     if (found.kind == record_kind::invalid || is_lost_in_both) {
       if (std::ranges::equal(without_zeros_behind(one), without_zeros_behind(other))) return -1;
-      if (is_closed && !has_sound_record(one) && !has_sound_record(other)) return -1;
       const auto damaged = damaged_in_both(one, other);
       if (damaged == 0) return at;
       at += static_cast<std::int64_t>(damaged);
