@@ -211,6 +211,8 @@ const reign_course::member_state* reign_course::successor(const registered_reign
     return is_outdone ? longest : result;
   }
   if (result == nullptr && !former.waits_for_copies) return nullptr; // nobody in sync lives
+  if (result != nullptr && result->standing.is_restored && !unheard_peers(name, now).empty())
+    return nullptr;
   return best_after_cut(former, name, now);
 }
 

@@ -123,7 +123,7 @@ private:
   /// have reported a longer log.
   std::vector<std::string> unheard_peers(const name_state& name, time_point now) const;
   /// The in-sync replicas that are not running, if all running ones may have old copies of their
-  /// stores.
+  /// stores. If the best one is known to have, also those that were not in sync.
   std::vector<std::string> unheard_in_sync(const registered_reign& former, const name_state& name,
                                            time_point now) const;
   /// Empty if the election does not wait for either.

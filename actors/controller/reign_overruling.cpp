@@ -55,6 +55,8 @@ std::vector<std::string> reign_course::unheard_in_sync(const registered_reign& f
   if (planted(bug::elect_the_first_replica)) return result;
   // A replica that stopped together with the candidate counts as running until its timeout.
   const auto* candidate = best(&former, name, now);
+  if (candidate != nullptr && candidate->standing.is_restored)
+    if (auto peers = unheard_peers(name, now); !peers.empty()) return peers;
   const auto is_outdated = [&](const member_state& one) {
     return one.standing.is_verified && candidate != nullptr && one.heard < candidate->since;
   };

@@ -5,12 +5,13 @@
 
 namespace cafmq {
 
-// A line for each fact: `unverified`, `master`, and `ID=ADDRESS` for each peer.
+// A line for each fact: `unverified`, `master`, `restored`, and `ID=ADDRESS` for each peer.
 
 void add_standing(report_member& report, const replica_standing& standing) {
   auto& text = report.cluster.value;
   if (!standing.is_verified) text += "\nunverified";
   if (standing.is_master) text += "\nmaster";
+  if (standing.is_restored) text += "\nrestored";
   for (const auto& [id, address] : standing.peers)
     text += "\n" + std::to_string(id) + "=" + address;
 }
@@ -23,6 +24,7 @@ replica_standing standing_of(const report_member& report) {
     const auto line = rest.substr(0, rest.find('\n'));
     standing.is_verified &= line != "unverified";
     standing.is_master |= line == "master";
+    standing.is_restored |= line == "restored";
     std::int64_t id = 0;
     const auto* last = line.data() + line.size();
     const auto [at, problem] = std::from_chars(line.data(), last, id);

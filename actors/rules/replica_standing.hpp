@@ -20,6 +20,7 @@ struct replica_standing {
   bool is_verified = true;
   bool is_master = false;
   std::map<std::int64_t, std::string> peers{}; ///< the other replicas that its store has known
+  bool is_restored = false; ///< it is not verified, and knows that its store is an old copy
 
   bool operator==(const replica_standing&) const = default;
 };

@@ -84,6 +84,7 @@ void lead_log_now(pointer self) {
       [=, epoch = state.now.epoch](const log_extent&) {
         if (self->state.now.epoch != epoch) return;
         self->state.is_verified = true;
+        self->send(self->state.parts.metadata_store, log_completed{});
         require_members(self);
         change_to(self, broker_duty::leading, [=] { settle_members(self); });
       },

@@ -29,7 +29,8 @@ report_member make_report(const controlled_keeper_state& state, std::size_t to) 
   report.waits_for_copies = rule_of(config) == copy_rule::all_copies;
   report.life = state.life;
   report.log_seen = state.controllers[to].log_seen;
-  add_standing(report, {state.is_verified, is_master(state), state.parts.identity.members});
+  add_standing(report, {state.is_verified, is_master(state), state.parts.identity.members,
+                        state.parts.identity.is_replaced && !state.is_verified});
   return report;
 }
 

@@ -42,9 +42,21 @@ TEST_CASE("replica_standing: it survives a report, and earlier releases count as
   report_member report;
   report.cluster = {"DefaultCluster"};
   CHECK(standing_of(report) == replica_standing{});
-  const replica_standing standing{false, true, {{0, "[::1]:10911"}, {2, "b:1"}}};
+  const replica_standing standing{false, true, {{0, "[::1]:10911"}, {2, "b:1"}}, true};
   add_standing(report, standing);
   CHECK(standing_of(report) == standing);
+}
+
+TEST_CASE("D24: a restored master that was alone in sync waits for the others") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  stage.set_in_sync({1});
+  auto restored = course_stage::member(1, 100, 1);
+  restored.life = "restarted";
+  add_standing(restored, {false, false, {{2, "2:1"}}, true});
+  CHECK(run(stage, {restored}) == 0);
+  CHECK(asks_for(stage, "cafmq cluster promote broker-a 1 --force"));
+  CHECK(run(stage, {restored, restarted(2, 900)}) == 2);
 }
 
 TEST_CASE("D24: restarted replicas wait for all that were in sync, and the longest log wins") {
