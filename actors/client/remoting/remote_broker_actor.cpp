@@ -154,7 +154,9 @@ caf::result<send_receipt> give_back(remote_pointer self, const return_messages& 
     // `letter` keeps the bytes of `message`.
     ask(self, std::move(*next++), [self, all, letter, message](const command& answer) {
       auto problem = error_in(answer);
-      if (code_of(problem) != errc::message_not_found) return all->finish_one(std::move(problem));
+      const auto code = code_of(problem);
+      if (code != errc::message_not_found && code != errc::message_damaged)
+        return all->finish_one(std::move(problem));
       ask(self, retry_call_of(letter, message), [all](const command& stored) {
         const auto receipt = receipt_in(stored);
         all->finish_one(receipt ? caf::error{} : receipt.error());
