@@ -154,8 +154,10 @@ caf::result<send_receipt> give_back(remote_pointer self, const return_messages& 
     // `letter` keeps the bytes of `message`.
     ask(self, std::move(*next++), [self, all, letter, message](const command& answer) {
       auto problem = error_in(answer);
-      const auto code = code_of(problem);
-      if (code != errc::message_not_found && code != errc::message_damaged)
+      // A system error is what Apache answers for an expired message, and CafMQ for a damaged one.
+      if (code_of(problem) != errc::message_not_found
+          && static_cast<remoting::response_code>(answer.code)
+               != remoting::response_code::system_error)
         return all->finish_one(std::move(problem));
       ask(self, retry_call_of(letter, message), [all](const command& stored) {
         const auto receipt = receipt_in(stored);
