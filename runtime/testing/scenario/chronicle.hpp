@@ -101,6 +101,7 @@ struct audit_entry {
     parked,         ///< a transaction, at the end
     not_set_aside,  ///< the replica `who` truncated this record and kept no copy
     set_aside,      ///< the fixed master `who` gave up this record for the longer log of a slave
+    unrelated_log,  ///< the master `who` leads with a log that another replica has never had
   };
   story_time at{0};
   kind what;

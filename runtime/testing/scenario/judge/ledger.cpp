@@ -264,9 +264,23 @@ private:
     if (has_step(story_, {deed::restore}) && story_.brokers.size() == broker_names(story_).size())
       return true; // the backup may be older than the group
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
+    if (is_unknown_to_master(consumers, entry.sent->at)) return true;
     return std::ranges::none_of(lives_, [&](const event* one) {
       return one->what == happening::started && one->at + 500ms <= entry.sent->at
              && std::ranges::count(consumers, one->who, &client_role::name) > 0;
+    });
+  }
+
+  /// The master began with an empty store and without its replicas' offsets, and none of these
+  /// consumers has run since.
+  bool is_unknown_to_master(const std::vector<const client_role*>& consumers, story_time at) const {
+    const auto began = std::ranges::find(run_.end.audit, fact::unrelated_log, &audit_entry::what);
+    if (began == run_.end.audit.end() || began->at > at + 3s) return false;
+    return std::ranges::all_of(consumers, [&](const client_role* consumer) {
+      const event* last = nullptr;
+      for (const auto* one : lives_)
+        if (one->who == consumer->name && one->at + 500ms <= at) last = one;
+      return last == nullptr || (last->what != happening::started && last->at <= began->at + 500ms);
     });
   }
 

@@ -221,6 +221,8 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
     fixed_masters_.insert(process);
   look(); // before the others truncate
   if (!is_long_running(story_)) return;
+  if (!are_related(cluster_, replicas_of(process)))
+    add({.what = audit_entry::kind::unrelated_log, .who = process});
   if (!has_controllers) {
     const bool has_waited = cluster_.system.now() - started_[process] >= std::chrono::seconds{30};
     has_late_slave_ |=
