@@ -52,7 +52,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   if (auto loaded = contents_->epochs.load(); !loaded) return loaded;
   if (auto loaded = contents_->damage.load(); !loaded) return loaded;
   if (auto loaded = contents_->retained.load(); !loaded) return loaded;
-  if (auto complete = check_manifest(now); !complete) return complete;
+  if (auto complete = check_manifest(now, abort_file->has_value()); !complete) return complete;
   contents_->retained.set_deletions(contents_->deletions.all());
   const bool is_clean = !*abort_file && ends_soundly(*contents_);
   const auto exit = is_clean ? last_exit::clean : last_exit::crash;

@@ -243,7 +243,7 @@ private:
   void remove_unacknowledged(wall_time_ms now);
 
   // message_store_manifest.cpp
-  caf::expected<void> check_manifest(wall_time_ms now);
+  caf::expected<void> check_manifest(wall_time_ms now, bool has_crashed);
   void begin_manifest();
   store_manifest current_manifest() const;
   /// Leaves out the retained files of a range, which are about to be replaced.

@@ -8,7 +8,7 @@
 
 namespace cafmq {
 
-caf::expected<void> message_store::check_manifest(wall_time_ms now) {
+caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_crashed) {
   auto& directory = contents_->directory;
   const auto text = directory.read_small(manifest_path);
   if (!text) return text.error();
@@ -16,7 +16,7 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now) {
   if (*text && !found) remarks_.emplace_back("the file manifest was damaged, and is written again");
   if (found) {
     manifest_ = *found;
-    auto remarks = check_inventory(*contents_, manifest_, now);
+    auto remarks = check_inventory(*contents_, manifest_, now, has_crashed);
     if (!remarks) return remarks.error();
     remarks_ = std::move(*remarks);
     is_restored_ = manifest_.fingerprint != directory.fingerprint();

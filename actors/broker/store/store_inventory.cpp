@@ -30,6 +30,11 @@ bool has_short_file(const store_contents& contents, const consume_queue& units) 
   return false;
 }
 
+/// After a clean stop, this shows that another broker has run on the store.
+bool goes_on_behind(const segmented_log& log, log_position end) {
+  return end < log.begin() || check_record(log.written(end)).kind != record_kind::invalid;
+}
+
 caf::error check_log_end(const store_contents& contents, store_checkpoint_contents& expected) {
   const auto& log = contents.log;
   if (expected.end <= log.begin()) return {};
@@ -133,14 +138,16 @@ store_checkpoint_contents list_contents(const store_contents& contents) {
   return result;
 }
 
-caf::expected<std::vector<std::string>>
-check_inventory(store_contents& contents, store_manifest& manifest, wall_time_ms now) {
+caf::expected<std::vector<std::string>> check_inventory(store_contents& contents,
+                                                        store_manifest& manifest, wall_time_ms now,
+                                                        bool has_crashed) {
   std::vector<std::string> remarks;
   const auto& log = contents.log;
   if (log.begin() > manifest.begin) {
     const std::chrono::milliseconds reserved = contents.config.file_reserved_time;
     const auto path = segment_path(log, manifest.begin);
-    if (clock_jumps{manifest.clock_jumps}.age(manifest.oldest_modified, now) < reserved.count())
+    const auto age = clock_jumps{manifest.clock_jumps}.age(manifest.oldest_modified, now);
+    if (age < reserved.count() || has_crashed || !goes_on_behind(log, manifest.synced.end))
       return incomplete_store(contents.directory, path, "is missing");
     remarks.push_back(path + " had expired and was deleted by another program; timers, retries and "
                       + "dead letters in it are lost");

@@ -19,7 +19,8 @@ store_checkpoint_contents list_contents(const store_contents& contents);
 /// release. Returns a sentence for each thing that it restored or accepted. Errors: store_corrupt,
 /// io_error.
 caf::expected<std::vector<std::string>> check_inventory(store_contents& contents,
-                                                        store_manifest& manifest, wall_time_ms now);
+                                                        store_manifest& manifest, wall_time_ms now,
+                                                        bool has_crashed);
 
 /// After the log was read: the folder of a queue or of the index that lacks entries; empty if none
 /// does.

@@ -142,10 +142,22 @@ TEST_CASE_FIXTURE(aged_store, "D25: the operator accepts a loss by deleting the 
 
 TEST_CASE_FIXTURE(aged_store,
                   "manifest: an expired segment that another release deleted is reported") {
+  const auto before_that_release = files().at(manifest_path);
+  open();
+  put("orders", "stored by that release");
+  REQUIRE(store->close());
+  REQUIRE(directory.write_small(manifest_path, before_that_release));
   REQUIRE(directory.remove("commitlog/" + segment_name(store->begin().value)));
   now += 4 * day_ms;
-  CHECK(refusal().empty());
+  REQUIRE(refusal().empty());
   CHECK(store->remarks().size() == 1);
+}
+
+TEST_CASE_FIXTURE(aged_store, "D25: an expired segment that was deleted by hand stops the start") {
+  const auto path = "commitlog/" + segment_name(store->begin().value);
+  REQUIRE(directory.remove(path));
+  now += 4 * day_ms;
+  CHECK(refusal().find(path + " is missing") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(retention_stage, "manifest: an idle store does not write it again") {
