@@ -303,10 +303,10 @@ void virtual_performance::reached(log_moment what, const std::string& broker) {
   }
   if (dies && others.who.empty()) return;
   cluster_.system.later({}, [this, others, index = waiting.index] {
-    step_ = index;
+    const auto interrupted = std::exchange(step_, index); // a step may be waiting for an answer
     if (const auto problem = carry_out(others))
       tell({{}, happening::step_done, "", {}, {}, "a step failed: " + sentence(problem)});
-    step_ = -1;
+    step_ = interrupted;
   });
 }
 
