@@ -11,8 +11,11 @@ std::vector<unread_messages> unread_messages_in(const topic_name& topic, const b
                                                 const std::vector<group_description>& groups,
                                                 queue_range range) {
   std::map<queue_id, std::int64_t> held;
-  for (const auto& [queue, bounds] : stored.queues)
+  std::map<queue_id, queue_offset> ends; // groups do not see messages that wait for replicas
+  for (const auto& [queue, bounds] : stored.queues) {
     if (range.contains(queue) && bounds.max > bounds.min) held[queue] = bounds.max - bounds.min;
+    ends[queue] = bounds.max;
+  }
   std::vector<unread_messages> unread;
   std::set<queue_id> consumed; // by some group, at least in part
   for (const auto& group : groups)
@@ -20,9 +23,9 @@ std::vector<unread_messages> unread_messages_in(const topic_name& topic, const b
       // A queue that holds nothing may still owe a group its unacknowledged pops.
       if (queue.queue.topic != topic || !range.contains(queue.queue.id)) continue;
       consumed.insert(queue.queue.id);
-      if (queue.lag() > 0)
-        unread.push_back(
-          {{topic, broker, queue.queue.id}, queue.lag(), group.summary.group, queue.owner});
+      const auto lag = std::max(queue.max, ends[queue.queue.id]) - queue.first_waiting();
+      if (lag > 0)
+        unread.push_back({{topic, broker, queue.queue.id}, lag, group.summary.group, queue.owner});
     }
   for (const auto& [queue, count] : held)
     if (!consumed.contains(queue)) unread.push_back({{topic, broker, queue}, count});

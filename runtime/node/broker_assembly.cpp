@@ -319,6 +319,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
                        timer_maker(config, view, parts, owned_)};
   parts.make_transactions = transactions_maker(config, view, parts, ports.disk_home, owned_);
   parts.make_drain = spawn_drain;
+  parts.stored_end = [view](const local_queue& queue) { return view->max(queue); };
   broker_ = spawn_broker(system, config, std::move(parts));
   healer_ = spawn_log_healer(
     system, {view, commit_log_, ports.connector, cold_reader_, broker_, loaded.identity.members});

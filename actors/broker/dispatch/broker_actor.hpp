@@ -51,6 +51,8 @@ struct broker_parts {
   std::function<std::vector<local_queue>()> stored_queues;
   /// When the last message of such a queue was stored; 0 when there is none. Set with the former.
   std::function<wall_time_ms(const local_queue&)> last_stored;
+  /// Where a queue ends with the messages that wait for replicas. Null: none does.
+  std::function<queue_offset(const local_queue&)> stored_end;
 
   // From config/*.json.
   store_identity identity;

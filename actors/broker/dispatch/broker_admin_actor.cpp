@@ -87,7 +87,11 @@ caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
   for (std::int32_t id = 0; id < count; ++id)
     make_request(self, broker.parts.cold_reader, caf::infinite, get_queue_bounds{query.topic, {id}})
       .then(
-        [=](const queue_bounds& bounds) mutable { // answers come in order
+        [=, name = query.topic, is_closed = id >= topic->write_queues](
+          queue_bounds bounds) mutable { // answers come in order
+          // A queue is removed when it is consumed, so what is not readable yet must count.
+          if (const auto& end = self->state.parts.stored_end; end && is_closed)
+            bounds.max = std::max(bounds.max, end({name, {id}}));
           gathered->queues.push_back({{id}, bounds});
           if (id + 1 == count) promise.deliver(std::move(*gathered));
         },

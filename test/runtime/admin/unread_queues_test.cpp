@@ -57,4 +57,12 @@ TEST_CASE("unread_queues: a pop that has outlived its queue's messages is unread
   CHECK(unread.front() == unread_messages{{orders, broker, {2}}, 1, {"billing"}, {"c1"}});
 }
 
+TEST_CASE("unread_queues: a message that groups cannot see yet is unread") {
+  topic_stats longer;
+  longer.queues.push_back({{2}, {{0}, {11}, 0, 0}});
+  const auto unread = unread_messages_in(orders, broker, longer, {billing(2, 10)}, {2, 4});
+  REQUIRE(unread.size() == 1);
+  CHECK(unread.front() == unread_messages{{orders, broker, {2}}, 1, {"billing"}, {"c1"}});
+}
+
 } // namespace unread_queues_test
