@@ -39,24 +39,34 @@ verdict all_are_accounted_for(const ledger& entries) {
   return lost.as("every acknowledged message is accounted for", balance_of(entries));
 }
 
+/// A restored broker has the timers again that a drain has moved since its backup.
+bool restores_moved_timers(const story& of, story_time before) {
+  const auto drain = std::ranges::find(of.steps, deed::drain, &step::what);
+  return std::any_of(drain, of.steps.end(), [=](const step& one) {
+    return one.what == deed::restore && one.at <= before;
+  });
+}
+
 /// A recall has no effect if its record was destroyed, or if the message was stored twice.
-bool is_recalled_for_good(const ledger_entry& entry, const chronicle& run) {
+bool is_recalled_for_good(const ledger_entry& entry, const story& of, const chronicle& run) {
   const auto* recall = entry.first(audit_entry::kind::recalled);
   const auto undoes = [&](const audit_entry& one) {
     return one.what == audit_entry::kind::destroyed && one.at >= recall->at;
   };
   const bool was_resent = entry.acknowledged->at - entry.sent->at > std::chrono::milliseconds{5};
-  return recall != nullptr && !was_resent && std::ranges::none_of(run.end.audit, undoes);
+  return recall != nullptr && !was_resent && !restores_moved_timers(of, recall->at)
+         && std::ranges::none_of(run.end.audit, undoes);
 }
 
-verdict nothing_withdrawn_is_delivered(const ledger& entries, const chronicle& run) {
+verdict nothing_withdrawn_is_delivered(const ledger& entries, const story& of,
+                                       const chronicle& run) {
   finding wrong;
   for (const auto& one : entries) {
     const auto* begun = one.first(happening::begun);
     if (begun == nullptr) continue;
     const auto* what = one.result == disposition::rolled_back ? "rolled back"
                        : one.sender().is_undecided            ? "never committed"
-                       : is_recalled_for_good(one, run)       ? "recalled"
+                       : is_recalled_for_good(one, of, run)   ? "recalled"
                                                               : nullptr;
     if (what != nullptr)
       wrong.add(begun->at, begun->who, [&] {
@@ -166,7 +176,7 @@ verdict truncated_records_are_set_aside(const chronicle& run) {
 
 std::vector<verdict> judge_ledger(const story& of, const chronicle& run) {
   const auto entries = make_ledger(of, run);
-  return {all_are_accounted_for(entries), nothing_withdrawn_is_delivered(entries, run),
+  return {all_are_accounted_for(entries), nothing_withdrawn_is_delivered(entries, of, run),
           nothing_is_early(entries, of, run), offsets_do_not_go_back(of, run),
           truncated_records_are_set_aside(run)};
 }
