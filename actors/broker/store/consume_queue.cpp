@@ -396,6 +396,8 @@ caf::expected<void> consume_queue::expire(log_position begin) {
   if (min() == max() || min_position_ >= begin) return caf::unit;
   auto first_kept = first_at_or_behind(begin);
   if (!first_kept) return first_kept.error();
+  if (first_kept->value > written_) // a rebuilt queue may have no files yet
+    if (auto written = write_out(); !written) return written;
   auto kept = read(*first_kept, 1);
   if (!kept) return kept.error();
   if (!kept->empty()) min_position_ = kept->front().position;

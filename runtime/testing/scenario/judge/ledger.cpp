@@ -274,13 +274,21 @@ private:
   /// The master began with an empty store and without its replicas' offsets, and none of these
   /// consumers has run since.
   bool is_unknown_to_master(const std::vector<const client_role*>& consumers, story_time at) const {
-    const auto began = std::ranges::find(run_.end.audit, fact::unrelated_log, &audit_entry::what);
+    constexpr auto joining = 2s; // until the next heartbeat
+    const auto began = std::ranges::find_if(run_.end.audit, [&](const audit_entry& one) {
+      const auto wipes = [&](const step& it) {
+        return it.what == deed::wipe_disk && it.at == one.at;
+      };
+      return one.what == fact::unrelated_log
+             || (one.what == fact::destroyed && std::ranges::any_of(story_.steps, wipes));
+    });
     if (began == run_.end.audit.end() || began->at > at + 3s) return false;
     return std::ranges::all_of(consumers, [&](const client_role* consumer) {
       const event* last = nullptr;
       for (const auto* one : lives_)
         if (one->who == consumer->name && one->at + 500ms <= at) last = one;
-      return last == nullptr || (last->what != happening::started && last->at <= began->at + 500ms);
+      return last == nullptr
+             || (last->what != happening::started && last->at <= began->at + joining);
     });
   }
 

@@ -175,4 +175,21 @@ TEST_CASE("consume_queue: units can be put before its beginning, across files") 
     }
 }
 
+TEST_CASE("consume_queue: units may expire before they were written") {
+  for (std::int64_t first_kept = 8; first_kept <= 20; ++first_kept) {
+    CAPTURE(first_kept);
+    memory_directory directory;
+    consume_queue queue{directory, "q", file_bytes};
+    for (std::int64_t n = 7; n < 20; ++n)
+      queue.append({n}, unit_at(n));
+    REQUIRE(queue.expire(unit_at(first_kept).position));
+    queue.append({20}, unit_at(20));
+    REQUIRE(queue.write_out());
+    consume_queue reopened{directory, "q", file_bytes};
+    REQUIRE(reopened.load());
+    CHECK(reopened.max().value == 21);
+    CHECK(reopened.read({first_kept}, 1)->front() == unit_at(first_kept));
+  }
+}
+
 } // namespace consume_queue_test
