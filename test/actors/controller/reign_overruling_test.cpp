@@ -51,6 +51,7 @@ TEST_CASE("D24: a restored master that was alone in sync waits for the others") 
   course_stage stage;
   stage.begin_reign_of_1();
   stage.set_in_sync({1});
+  stage.now += 3s; // all replicas have stopped
   auto restored = course_stage::member(1, 100, 1);
   restored.life = "restarted";
   add_standing(restored, {false, false, {{2, "2:1"}}, true});

@@ -300,8 +300,9 @@ bool virtual_performance::restart_outgrown_master(const std::string& broker) {
 /// To its own master, or to another one if that is being drained.
 bool virtual_performance::resend_truncated(const std::string& replica) {
   auto targets = broker_names(story_);
-  std::ranges::stable_partition(
-    targets, [&](const std::string& one) { return one == broker_name_of(story_, replica); });
+  std::stable_partition(targets.begin(), targets.end(), [&](const std::string& one) {
+    return one == broker_name_of(story_, replica);
+  });
   if (!has_step(story_, {deed::drain})) targets.resize(1);
   const auto files = truncated_files(cluster_.disk(replica));
   if (!files || files->empty()) return false;
