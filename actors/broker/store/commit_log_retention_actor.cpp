@@ -61,10 +61,10 @@ void commit_log_state::retention_tick() {
 /// Only with current positions: older ones may lack a group, a pop or a topic's retention.
 void commit_log_state::start_cleaning() {
   const bool awaits_repair = config.clean_resource_interval * retention_rounds < repair_patience
-                             && !store().view()->damage().empty() && !store().refusal();
+                             && !store().view()->damage().empty();
   if (!position_source)
     clean();
-  else if (awaits_repair || is_retention_suspended)
+  else if ((awaits_repair || is_retention_suspended) && !store().refusal())
     fetch_positions(false);
   else if (!std::exchange(awaits_positions, true))
     fetch_positions(true);

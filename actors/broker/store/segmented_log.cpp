@@ -67,6 +67,9 @@ caf::expected<void> segmented_log::write(log_position at, std::span<const std::u
   measured_ = nullptr;
   assert(at >= begin() && at + static_cast<std::int64_t>(bytes.size()) <= capacity());
   auto& target = segments_[static_cast<std::size_t>((at - begin()) / segment_bytes_)];
+  if (at.value - target.first + std::ssize(bytes) > segment_bytes_)
+    return make_error(errc::io_error, "a write at log position " + std::to_string(at.value)
+                                        + " would leave its segment");
   return target.file->write(at.value - target.first, bytes);
 }
 
