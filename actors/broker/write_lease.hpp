@@ -17,6 +17,8 @@ public:
     return now.time_since_epoch().count() < end_.load() || planted(bug::skip_reign_check);
   }
   void hold_until(time_point end) { end_ = end.time_since_epoch().count(); }
+  /// Ends it now. Unlike before the first one, nothing may be stored any more.
+  void revoke() { end_ = 1; }
   /// There was one, and it is over: another master may have taken over. False before the first.
   bool has_lapsed(time_point now) const { return end_.load() != 0 && !holds(now); }
 

@@ -119,7 +119,7 @@ void order_following(pointer self) {
 void follow(pointer self) {
   auto& state = self->state;
   remember_master(self, state.parts.metadata_store, state.now.master, state.now.address);
-  stop_acknowledging(state);
+  stop_storing(state);
   self->send(state.parts.source, require_copies{state.now.epoch, copy_rule::none, {}, false});
   change_to(self, broker_duty::following, [=] { order_following(self); });
 }
@@ -143,8 +143,11 @@ void take_reign(pointer self, const reign& told) {
     settle_members(self);
     return;
   }
-  stop_acknowledging(state);
   state.former = std::exchange(state.now, told);
+  if (is_master(state))
+    stop_acknowledging(state);
+  else
+    stop_storing(state);
   state.now_since = self->clock().now();
   state.successor = 0;
   state.has_resigned = false;
@@ -182,7 +185,7 @@ void resume(pointer self, const std::string& why) {
 /// successor takes too long, this broker follows itself, in a new reign.
 void resign_now(pointer self) {
   auto& state = self->state;
-  stop_acknowledging(state);
+  stop_storing(state);
   state.has_resigned = true;
   const bool is_late = self->clock().now() >= state.hand_over_end;
   ask_controller(

@@ -77,6 +77,9 @@ inline void stop_acknowledging(controlled_keeper_state& state) {
   state.parts.lease->hold_until({});
 }
 
+/// Another member may be the master: what is stored now would be truncated after consumers read it.
+inline void stop_storing(controlled_keeper_state& state) { state.parts.lease->revoke(); }
+
 /// There may be a new reign, or news of the present one.
 void take_reign(pointer self, const reign& told);
 

@@ -390,6 +390,10 @@ TEST_CASE("D18: a master whose lease is over stores nothing, one that has none y
   REQUIRE_FALSE(refused);
   CHECK(code_of(refused.error()) == errc::is_slave);
   CHECK(s.stored() == 1);
+  s.lease->hold_until(s.system.now() + 10s);
+  s.lease->revoke();
+  CHECK(code_of(s.send(batch_of("orders", 0, {"deposed"})).error()) == errc::is_slave);
+  CHECK(s.stored() == 1);
 }
 
 TEST_CASE("D12: a master that stops does not promise what another one may cut off") {
