@@ -8,6 +8,7 @@
 #include "actors/broker/store/dispatch.hpp"
 #include "actors/broker/store/log_gaps.hpp"
 #include "actors/broker/store/redispatch.hpp"
+#include "actors/broker/store/truncated_records.hpp"
 
 namespace cafmq {
 
@@ -44,6 +45,34 @@ caf::expected<bool> is_replaced(const store_contents& contents, const record_vie
   return !now->empty() && !contents.damage.covers(now->front().position)
          && is_record_of(now->front(), record.offset,
                          contents.log.read(now->front().position).bytes, body_check::skip);
+}
+
+/// Whether the record's queue has begun again at offset 0 behind it. A copy that has the record
+/// cannot tell this from a topic that was made again, so it keeps the record and drops its unit.
+bool is_superseded(const store_contents& contents, const record_view& record) {
+  const auto queue = contents.queues.find(record.topic, record.queue);
+  if (!queue || !takes_offset(record) || contents.deletions.covers(record.topic, record.position)
+      || queue->units.min().value != 0 || queue->units.max().value == 0)
+    return false;
+  const auto first = queue->units.read({0}, 1);
+  return first && !first->empty() && first->front().position > record.position
+         && !contents.damage.covers(first->front().position);
+}
+
+/// D24: no queue can have these messages again, so the operator gets them.
+caf::expected<void> set_aside_superseded(store_contents& contents, log_position at,
+                                         std::span<const std::uint8_t> records) {
+  std::vector<std::uint8_t> superseded;
+  log_position first;
+  for_each_record(records, [&](const record_view& record) {
+    if (!is_superseded(contents, record)) return;
+    if (superseded.empty()) first = record.position;
+    const auto bytes = records.subspan(static_cast<std::size_t>(record.position - at),
+                                       static_cast<std::size_t>(record.size));
+    superseded.insert(superseded.end(), bytes.begin(), bytes.end());
+  });
+  if (superseded.empty()) return caf::unit;
+  return set_aside_records(contents, first, superseded, true);
 }
 
 /// The last damaged bytes from `from` to `to`; nullopt: there are none.
@@ -124,19 +153,22 @@ caf::expected<log_position> heal(store_contents& contents, log_position at,
                         + std::to_string(at.value));
   caf::expected<bool> replaced = false;
   for_each_record(records, [&](const record_view& record) {
-    if (replaced && !*replaced) replaced = is_replaced(contents, record);
+    if (replaced && !*replaced && !is_superseded(contents, record))
+      replaced = is_replaced(contents, record);
   });
   if (!replaced) return replaced.error();
   if (*replaced)
     return make_error(errc::message_illegal,
                       "later messages have taken the offsets of those at log position "
                         + std::to_string(at.value));
+  if (auto kept = set_aside_superseded(contents, at, records); !kept) return kept.error();
   if (auto written = contents.log.write(at, records); !written) return written.error();
   for (const auto& file : contents.log.files_between(part.begin, part.end))
     if (auto synced = file->sync(); !synced) return synced.error();
   caf::expected<void> corrected = caf::unit;
   for_each_record(records, [&](const record_view& record) {
-    if (corrected) corrected = correct_unit(contents, record, at);
+    if (corrected && !is_superseded(contents, record))
+      corrected = correct_unit(contents, record, at);
   });
   if (!corrected) return corrected.error();
   contents.damage.remove(part);

@@ -27,9 +27,24 @@ caf::expected<void> free_offsets(store_contents& contents, stored_queue& queue,
   const auto dropped = redispatch::drop_lost(contents, queue, next.offset);
   if (!dropped) return dropped.error();
   if (*dropped) return caf::unit;
-  if (const auto same = queue.units.read(next.offset, 1); same && !same->empty())
-    contents.damage.add({same->front().position, same->front().position + same->front().size});
+  if (const auto same = queue.units.read(next.offset, 1); same && !same->empty()) {
+    const auto& unit = same->front();
+    contents.damage.add({unit.position, unit.position + unit.size});
+    // However far back it is.
+    contents.doubtful_from = std::min(contents.doubtful_from.load(), unit.position.value);
+  }
   return misfit(next.position);
+}
+
+/// Whether `free_offsets` has given up a message from `from` on. The master has it only damaged.
+bool has_replaced_message(const store_contents& contents, log_position from) {
+  return std::ranges::any_of(contents.damage.all(), [&](const log_gap& gap) {
+    if (gap.begin < from) return false;
+    const auto bytes = contents.log.written(gap.begin);
+    const auto checked = check_record(bytes, body_check::crc);
+    return checked.kind == record_kind::valid && checked.record.position == gap.begin
+           && !is_torn(checked.record, bytes.subspan(static_cast<std::size_t>(checked.size)));
+  });
 }
 
 } // namespace
@@ -97,7 +112,7 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
 /// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
 caf::expected<void> message_store::cut_back(log_position end, bool is_redundant) {
   if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
-  if (!is_redundant)
+  if (!is_redundant || has_replaced_message(*contents_, end))
     if (auto kept = set_aside_end(*contents_, end, visible_, end < acknowledged_); !kept)
       return kept;
   if (auto prepared = prepare_truncation(end); !prepared) return prepared;

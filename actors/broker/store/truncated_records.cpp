@@ -45,18 +45,23 @@ caf::expected<void> set_aside_segments(store_contents& contents, log_position be
 
 } // namespace
 
+caf::expected<void> set_aside_records(store_contents& contents, log_position first,
+                                      std::span<const std::uint8_t> records,
+                                      bool was_acknowledged) {
+  auto file = contents.directory.create(truncated_path(records, first, was_acknowledged),
+                                        std::ssize(records));
+  if (!file) return file.error();
+  if (auto written = (*file)->write(0, records); !written) return written;
+  return (*file)->sync();
+}
+
 caf::expected<void> set_aside_end(store_contents& contents, log_position begin, log_position end,
                                   bool was_acknowledged) {
   const auto reading = contents.log.read(begin);
   const auto bytes =
     reading.bytes.first(std::min(reading.bytes.size(), static_cast<std::size_t>(end - begin)));
-  if (!bytes.empty() && check_record(bytes).kind != record_kind::blank) {
-    const auto path = truncated_path(bytes, begin, was_acknowledged);
-    auto file = contents.directory.create(path, std::ssize(bytes));
-    if (!file) return file.error();
-    if (auto written = (*file)->write(0, bytes); !written) return written;
-    if (auto synced = (*file)->sync(); !synced) return synced;
-  }
+  if (!bytes.empty() && check_record(bytes).kind != record_kind::blank)
+    if (auto kept = set_aside_records(contents, begin, bytes, was_acknowledged); !kept) return kept;
   return set_aside_segments(contents, begin + std::ssize(reading.bytes), end, was_acknowledged);
 }
 

@@ -20,6 +20,9 @@ struct store_contents;
 
 inline constexpr const char* truncated_folder = "truncated";
 
+/// Sets aside records, the first of which is of the position `first`. Error: io_error.
+caf::expected<void> set_aside_records(store_contents& contents, log_position first,
+                                      std::span<const std::uint8_t> records, bool was_acknowledged);
 /// Sets aside the log from `begin` to `end`. The segments after the first one must be deleted
 /// afterwards, not overwritten, because they may share their bytes with the copy. Error: io_error.
 caf::expected<void> set_aside_end(store_contents& contents, log_position begin, log_position end,

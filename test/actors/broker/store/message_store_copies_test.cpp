@@ -2,6 +2,7 @@
 #include <random>
 
 #include "actors/broker/replication/copy_plan.hpp"
+#include "actors/broker/store/truncated_records.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
@@ -299,6 +300,83 @@ TEST_CASE("M6: consumers of old messages are sent to the slave, those of new one
   CHECK(master.store->view()->read(pull)->suggested_member == 1);
   pull.from = {99};
   CHECK(master.store->view()->read(pull)->suggested_member == 0);
+}
+
+namespace {
+
+/// The master has lost the last two messages of a queue without a trace, and given the first of
+/// their offsets to a new one. The slave still has them.
+struct reused_offset_stage {
+  stage master;
+  copying_stage slave;
+  log_position lost, behind;
+
+  explicit reused_offset_stage(int kept) {
+    master.send(batch_of("payments", 0, {"before"}));
+    if (kept > 0) master.send(batch_of("orders", 0, numbered(0, kept)));
+    lost = master.store->end();
+    master.send(batch_of("orders", 0, {"lost 1", "lost 2"}));
+    behind = master.store->end();
+    master.send(batch_of("payments", 0, {"behind"}));
+    slave.follow(master);
+    master.store.reset();
+    const std::vector<std::uint8_t> zeros(static_cast<std::size_t>(behind - lost));
+    REQUIRE(
+      master.directory.open("commitlog/" + segment_name(0)).value()->write(lost.value, zeros));
+    const auto units = master.directory.files("consumequeue/orders/0");
+    REQUIRE(units);
+    for (const auto& file : *units)
+      REQUIRE(master.directory.remove("consumequeue/orders/0/" + file.name));
+    master.open();
+    master.send(batch_of("orders", 0, {"new"}));
+    REQUIRE(master.store->view()->bounds({{"orders"}, {0}}).max.value == kept + 1);
+  }
+};
+
+std::vector<std::string> set_aside_in(stage& one) {
+  std::vector<std::string> bodies;
+  const auto files = truncated_files(one.directory);
+  REQUIRE(files);
+  for (const auto& file : *files) {
+    CHECK(file.was_acknowledged);
+    const auto text = one.directory.read_small(file.path).value().value();
+    const std::vector<std::uint8_t> bytes{text.begin(), text.end()};
+    for_each_truncated(bytes, [&](const record_view& record) { bodies.emplace_back(record.body); });
+  }
+  return bodies;
+}
+
+} // namespace
+
+TEST_CASE("D24: a master sets aside the repaired messages of a queue that has begun again") {
+  reused_offset_stage s{0};
+  s.slave.follow(s.master);
+  const auto sound = s.slave.store->view()->read_log(s.lost, std::int32_t(s.behind - s.lost));
+  REQUIRE(sound);
+  REQUIRE(s.master.store->heal(s.lost, sound->bytes.span()) == s.behind);
+  CHECK(set_aside_in(s.master) == std::vector<std::string>{"lost 1", "lost 2"});
+  CHECK(s.master.store->view()->damage().empty());
+  check_same(s.master, s.slave);
+  s.master.open();
+  CHECK(s.master.bodies("orders", 0) == std::vector<std::string>{"new"});
+}
+
+TEST_CASE("D24: a slave sets aside the messages whose offsets its master has given again") {
+  reused_offset_stage s{3};
+  s.slave.begin(s.master);
+  const auto next = s.master.store->view()->read_log(s.slave.store->end(), 1000);
+  REQUIRE_FALSE(s.slave.store->append_copy(*next, s.slave.now));
+  s.slave.store->confirm(s.slave.store->end());
+  const auto own = s.slave.store->extent();
+  REQUIRE(own.end + -own.doubtful_bytes == s.lost);
+  begin_copy again;
+  again.keep_until = s.lost;
+  again.epochs = s.master.store->extent().epochs;
+  again.is_redundant = true; // as when the master's damage lies far before its end
+  REQUIRE(s.slave.store->begin_copy(again));
+  CHECK(set_aside_in(s.slave) == std::vector<std::string>{"lost 1", "lost 2", "behind"});
+  s.slave.follow(s.master);
+  CHECK(s.slave.bodies("orders", 0).back() == "new");
 }
 
 } // namespace message_store_copies_test
