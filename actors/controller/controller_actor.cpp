@@ -91,6 +91,7 @@ void look_after(controller_pointer self) {
     return;
   }
   const auto term = state.node && state.node->leads() ? state.node->term() : 0;
+  state.course->note_running(self->clock().now());
   if (term == state.led_term) return;
   state.led_term = term;
   state.members.clear();

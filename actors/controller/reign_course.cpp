@@ -66,6 +66,12 @@ void reign_course::begin(time_point now) {
   under_way_.clear();
 }
 
+void reign_course::note_running(time_point now) {
+  if (now - std::exchange(ran_, now)
+      > std::max<milliseconds>(2 * rules_.lease, missing_patience / 6))
+    began_ = now;
+}
+
 void reign_course::set_wall_time(wall_time_ms now) {
   constexpr wall_time_ms start_of_2024 = 1'704'067'200'000; // RocketMQ's epochs have 31 bits
   used_epochs_ = std::max<std::int64_t>(0, (now - start_of_2024) / 1'000);

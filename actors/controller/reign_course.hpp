@@ -37,6 +37,9 @@ public:
 
   /// This controller leads from now on. The former one may have granted leases until now.
   void begin(time_point now);
+  /// Call it with each tick and report. After a pause of this controller all waits begin again:
+  /// nobody could be heard in it.
+  void note_running(time_point now);
 
   void hear(const report_member& report, time_point now);
   /// The member's process has ended, or the connection to it.
@@ -137,6 +140,7 @@ private:
   const reign_register& agreed_;
   rules rules_;
   time_point began_{};
+  time_point ran_{};             ///< the last `note_running`
   std::int64_t used_epochs_ = 0; ///< earlier controllers may have given out this many
   std::map<broker_name, name_state> names_;
   std::set<broker_name> under_way_;

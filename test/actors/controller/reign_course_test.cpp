@@ -233,6 +233,25 @@ TEST_CASE(
   CHECK(stage.agreed.find(name)->reign.in_sync == std::vector<std::int64_t>{2});
 }
 
+TEST_CASE("reign_course: a pause of the controller does not count as waiting for a replica") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  stage.set_in_sync({1});
+  stage.now += 5s;
+  stage.course.note_running(stage.now);
+  stage.hear_after_power_cut(1, 300);
+  stage.now += 1h;
+  stage.course.note_running(stage.now);
+  stage.hear_after_power_cut(1, 300);
+  CHECK(stage.settle() == 0);
+  stage.now += 2s;
+  stage.hear_after_power_cut(1, 300);
+  CHECK(stage.settle() == 0);
+  stage.hear(stage.member(2, 400, 1));
+  stage.hear(stage.member(3, 100, 1));
+  CHECK(stage.settle() == 2);
+}
+
 TEST_CASE("reign_course: after a power cut of all, the longest log goes on when all are back") {
   course_stage stage;
   stage.begin_reign_of_1();
