@@ -37,6 +37,13 @@ void tend_delays(pointer self) {
     one = broker.parts.make_delays[i](self->system(), caf::actor_cast<delay_host_handle>(self));
     self->monitor(one);
   }
+  // A message may be stored after the deliverer that was told of it has ended.
+  if (!broker.parts.stored_end) return;
+  if (broker.parts.stored_end({{std::string{timer_topic}}, {0}}).value > 0)
+    tell_used(self, timer_level);
+  for (local_queue level{{std::string{schedule_topic}}, {0}};
+       std::cmp_less(level.id.value, delay_levels::count_max); ++level.id.value)
+    if (broker.parts.stored_end(level).value > 0) tell_used(self, level.id.value);
 }
 
 void end_delays(pointer self) {

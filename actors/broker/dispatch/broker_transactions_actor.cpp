@@ -17,6 +17,14 @@ struct transaction_desk {
   bool has_told = false;        ///< that there are transactions
 };
 
+namespace {
+
+void tell_of_transactions(transaction_desk& desk) {
+  if (desk.ends && !std::exchange(desk.has_told, true)) caf::anon_send(desk.ends, level_used{});
+}
+
+} // namespace
+
 std::shared_ptr<transaction_desk> make_transaction_desk() {
   return std::make_shared<transaction_desk>();
 }
@@ -25,6 +33,10 @@ void tend_transactions(pointer self) {
   auto& broker = self->state;
   auto& desk = *broker.transactions;
   if (duty_of(broker) != broker_duty::leading) return end_transaction_actor(self);
+  // A half message may be stored after the actor that was told of it has ended.
+  if (broker.parts.stored_end
+      && broker.parts.stored_end({{std::string{half_topic}}, {0}}).value > 0)
+    tell_of_transactions(desk);
   if (desk.ends || !broker.parts.make_transactions) return;
   desk.ends =
     broker.parts.make_transactions(self->system(), caf::actor_cast<transaction_host_handle>(self));
@@ -76,8 +88,7 @@ caf::error take_halves(pointer self, send_batch& batch) {
   batch.topic.value = half_topic;
   batch.queue = {};
   batch.drafts = byte_block{std::move(halves)};
-  auto& desk = *broker.transactions;
-  if (desk.ends && !std::exchange(desk.has_told, true)) caf::anon_send(desk.ends, level_used{});
+  tell_of_transactions(*broker.transactions);
   return {};
 }
 

@@ -53,7 +53,9 @@ struct delay_state {
 
   delay_parts parts;
   std::int32_t level_count = 0;
-  std::vector<level_state> levels; ///< none: the progress is not known yet
+  std::optional<std::vector<queue_position>> progress; ///< as stored; nullopt: not known yet
+  std::vector<level_state> levels;
+  std::vector<std::size_t> used_early; ///< before the progress was known
 };
 
 using pointer = caf::stateful_actor<delay_state>*;
@@ -124,10 +126,25 @@ void go_on(pointer self, std::size_t level) {
   look_later(self, level, std::min(one.messages.wait(now), look_interval_max));
 }
 
-/// Levels that nobody uses cost nothing.
+void add_levels(delay_state& state) {
+  for (auto level = static_cast<std::int32_t>(state.levels.size()); level < state.level_count;
+       ++level) {
+    const auto known = std::ranges::find(*state.progress, queue_id{level},
+                                         [](const queue_position& each) { return each.queue.id; });
+    const auto at = known != state.progress->end() ? *known : queue_position{{}, {}};
+    state.levels.push_back(
+      {waiting_level{state.parts.levels.delay(level + 1), at.offset, state.parts.clock()},
+       at.history, false, false, at.offset});
+  }
+}
+
+/// Levels that nobody uses cost nothing. One beyond the table was accepted under a longer table.
 void use(pointer self, std::size_t level) {
-  auto& levels = self->state.levels;
-  if (level < levels.size() && !std::exchange(levels[level].has_begun, true)) pull(self, level);
+  auto& state = self->state;
+  if (!state.progress) return state.used_early.push_back(level);
+  state.level_count = std::max(state.level_count, static_cast<std::int32_t>(level) + 1);
+  add_levels(state);
+  if (!std::exchange(state.levels[level].has_begun, true)) pull(self, level);
 }
 
 /// The progress is that of the former master, if there was one.
@@ -137,17 +154,10 @@ void begin(pointer self) {
     .then(
       [=](const group_progress& known) {
         auto& state = self->state;
-        for (std::int32_t level = 0; level < state.level_count; ++level) {
-          const auto position =
-            std::ranges::find(known.offsets, queue_id{level},
-                              [](const queue_position& each) { return each.queue.id; });
-          const bool is_known = position != known.offsets.end();
-          state.levels.push_back(
-            {waiting_level{state.parts.levels.delay(level + 1),
-                           is_known ? position->offset : queue_offset{}, state.parts.clock()},
-             is_known ? position->history : queue_history{}, false, false,
-             is_known ? position->offset : queue_offset{}});
-        }
+        state.progress = known.offsets;
+        add_levels(state);
+        for (const auto level : std::exchange(state.used_early, {}))
+          use(self, level);
         for (std::int32_t level = 0; level < state.level_count; ++level)
           if (state.parts.end(level).value > 0) use(self, static_cast<std::size_t>(level));
       },
