@@ -55,6 +55,13 @@ queue_history client_queues::history_at(const group_name& group, const local_que
                                                              : queue_history{};
 }
 
+queue_position client_queues::with_generation(const group_name& group,
+                                              queue_position committed) const {
+  if (const auto last = pulled_.find({group, committed.queue}); last != pulled_.end())
+    committed.history.topic_created = last->second.second.topic_created;
+  return committed;
+}
+
 std::optional<queue_offset> client_queues::redirect(const group_name& group,
                                                     const local_queue& queue, queue_offset from) {
   const auto moved = moved_.find({group, queue});

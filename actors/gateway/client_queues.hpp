@@ -64,6 +64,8 @@ public:
   /// The generation that `from` belongs to; unknown unless the previous pull ended there.
   queue_history history_at(const group_name& group, const local_queue& queue,
                            queue_offset from) const;
+  /// What the client commits, with the topic generation that it has pulled from last.
+  queue_position with_generation(const group_name& group, queue_position committed) const;
 
 private:
   using group_queue = std::pair<group_name, local_queue>;

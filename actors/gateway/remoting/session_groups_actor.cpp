@@ -186,6 +186,7 @@ void take_commit(session_pointer self, const command& request, const request_con
   if (fields.problem()) return refuse(self, to, fields.problem());
   if (!is_permitted(self, to, letter)) return;
   if (!self->state.queues.may_commit(letter.group, position)) return answer(self, to, {});
+  letter.positions = {self->state.queues.with_generation(letter.group, position)};
   ask_broker(self, to, std::move(letter), [=](const offsets_committed&) { answer(self, to, {}); });
 }
 

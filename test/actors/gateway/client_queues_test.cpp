@@ -78,4 +78,11 @@ TEST_CASE("client_queues: a pull continues in the generation of the previous one
   CHECK(queues.history_at(billing, first, {10}) == queue_history{});
 }
 
+TEST_CASE("client_queues: a commit belongs to the topic that was pulled last") {
+  client_queues queues;
+  queues.pulled(billing, {first, {10}, {1'000, 3}});
+  CHECK(queues.with_generation(billing, {first, {4}}).history == queue_history{1'000, 0});
+  CHECK(queues.with_generation(shipping, {first, {4}}).history == queue_history{});
+}
+
 } // namespace client_queues_test
