@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 
+#include "actors/broker/queue_counts.hpp"
 #include "actors/broker/traffic_table.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/admin.hpp"
@@ -45,6 +46,7 @@ struct broker_counters {
   std::atomic<std::int64_t> bytes_in{0};
   std::atomic<std::int64_t> bytes_out{0};
   traffic_table topics;
+  queue_counts read_queues;
   duration_meter sends; ///< from taking a batch until it was acknowledged
   report_board log;
   /// When the earliest undelivered timer is due; 0: there is none, or the broker does not lead.

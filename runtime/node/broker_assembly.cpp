@@ -110,7 +110,8 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
       {stored.group, std::move(stored.offsets), metadata, host_of,
        [view](const local_queue& queue) { return view->offsets(queue); }, clock, past, cold,
        std::move(stored.owners), std::move(stored.popped), given,
-       [view](const local_queue& queue) { return view->retention(queue); }});
+       [view](const local_queue& queue) { return view->retention(queue); },
+       [counters](const topic_name& topic) { return counters->read_queues.of(topic); }});
     owned->push_back(group_actor.address());
     return group_actor;
   };

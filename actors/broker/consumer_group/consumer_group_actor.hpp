@@ -31,6 +31,8 @@ struct consumer_group_parts {
   std::function<queue_offset(const local_queue&)> given{};
   /// As `store_view::retention`; null: fileReservedTime.
   std::function<std::optional<std::chrono::milliseconds>(const local_queue&)> retention{};
+  /// How many queues a topic has on this broker; null: nobody knows.
+  std::function<std::int32_t(const topic_name&)> read_queues{};
 };
 
 /// Starts a consumer group: it watches its members, shares this broker's queues among them, and

@@ -42,14 +42,30 @@ void add_members(pointer self, group_description& group) {
   std::ranges::sort(group.summary.clients);
 }
 
-/// Those that the group shares, and those with an offset. None of a broadcasting group: its members
-/// keep their offsets themselves.
+/// A group without members has no offset in the queues that its topic has got meanwhile.
+void add_queues_with_messages(const consumer_group_state& state, const topic_name& topic,
+                              std::set<local_queue>& queues) {
+  const auto count = state.parts.read_queues ? state.parts.read_queues(topic) : 0;
+  for (std::int32_t id = 0; id < count; ++id)
+    if (const local_queue queue{topic, {id}}; !queues.contains(queue))
+      if (const auto bounds = state.parts.bounds(queue); bounds.max > bounds.min)
+        queues.insert(queue);
+}
+
+/// Those that the group shares, and those of the topics in which it has an offset. None of a
+/// broadcasting group: its members keep their offsets themselves.
 std::set<local_queue> queues_of(const consumer_group_state& state) {
   if (state.membership.model() == message_model::broadcasting) return {};
   const auto local = state.queues.local();
   std::set<local_queue> queues{local.begin(), local.end()};
-  for (const auto& [queue, progress] : state.offsets.all())
-    if (!is_dead_letter_topic(queue.topic)) queues.insert(queue); // else only noted as sent again
+  std::set<topic_name> unwatched;
+  for (const auto& [queue, progress] : state.offsets.all()) {
+    if (is_dead_letter_topic(queue.topic)) continue; // only noted as sent again
+    queues.insert(queue);
+    if (!state.queues.knows(queue.topic)) unwatched.insert(queue.topic);
+  }
+  for (const auto& topic : unwatched)
+    add_queues_with_messages(state, topic, queues);
   return queues;
 }
 

@@ -73,6 +73,8 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   auto on_disk = parts.topics_version;
   topic_table topics{config, on_disk, std::move(parts.topics), parts.clock()};
   auto is_saved = topics.version() == on_disk;
+  for (const auto& topic : topics.all())
+    parts.counters->read_queues.set(topic.topic, topic.read_queues);
   broker.topics = make_topic_desk({std::move(topics), is_saved});
   broker.queues = make_queue_desk();
   broker.groups = make_group_desk(std::move(parts.groups));

@@ -331,6 +331,8 @@ void take_route(pointer self, const topic_route& route) {
 }
 
 void topic_became(pointer self, const topic_name& topic) {
+  const auto* config = topics_of(self->state).find(topic);
+  self->state.parts.counters->read_queues.set(topic, config == nullptr ? 0 : config->read_queues);
   tell(self, self->state.routes->watches.own_changed(topic, own_queues(self->state, topic)));
 }
 

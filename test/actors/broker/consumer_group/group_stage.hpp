@@ -32,6 +32,7 @@ struct group_stage {
   metadata_store_handle metadata = spawn_metadata_store(
     system.system(), placement::shared_thread,
     {load_metadata(memory_files::port(disk))->tables, memory_files::port(disk), system.clock()});
+  std::shared_ptr<std::int32_t> read_queues = std::make_shared<std::int32_t>(0);
   probe host = system.spawn_probe();
   consumer_group_handle group = start("g");
   group_client a{"a", system.spawn_probe()};
@@ -39,18 +40,23 @@ struct group_stage {
 
   consumer_group_handle start(const std::string& name, std::vector<queue_owner> owners = {}) {
     auto stored = system.ask<group_progress>(metadata, load_offsets{{name}});
-    auto result = spawn_consumer_group(system.system(), config,
-                                       {{name},
-                                        stored->offsets,
-                                        metadata,
-                                        host.as<group_host_handle>(),
-                                        [](const local_queue&) {
-                                          return queue_bounds{{2}, {100}, 0, 0};
-                                        },
-                                        system.clock(),
-                                        past,
-                                        {},
-                                        std::move(owners)});
+    auto result =
+      spawn_consumer_group(system.system(), config,
+                           {{name},
+                            stored->offsets,
+                            metadata,
+                            host.as<group_host_handle>(),
+                            [](const local_queue&) {
+                              return queue_bounds{{2}, {100}, 0, 0};
+                            },
+                            system.clock(),
+                            past,
+                            {},
+                            std::move(owners),
+                            {},
+                            {},
+                            {},
+                            [count = read_queues](const topic_name&) { return *count; }});
     system.settle();
     return result;
   }

@@ -43,6 +43,14 @@ TEST_CASE_FIXTURE(fixture,
 }
 
 TEST_CASE_FIXTURE(fixture,
+                  "consumer_group: its lag includes queues that were added while it was away") {
+  fall_behind();
+  REQUIRE(system.ask_from<group_left>(a.probe, group, leave_consumer_group{{"g"}, {"a"}}));
+  *read_queues = 3;
+  CHECK(system.ask<group_summary>(group, get_group_summary{})->lag == 50 + 2 * 98);
+}
+
+TEST_CASE_FIXTURE(fixture,
                   "consumer_group: a member that has committed nothing here yet is asked, too") {
   join(a); // as after a crash of the broker that took the offsets along
   tell_queues(1);
