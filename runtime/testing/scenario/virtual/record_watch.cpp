@@ -252,6 +252,10 @@ void record_watch::elects(const std::string& process) {
 
 void record_watch::ends_as_master(const std::string& process) {
   const auto own = contents_of(cluster_, story_, {process});
+  if (has_step(story_, {deed::change_topic}))
+    for (const auto& [key, entry] : own.records)
+      if (!entry.message.empty() && entry.who.empty())
+        add({.what = audit_entry::kind::kept, .message = entry.message, .place = entry.place});
   for (auto [key, entry] : contents_of(cluster_, story_, replicas_of(process)).records) {
     if (entry.message.empty() || std::get<0>(key) >= own.begin || own.records.contains(key))
       continue;
