@@ -214,7 +214,8 @@ private:
   }
 
   /// It was popped, and nothing can have made the broker forget that: pops are saved with the
-  /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected.
+  /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected,
+  /// and a master that freezes cannot pass it on.
   bool is_popped_for_good(const ledger_entry& entry) const {
     const auto pop = std::ranges::find_if(
       entry.deliveries, [](const event* one) { return one->text == popped_text; });
@@ -227,7 +228,9 @@ private:
     const auto interrupts = [&](const event* one) {
       return one->at >= at && one->at <= saved && !clients_.contains(one->who)
              && (one->what == happening::killed || one->what == happening::leads
-                 || (one->what == happening::stopped && story_.controllers > 0));
+                 || (one->what == happening::stopped && story_.controllers > 0)
+                 || (one->what == happening::frozen
+                     && members_of(story_, broker_name_of(story_, one->who)).size() > 1));
     };
     const auto discards = [&](const step& one) {
       return one.what == deed::replay || one.what == deed::fill_disk
