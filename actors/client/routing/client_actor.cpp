@@ -204,7 +204,9 @@ struct client_state {
 
   void dial_due() {
     for (const auto& address : links.take_due(now())) {
-      if (auto known = lent.extract(address); !known.empty())
+      if (is_linked(address)) // back in a route; a new link would repeat the sends in flight
+        links.linked(address, now());
+      else if (auto known = lent.extract(address); !known.empty())
         broker_linked(address, known.mapped());
       else
         dial(address);

@@ -405,6 +405,28 @@ TEST_CASE_FIXTURE(fixture, "client: a broker is dialled once for topics and tool
   CHECK(net->dials == 1);
 }
 
+TEST_CASE_FIXTURE(fixture, "client: a broker that returns to the route keeps its connection") {
+  net->brokers["b:2"] = system.spawn_probe().as<broker_handle>();
+  const auto here = net->routes["orders"];
+  auto elsewhere = here;
+  SUBCASE("the topic was on another broker") {
+    elsewhere.queues[0].broker = {"broker-b"};
+    elsewhere.brokers[0] = {{"c"}, {"broker-b"}, {{0, "b:2"}}};
+  }
+  SUBCASE("it was a slave") { elsewhere.brokers[0].addresses = {{0, "b:2"}, {1, "b:1"}}; }
+  system.send_from(watcher, client, watch_topic{{"orders"}, true});
+  for (const auto& route : {elsewhere, here})
+    system.send(caf::actor_cast<route_listener_handle>(client), topic_route_changed{route});
+  CHECK(net->dials == 2);
+  CHECK(watcher.last<topic_view>()->brokers[{"broker-a"}] == broker.as<broker_handle>());
+
+  const auto restarted = system.spawn_probe();
+  net->brokers["b:1"] = restarted.as<broker_handle>();
+  system.kill(broker);
+  system.advance(1s);
+  CHECK(watcher.last<topic_view>()->brokers[{"broker-a"}] == restarted.as<broker_handle>());
+}
+
 TEST_CASE_FIXTURE(fixture, "client: a broker that was asked for and is gone is dialled again") {
   REQUIRE(system.ask<broker_link>(client, connect_broker{"b:1"}));
   system.kill(broker);
