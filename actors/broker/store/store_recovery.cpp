@@ -378,15 +378,16 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   auto result = *walked;
   result->rebuilt_for = lacking;
   if (result->newest_time == 0) result->newest_time = store_time_before(contents, result->end);
-  if (exit == last_exit::crash) result->cut_bytes = bytes_behind(contents.log, result->end);
+  const auto stale_bytes = bytes_behind(contents.log, result->end);
+  if (exit == last_exit::crash) result->cut_bytes = stale_bytes;
   // What lies behind may look like records, and must not be found by a later recovery.
   // The log may end earlier than at a clean stop, if its last bytes were damaged.
-  const bool has_rest = contents.damage.covers(result->end)
+  const bool has_rest = stale_bytes > 0 || contents.damage.covers(result->end)
                         || contents.log.capacity() - result->end > contents.log.segment_bytes();
   if (exit == last_exit::crash || result->records > 0 || has_rest)
     if (auto cut = contents.log.truncate(result->end); !cut) return cut.error();
   // Nor by one after a power cut. A disk that fails here is told of by the first flush.
-  if (result->cut_bytes > 0 && result->end < contents.log.capacity())
+  if (stale_bytes > 0 && result->end < contents.log.capacity())
     for (const auto& file : contents.log.files_between(result->end, contents.log.capacity()))
       static_cast<void>(file->sync());
   contents.damage.confine(contents.log.begin(), result->end);

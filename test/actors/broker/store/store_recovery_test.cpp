@@ -121,6 +121,29 @@ TEST_CASE("L5: what a recovery has cut off does not come back with the next powe
   check_prefix(s, 4, 4);
 }
 
+TEST_CASE("L5: a start after a clean stop also removes bytes behind the end of the log") {
+  stage s;
+  for (int i = 0; i < 3; ++i)
+    s.send(batch_of("orders", 0, {"body " + std::to_string(i)}), true);
+  const auto end = s.store->end().value;
+  REQUIRE(s.store->close());
+  s.store.reset();
+  constexpr std::size_t stale_bytes = 200;
+  auto file = s.directory.open(first_segment);
+  REQUIRE(file);
+  REQUIRE((*file)->write(end + 10, std::vector<std::uint8_t>(stale_bytes, 0x55)));
+  REQUIRE((*file)->sync());
+  s.open();
+  REQUIRE(s.store->recovered().exit == last_exit::clean);
+  s.store.reset();
+  s.directory.lose_unsynced();
+  std::vector<std::uint8_t> behind(stale_bytes);
+  REQUIRE((*file)->read(end + 10, behind));
+  CHECK(behind == std::vector<std::uint8_t>(stale_bytes));
+  s.open();
+  check_prefix(s, 3, 3);
+}
+
 TEST_CASE("L11: what a recovery shows under SYNC_FLUSH is on the disk") {
   stage s;
   s.config.flush_disk = flush_disk_type::sync_flush;
