@@ -9,6 +9,8 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/delay.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq {
 
@@ -60,10 +62,21 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
   return positions;
 }
 
+/// D24: a transaction or timer goes on in later copies of its record, and the first one then counts
+/// as done. If a later one is damaged, only the message that is sent again can replace it.
+bool may_have_lost_its_copy(const store_contents& contents, const send_batch& batch,
+                            log_position position) {
+  return !batch.was_accepted
+         && (batch.topic.value == half_topic || batch.topic.value == timer_topic)
+         && std::ranges::any_of(contents.damage.all(),
+                                [&](const log_gap& gap) { return gap.begin > position; });
+}
+
 /// The batch if it lies at `position`: as it was sent, message behind message.
 std::optional<earlier_send> batch_at(const store_contents& contents, const send_batch& batch,
                                      log_position position) {
-  if (position < batch.not_before || contents.deletions.covers(batch.topic.value, position))
+  if (position < batch.not_before || contents.deletions.covers(batch.topic.value, position)
+      || may_have_lost_its_copy(contents, batch, position))
     return std::nullopt;
   const log_position log_end{contents.log_end.load(std::memory_order_relaxed)};
   const auto reading = contents.log.read(position);

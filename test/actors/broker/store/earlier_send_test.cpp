@@ -2,7 +2,10 @@
 
 #include "actors/broker/store/earlier_send.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/delay.hpp"
+#include "messages/transactions.hpp"
 #include "runtime/storage/memory_directory.hpp"
+#include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
 namespace earlier_send_test {
@@ -12,21 +15,22 @@ using namespace cafmq;
 namespace {
 
 /// Messages with these unique keys, as a client sends them again.
-send_batch repeated_batch(int queue, const std::vector<std::string>& unique_keys) {
+send_batch repeated_batch(int queue, const std::vector<std::string>& unique_keys,
+                          std::string_view topic = "orders") {
   byte_block::bytes drafts;
   for (const auto& key : unique_keys) {
     std::string properties;
     append_property(properties, property::unique_key, key);
     const auto body = "body of " + key;
     draft d;
-    d.topic = "orders";
+    d.topic = topic;
     d.born_timestamp = 1'700'000'000'000;
     d.body = body;
     d.properties = properties;
     encode_draft(drafts, d);
   }
   send_batch batch;
-  batch.topic = {"orders"};
+  batch.topic.value = topic;
   batch.queue = {queue};
   batch.count = static_cast<std::int32_t>(unique_keys.size());
   batch.drafts = byte_block{std::move(drafts)};
@@ -136,6 +140,25 @@ TEST_CASE("earlier_send: another write with the same unique key is not a repetit
   auto later_delivery = batch;
   later_delivery.not_before = stored.first_position + 1;
   CHECK_FALSE(s.store->find_earlier(later_delivery));
+}
+
+TEST_CASE("D24: a transaction or timer is stored again if its later copy may be damaged") {
+  for (const std::string_view topic : {half_topic, timer_topic, std::string_view{"orders"}}) {
+    CAPTURE(topic);
+    test::store_stage<test::faulty_directory> s;
+    s.send(repeated_batch(0, {"before"}, topic));
+    const auto damaged = s.send(repeated_batch(1, {"damaged"}));
+    s.send(repeated_batch(0, {"behind"}, topic));
+    auto before = repeated_batch(0, {"before"}, topic);
+    REQUIRE(s.store->find_earlier(before));
+    s.store.reset();
+    s.directory.flip_bit("commitlog/00000000000000000000", damaged.first_position.value + 89, 0);
+    s.open();
+    CHECK(s.store->find_earlier(before).has_value() == (topic == "orders"));
+    CHECK(s.store->find_earlier(repeated_batch(0, {"behind"}, topic)));
+    before.was_accepted = true; // the broker's own repetition
+    CHECK(s.store->find_earlier(before));
+  }
 }
 
 } // namespace earlier_send_test
