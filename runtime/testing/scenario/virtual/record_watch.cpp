@@ -64,6 +64,14 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
   return true;
 }
 
+log_contents set_aside_on(store_directory& disk) {
+  log_contents all;
+  if (const auto files = disk.files("truncated"))
+    for (const auto& file : *files)
+      read_records(disk, "truncated/" + file.name, {}, reading::everything, all);
+  return all;
+}
+
 /// Unrelated logs have their own positions, so what one has expired says nothing of the other.
 bool are_related(simulation::simulated_cluster& cluster, const std::vector<std::string>& replicas) {
   std::set<std::int64_t> first_epochs;
@@ -155,11 +163,7 @@ void record_watch::look_at(const std::string& replica) {
     return one.second.message.empty() || (seen.records.contains(one.first) && !has_left_log);
   });
   if (before.records.empty()) return;
-  log_contents set_aside;
-  auto& disk = cluster_.disk(replica);
-  if (const auto files = disk.files("truncated"))
-    for (const auto& file : *files)
-      read_records(disk, "truncated/" + file.name, {}, reading::everything, set_aside);
+  const auto set_aside = set_aside_on(cluster_.disk(replica));
   for (auto& [key, entry] : before.records) {
     const bool has_expired = std::get<0>(key) < std::max(before.begin, seen.begin);
     if (set_aside.records.contains(key)) {
@@ -201,12 +205,26 @@ void record_watch::around(const std::vector<std::string>& processes,
 }
 
 void record_watch::replace(const std::string& process, const std::function<void()>& change) {
-  around({process}, change);
   const bool is_controller = broker_name_of(story_, process).empty();
+  const auto set_aside = is_controller ? log_contents{} : set_aside_on(cluster_.disk(process));
+  around({process}, change);
   if (is_controller) elected_.clear();
+  if (!set_aside.records.empty()) lose_set_aside(process, set_aside);
   for (const auto& broker : story_.brokers)
     if (broker.name == process || (is_controller && required_ends_.contains(broker.name)))
       must_catch_up(broker.name);
+}
+
+/// The operator has replaced a disk without sending its set-aside messages again.
+void record_watch::lose_set_aside(const std::string& process, const log_contents& before) {
+  std::set<std::string> left;
+  for (const auto& [key, entry] : contents_of(cluster_, story_, replicas_of(process)).records)
+    left.insert(entry.message);
+  for (const auto& replica : replicas_of(process))
+    for (const auto& [key, entry] : set_aside_on(cluster_.disk(replica)).records)
+      left.insert(entry.message);
+  for (const auto& [key, entry] : before.records)
+    if (!entry.message.empty() && !left.contains(entry.message)) add(entry);
 }
 
 void record_watch::must_catch_up(const std::string& process) {

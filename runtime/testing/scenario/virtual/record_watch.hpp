@@ -69,6 +69,7 @@ public:
   std::vector<audit_entry> take() { return std::exchange(entries_, {}); }
 
 private:
+  void lose_set_aside(const std::string& process, const log_contents& before);
   std::vector<std::string> replicas_of(const std::string& process) const;
   void look_at(const std::string& replica);
 
