@@ -18,6 +18,19 @@ std::chrono::milliseconds long_work(const story& of) {
   return shortest / 4;
 }
 
+/// A consumer that is stopped waits only `awaitTermination` for a listener with a whole batch.
+bool abandons_batch(const story& of, const client_role& client, const member_role& member) {
+  const auto text = setting(client.settings, "consumeMessageBatchMaxSize");
+  int batch = 1;
+  std::from_chars(text.data(), text.data() + text.size(), batch);
+  const auto stops = [&](const step& one) {
+    return one.what == deed::stop && std::ranges::count(one.who, client.name) > 0;
+  };
+  return member.takes * batch
+           >= milliseconds_in(client.settings, "awaitTermination", std::chrono::seconds{5})
+         && std::ranges::any_of(of.steps, stops);
+}
+
 /// Gaps beyond this are not drawn out offset by offset: the message counts as misplaced.
 std::int64_t offset_span_max(const last_look& end) {
   return 1'000 + 2 * static_cast<std::int64_t>(end.messages.size());
@@ -78,7 +91,8 @@ void evidence::list_audiences() {
                         || known->filter != member->filter;
     // Messages come eight at a time, and wait for each other.
     const bool is_late = member->pops.count() > 0 && member->takes * 8 >= member->pops / 2;
-    known->may_repeat |= member->fails_every > 0 || member->takes >= long_work(of) || is_late;
+    known->may_repeat |= member->fails_every > 0 || member->takes >= long_work(of) || is_late
+                         || abandons_batch(of, client, *member);
     known->is_there |= is_there_at_first(of, client.name);
   }
 }
