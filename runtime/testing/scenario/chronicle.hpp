@@ -98,7 +98,7 @@ struct audit_entry {
     resent,         ///< a dead letter of the group `who`
     committed,      ///< the offset of the group `who` when its master was stopped
     dead_letter,    ///< of the group `who`, at the end
-    kept,           ///< on the master at the end, perhaps in a queue that was removed
+    kept,           ///< on the master at the end, as a retry or perhaps in a removed queue
     parked,         ///< a transaction, at the end
     not_set_aside,  ///< the replica `who` truncated this record and kept no copy
     set_aside,      ///< the fixed master `who` gave up this record for the longer log of a slave

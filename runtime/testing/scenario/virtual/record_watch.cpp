@@ -270,10 +270,13 @@ void record_watch::elects(const std::string& process) {
 
 void record_watch::ends_as_master(const std::string& process) {
   const auto own = contents_of(cluster_, story_, {process});
-  if (has_step(story_, {deed::change_topic}))
-    for (const auto& [key, entry] : own.records)
-      if (!entry.message.empty() && entry.who.empty())
-        add({.what = audit_entry::kind::kept, .message = entry.message, .place = entry.place});
+  const bool may_lack_queues = has_step(story_, {deed::change_topic});
+  for (auto [key, entry] : own.records) {
+    const bool is_retry = entry.place.topic.starts_with(retry_topic_prefix);
+    entry.what = audit_entry::kind::kept;
+    if (!entry.message.empty() && (entry.who.empty() ? may_lack_queues : is_retry))
+      add(std::move(entry));
+  }
   for (auto [key, entry] : contents_of(cluster_, story_, replicas_of(process)).records) {
     if (entry.message.empty() || std::get<0>(key) >= own.begin || own.records.contains(key))
       continue;
