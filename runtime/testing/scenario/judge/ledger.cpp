@@ -222,9 +222,11 @@ private:
     if (pop == entry.deliveries.end()) return false;
     const auto at = (*pop)->at;
     if (age_in_queue(entry, at) >= retention_of(entry))
-      return false; // it may be deleted at any moment
+      return false;                      // it may be deleted at any moment
+    constexpr auto handed_over = 1100ms; // the group's two delays before it saves
     const auto saved =
-      at + 1s + milliseconds_in(story_.brokers.front().settings, "flushConsumerOffsetInterval", 5s);
+      at + handed_over
+      + milliseconds_in(story_.brokers.front().settings, "flushConsumerOffsetInterval", 5s);
     const auto interrupts = [&](const event* one) {
       return one->at >= at && one->at <= saved && !clients_.contains(one->who)
              && (one->what == happening::killed || one->what == happening::leads
