@@ -143,6 +143,8 @@ void read_cafmq_timers(server_calls& calls, master& broker) {
     calls.ask(broker.address, remote::native_call(get_broker_status{}), "show its status");
   const auto status = remoting::decode_native<broker_status>(response.body, SIZE_MAX);
   if (!status) throw migration_failed(broker.address + ": " + sentence(status.error()));
+  if (status->replication.duty != broker_duty::leading) // only a master counts them
+    throw migration_failed(broker.address + " is not the master at the moment; try again");
   broker.owed.timers = status->delayed;
   broker.owed.transactions = status->transactions;
 }

@@ -150,8 +150,9 @@ void settle(pointer self, log_position end_before, const step& then) {
     auto& status = self->state.status;
     status.delayed = now.delayed;
     status.open_transactions = now.transactions;
-    status.is_settled = now.store.log_max == end_before && now.delayed == 0 && now.transactions == 0
-                        && status.parked_transactions == 0;
+    const bool has_counted = now.replication.duty == broker_duty::leading; // others report none
+    status.is_settled = has_counted && now.store.log_max == end_before && now.delayed == 0
+                        && now.transactions == 0 && status.parked_transactions == 0;
     then();
   });
 }

@@ -354,6 +354,15 @@ void begin(pointer self) {
 
 namespace {
 
+/// Until it is known which have ended, all count as open: a drain must not take them for done.
+delayed_count count_open(pointer self) {
+  auto& state = self->state;
+  const auto end = state.parts.end(half_topic);
+  if (!state.has_begun) return {end - first_kept(self, half_topic)};
+  state.table.grow(end);
+  return {state.table.open_count()};
+}
+
 caf::behavior transaction_actor(pointer self, const broker_config& config,
                                 const transaction_parts& parts) {
   make_safe(self);
@@ -370,11 +379,7 @@ caf::behavior transaction_actor(pointer self, const broker_config& config,
       if (!self->state.has_begun) return too_early();
       return list(self, request);
     },
-    [=](const get_delayed_count&) {
-      auto& state = self->state;
-      if (state.has_begun) state.table.grow(state.parts.end(half_topic));
-      return delayed_count{state.table.open_count()};
-    },
+    [=](const get_delayed_count&) { return count_open(self); },
     [=](const level_used&) { look_later(self); },
     [](const recovery_step& step) { step.run(); },
     [=](note_ends) { write_note(self); },
