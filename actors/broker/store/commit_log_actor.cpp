@@ -347,7 +347,9 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
     },
     [=](suspend_retention) { self->state.is_retention_suspended = true; },
-    [=](continue_cleaning) { self->state.clean(); },
+    [=](continue_cleaning) {
+      if (!self->state.was_suspended()) self->state.clean();
+    },
     [=](const run_retention& request) { return self->state.clean_now(request); },
     [=](const use_position_source& given) {
       self->state.position_source = given.source;

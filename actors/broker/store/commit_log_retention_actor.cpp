@@ -45,15 +45,22 @@ void commit_log_state::fetch_positions(bool then_clean) {
         consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics)};
         if (!then_clean) return;
         awaits_positions = false;
-        clean();
+        if (!was_suspended()) clean();
       },
       [](const caf::error&) {}); // the broker is stopping
 }
 
+/// After the process was suspended, the groups get one round to save their last pops.
+bool commit_log_state::was_suspended() const { return skips_retention_round || is_tick_overdue(); }
+
+bool commit_log_state::is_tick_overdue() const {
+  return now() - last_retention_tick > config.clean_resource_interval + std::chrono::minutes{1};
+}
+
 void commit_log_state::retention_tick() {
-  // After the process was suspended, the groups get one round to save their last pops.
-  const auto before = std::exchange(last_retention_tick, now());
-  if (before && now() - *before > config.clean_resource_interval + std::chrono::minutes{1}) return;
+  skips_retention_round = is_tick_overdue();
+  last_retention_tick = now();
+  if (skips_retention_round) return;
   is_search_due |= retention_rounds++ % rounds_per_search == 0;
   start_cleaning();
 }

@@ -92,7 +92,8 @@ struct commit_log_state {
   bool awaits_positions = false;
   bool is_retention_suspended = false;
   std::int64_t retention_rounds = 0;
-  std::optional<caf::actor_clock::time_point> last_retention_tick;
+  caf::actor_clock::time_point last_retention_tick;
+  bool skips_retention_round = false;
   bool is_search_due = false;      // for stalls
   bool cleans_at_any_hour = false; // an operator has asked; until nothing more has expired
   alert_table alerts;
@@ -130,6 +131,8 @@ struct commit_log_state {
 
   // Retention: commit_log_retention_actor.cpp.
   void fetch_positions(bool then_clean);
+  bool was_suspended() const;
+  bool is_tick_overdue() const;
   void retention_tick();
   void start_cleaning();
   void watch_clock();
