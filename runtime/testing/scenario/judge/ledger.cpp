@@ -213,6 +213,23 @@ private:
     return total;
   }
 
+  /// The time for which a broker is frozen does not count.
+  story_time pop_saved_by(story_time at) const {
+    constexpr auto handed_over = 1100ms; // the group's two delays before it saves
+    story_time saved =
+      at + handed_over
+      + milliseconds_in(story_.brokers.front().settings, "flushConsumerOffsetInterval", 5s);
+    for (auto one = lives_.begin(); one != lives_.end() && (*one)->at <= saved; ++one) {
+      const auto& frozen = **one;
+      if (frozen.what != happening::frozen || frozen.at < at
+          || broker_name_of(story_, frozen.who).empty())
+        continue;
+      const auto next = std::ranges::find(one + 1, lives_.end(), frozen.who, &event::who);
+      if (next != lives_.end()) saved += (*next)->at - frozen.at;
+    }
+    return saved;
+  }
+
   /// It was popped, and nothing can have made the broker forget that: pops are saved with the
   /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected,
   /// and a master that freezes cannot pass it on.
@@ -222,11 +239,8 @@ private:
     if (pop == entry.deliveries.end()) return false;
     const auto at = (*pop)->at;
     if (age_in_queue(entry, at) >= retention_of(entry))
-      return false;                      // it may be deleted at any moment
-    constexpr auto handed_over = 1100ms; // the group's two delays before it saves
-    const auto saved =
-      at + handed_over
-      + milliseconds_in(story_.brokers.front().settings, "flushConsumerOffsetInterval", 5s);
+      return false; // it may be deleted at any moment
+    const auto saved = pop_saved_by(at);
     const auto interrupts = [&](const event* one) {
       return one->at >= at && one->at <= saved && !clients_.contains(one->who)
              && (one->what == happening::killed || one->what == happening::leads
