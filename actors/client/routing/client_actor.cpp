@@ -376,18 +376,6 @@ struct client_state {
     }
   }
 
-  /// Unless the broker name has another master now, or this one is a slave.
-  static void keep_master(std::vector<broker_route>& brokers, const broker_name& of,
-                          const std::string& address) {
-    auto known = std::find_if(brokers.begin(), brokers.end(),
-                              [&](const broker_route& one) { return one.broker == of; });
-    if (known == brokers.end()) known = brokers.insert(known, {{}, of, {}});
-    auto& addresses = known->addresses;
-    if (std::none_of(addresses.begin(), addresses.end(),
-                     [&](const auto& member) { return member.second == address; }))
-      addresses.try_emplace(0, address);
-  }
-
   /// Sends the view of a topic to its watchers when it differs from the last.
   void show(const topic_name& topic) {
     auto& last = shown[topic];

@@ -168,4 +168,11 @@ std::optional<std::int64_t> reader_of(const broker_route& members,
   return std::nullopt;
 }
 
+void keep_master(std::vector<broker_route>& brokers, const broker_name& of,
+                 const std::string& address) {
+  auto known = std::ranges::find(brokers, of, &broker_route::broker);
+  if (known == brokers.end()) known = brokers.insert(known, {{}, of, {}});
+  if (!has_address(*known, address)) known->addresses.try_emplace(0, address);
+}
+
 } // namespace cafmq

@@ -79,4 +79,9 @@ private:
 std::optional<std::int64_t> reader_of(const broker_route& members,
                                       const route_cache::link_check& is_linked);
 
+/// Adds the master at `address`, unless the broker name has another one now, or this one is a
+/// slave.
+void keep_master(std::vector<broker_route>& brokers, const broker_name& of,
+                 const std::string& address);
+
 } // namespace cafmq
