@@ -49,6 +49,11 @@ bool is_clock_sound(const story& of) {
 
 verdict transactions_end_as_decided(const evidence& seen) {
   finding wrong;
+  const auto is_parked = [&](const message_fate& message) {
+    return std::ranges::any_of(seen.run.end.audit, [&](const audit_entry& one) {
+      return one.what == audit_entry::kind::parked && one.message == message.name;
+    });
+  };
   for (std::size_t i = 0; i < seen.messages.size(); ++i) {
     const auto& message = seen.messages[i];
     if (!message.has_transaction) continue;
@@ -60,7 +65,8 @@ verdict transactions_end_as_decided(const evidence& seen) {
       });
     // A message that is not as safe as it should be is rolled back, whatever its number.
     if (is_committed && message.outcome == send_outcome::acknowledged && message.was_synced
-        && message.was_copied && !has_come(seen, i) && !may_be_gone(seen, message))
+        && message.was_copied && !has_come(seen, i) && !may_be_gone(seen, message)
+        && !is_parked(message))
       wrong.add(message.told_at, message.waits_at, [&] {
         return "message " + std::string{message.name} + ", committed after "
                + moment_text(message.told_at) + ", has not come";

@@ -403,7 +403,11 @@ void virtual_performance::audit_the_end(const std::string& master) {
   for (const auto& group : groups_in(story_))
     for (auto& message : dead_letters_on(cluster_.system, broker, group))
       records_.add({.what = audit_kind::dead_letter, .who = group, .message = std::move(message)});
-  for (auto& message : parked_transactions_on(cluster_.system, broker))
+  note_parked(master);
+}
+
+void virtual_performance::note_parked(const std::string& master) {
+  for (auto& message : parked_transactions_on(cluster_.system, cluster_.broker(master)))
     records_.add({.what = audit_kind::parked, .message = std::move(message)});
 }
 

@@ -381,7 +381,10 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
     const auto master = master_of(broker);
     if (master.empty()) continue;
     look_at(cluster_.system, cluster_.broker(master), broker, result);
-    if (is_long) audit_the_end(master);
+    if (is_long)
+      audit_the_end(master);
+    else if (has_step(story_, {deed::cut, deed::freeze})) // all checks may go unanswered
+      note_parked(master);
     for (const auto* member : members_of(story_, broker))
       if (member->name != master && !is_left_to_operator(member->name))
         result.copies.push_back(
