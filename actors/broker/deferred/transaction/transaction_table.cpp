@@ -126,6 +126,7 @@ void transaction_table::learn(const record_view& half) {
   mine.facts.checks = facts.checks;
   mine.at = half.offset;
   mine.moved_at = half.store_timestamp;
+  mine.put_off_at = 0;
   const auto immunity = facts.immunity ? *facts.immunity * 1'000 : timeout_;
   schedule(mine, half.store_timestamp + (was_asked ? interval_ : immunity));
   clock_ = std::max(clock_, half.store_timestamp);
@@ -166,9 +167,10 @@ void transaction_table::schedule(known_half& half, wall_time_ms when) {
 void transaction_table::follow_clock(wall_time_ms now) {
   if (const auto before = std::exchange(clock_, now); now >= before) return;
   for (auto& [first, half] : known_) {
-    const auto ahead = half.moved_at - now;
+    const auto ahead = std::max(half.moved_at, half.put_off_at) - now;
     if (ahead <= 0) continue;
-    half.moved_at = now;
+    half.moved_at = std::min(half.moved_at, now);
+    half.put_off_at = std::min(half.put_off_at, now);
     schedule(half, half.facts.next_check - ahead);
   }
 }
@@ -195,6 +197,7 @@ void transaction_table::put_off(const open_transaction& held, wall_time_ms now) 
   const auto known = known_.find(held.half);
   if (known == known_.end()) return;
   set_free(known->second);
+  known->second.put_off_at = now;
   schedule(known->second, now + timeout_);
 }
 
@@ -208,6 +211,7 @@ void transaction_table::move(const open_transaction& held, queue_offset to, log_
   if (half.at != to) finish(half.at, transaction_end::moved); // else it was read before
   half.at = to;
   half.moved_at = now;
+  half.put_off_at = 0;
   half.facts.position = position;
   half.facts.checks = held.checks;
   at(to).is_known = true;

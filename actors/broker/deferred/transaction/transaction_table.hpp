@@ -100,6 +100,7 @@ private:
     open_transaction facts;
     queue_offset at;
     wall_time_ms moved_at = 0;
+    wall_time_ms put_off_at = 0; ///< since it was moved; 0: never
   };
 
   half_place& at(queue_offset offset) { return places_[static_cast<std::size_t>(offset - first_)]; }

@@ -107,6 +107,19 @@ TEST_CASE("X3: a clock that goes back puts no question off") {
   CHECK(table.take_due(back + 11 * second, 9).size() == 1);
 }
 
+TEST_CASE("X3: a clock that goes back does not delay a check that was put off") {
+  transaction_table table;
+  table.grow({1});
+  table.learn(half("a", 0).record());
+  const auto later = start + 7'200 * second;
+  const auto due = table.take_due(later, 9);
+  REQUIRE(due.size() == 1);
+  table.put_off(due[0], later);
+  const auto back = start + 3'600 * second;
+  CHECK(table.take_due(back, 9).empty());
+  CHECK(table.take_due(back + 6 * second, 9).size() == 1);
+}
+
 TEST_CASE("transaction_table: a half message that moves is found by its first place") {
   transaction_table table;
   table.grow({2});
