@@ -1,10 +1,14 @@
 #include "actors/gateway/client_queues.hpp"
 
+#include <algorithm>
+
 namespace cafmq::gateway {
 
-bool client_queues::pull(const group_name& group, const local_queue& queue, time_point now) {
+bool client_queues::pull(const group_name& group, const local_queue& queue, time_point now,
+                         std::chrono::milliseconds claim_lifetime) {
   const auto used = used_.find({group, queue});
-  if (used == used_.end() || now - used->second.claimed >= between_claims) return false;
+  const auto interval = std::min<std::chrono::milliseconds>(between_claims, claim_lifetime / 4);
+  if (used == used_.end() || now - used->second.claimed >= interval) return false;
   used->second.pulled = now;
   return true;
 }

@@ -19,7 +19,7 @@ class client_queues {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// A claim ends after a minute without a repetition.
+  /// At most. A claim is repeated after a quarter of its lifetime, which is a minute by default.
   static constexpr std::chrono::seconds between_claims{15};
   /// A client that hears of other members needs so long to choose its queues.
   static constexpr std::chrono::seconds time_to_choose{1};
@@ -29,7 +29,8 @@ public:
   static constexpr std::chrono::seconds time_to_pull{5};
 
   /// The client pulls. False: the queue has to be claimed first.
-  bool pull(const group_name& group, const local_queue& queue, time_point now);
+  bool pull(const group_name& group, const local_queue& queue, time_point now,
+            std::chrono::milliseconds claim_lifetime = 4 * between_claims);
   void granted(const group_name& group, const local_queue& queue, time_point now);
   /// The group has other members: what is claimed by now may be another's in a moment.
   void doubt(const group_name& group);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -25,7 +26,8 @@ struct session_facts {
   bool is_trusted = true;          ///< the client may administer a broker without users
   bool creates_topics = false;     ///< a send to an unknown topic creates it
   std::int32_t pull_count_max = 0; ///< of a response; 0: as the client asks
-  std::function<disk_space()> disk{}; ///< of the store; null: it has none
+  std::function<disk_space()> disk{};               ///< of the store; null: it has none
+  std::chrono::milliseconds claim_lifetime{60'000}; ///< rebalanceLockMaxLiveTime
 };
 
 /// Of a client whose address is known as IPv4, and maybe as text.

@@ -124,6 +124,7 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
+  facts.claim_lifetime = config.rebalance_lock_max_live_time;
   facts.broker_port = port;
   facts.pull_count_max = config.max_transfer_count_on_message_in_memory;
   facts.disk = [root = config.store.store_path_root_dir] {

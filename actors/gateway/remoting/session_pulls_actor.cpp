@@ -137,7 +137,8 @@ void take_pull(session_pointer self, const command& request, const request_conte
   const auto group = session.groups.find(letter.group);
   if (member == session.consumers.end() || broadcasts || group == session.groups.end())
     return start_pull(self, letter, to);
-  if (session.queues.pull(letter.group, queue, self->clock().now()))
+  if (session.queues.pull(letter.group, queue, self->clock().now(),
+                          session.parts->facts.claim_lifetime))
     return start_pull(self, letter, to);
   claim_and_pull(self, group->second, std::move(letter), to);
 }

@@ -16,6 +16,7 @@ broker_sessions(caf::actor_system& system, const broker_handle& broker, const br
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
+  facts.claim_lifetime = config.rebalance_lock_max_live_time;
   facts.broker_address = 0x7F000001;
   facts.broker_port = config.listen_port;
   const auto clients = std::make_shared<gateway::client_registry>();

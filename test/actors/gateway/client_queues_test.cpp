@@ -18,6 +18,14 @@ bool nowhere(const local_queue&) { return false; }
 
 } // namespace
 
+TEST_CASE("client_queues: a claim is repeated before a short lifetime ends") {
+  client_queues queues;
+  queues.granted(billing, first, start);
+  CHECK(queues.pull(billing, first, start + 1s, 6s));
+  CHECK_FALSE(queues.pull(billing, first, start + 2s, 6s));
+  CHECK_FALSE(queues.pull(billing, first, start + 15s, 600s));
+}
+
 TEST_CASE("client_queues: a queue is claimed before the first pull, and now and then again") {
   client_queues queues;
   CHECK_FALSE(queues.pull(billing, first, start));
