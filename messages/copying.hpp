@@ -259,8 +259,8 @@ CAFMQ_INSPECT(all_progress, groups)
 /// store: `metadata_saved`.
 struct merge_progress {
   std::vector<group_progress> groups;
-  /// Its owners and pops count, too. Of each queue the higher offset counts in any case, because
-  /// the other replica may have begun with stale ones.
+  /// Its owners and pops count, too. Of each queue the higher offset and the pops that are ahead
+  /// count in any case, because the other replica may have begun with stale ones.
   bool is_newer = false;
 };
 CAFMQ_INSPECT(merge_progress, groups, is_newer)

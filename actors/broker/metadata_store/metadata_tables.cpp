@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "actors/rules/lite_rules.hpp"
@@ -28,6 +29,11 @@ std::int64_t epoch_of(const group_progress& progress) {
 /// Whether two topics of one name are not the same; where one time is unknown, they may be.
 bool is_other_topic(wall_time_ms created, wall_time_ms other) {
   return created != 0 && other != 0 && created != other;
+}
+
+/// A replica that has restarted no longer knows that consumers were with it; its pops show it.
+bool is_ahead(const pop_progress& one, const pop_progress& other) {
+  return std::tie(one.since, one.next) > std::tie(other.since, other.next);
 }
 
 /// A message is finished if it is finished on either replica.
@@ -284,7 +290,7 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
     const auto mine = std::ranges::lower_bound(popped, one.queue, {}, &pop_progress::queue);
     if (mine == popped.end() || mine->queue != one.queue)
       popped.insert(mine, std::move(one));
-    else if (is_newer && mine->since <= one.since)
+    else if (is_newer ? mine->since <= one.since : is_ahead(one, *mine))
       *mine = merged_pops(*mine, std::move(one));
   }
   set_popped({theirs.group, std::move(popped)});

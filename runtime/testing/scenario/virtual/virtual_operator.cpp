@@ -348,9 +348,11 @@ void virtual_performance::help_to_settle(settling& so_far) {
   for (const auto& broker : broker_names(story_)) {
     if (const auto master = master_of(broker); !master.empty()) {
       const auto runs = [&](const std::string& name) { return answers(name); };
-      if (!so_far.has_restarted && std::ranges::all_of(processes_, runs)
-          && restart_outgrown_master(broker)) {
-        so_far.has_restarted = true;
+      // A slave that followed the master's shorter log refuses in turn after the first restart.
+      const bool may_restart =
+        so_far.restarts == 0 || (so_far.restarts == 1 && now() >= so_far.last_help + patience);
+      if (may_restart && std::ranges::all_of(processes_, runs) && restart_outgrown_master(broker)) {
+        ++so_far.restarts;
         so_far.last_help = now();
         return;
       }

@@ -79,7 +79,7 @@ private:
   struct settling {
     story_time last_help;
     int skips = 0;
-    bool has_restarted = false;
+    int restarts = 0;
   };
 
   /// What a client process runs.

@@ -226,6 +226,17 @@ TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is n
     CHECK(tables.progress_of({"g"}).popped
           == std::vector<pop_progress>{{queue(0), 1, 2, {9}, {{{6}, 2}, {{8}, 1}}}});
   }
+  SUBCASE("not newer: pops that are ahead, as of an acting slave that has restarted") {
+    const std::vector<pop_progress> mine{{queue(0), 1, 1, {7}, {{{5}, 2}, {{6}, 1}}}};
+    tables.set_popped({{"g"}, mine});
+    auto other = progress({5});
+    other.popped = {{queue(0), 1, 0, {6}, {{{5}, 1}}}};
+    tables.merge({{other}, false}, {});
+    CHECK(tables.progress_of({"g"}).popped == mine);
+    other.popped = {{queue(0), 1, 2, {9}, {{{5}, 3}, {{8}, 1}}}};
+    tables.merge({{other}, false}, {});
+    CHECK(tables.progress_of({"g"}).popped == other.popped);
+  }
   SUBCASE("a group that is not known here") {
     auto unknown = progress({4}, theirs);
     unknown.group = {"h"};
