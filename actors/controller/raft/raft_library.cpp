@@ -4,6 +4,7 @@
 #include <cassert>
 #include <cstring>
 #include <new>
+#include <span>
 #include <string>
 
 namespace cafmq {
@@ -122,9 +123,13 @@ raft_entry* entries_of(const std::vector<raft_record>& records) {
 
 std::vector<raft_record> records_of(const raft_entry* entries, std::size_t count) {
   std::vector<raft_record> result;
-  for (std::size_t i = 0; i < count; ++i)
+  for (const auto& entry : std::span{entries, count}) {
+    const auto kind = static_cast<raft_record::kind>(entry.type);
+    // The library does not initialize a barrier's bytes; they must not reach a disk or a peer.
     result.push_back(
-      {entries[i].term, static_cast<raft_record::kind>(entries[i].type), text_of(entries[i].buf)});
+      {entry.term, kind,
+       kind == raft_record::kind::barrier ? std::string(entry.buf.len, '\0') : text_of(entry.buf)});
+  }
   return result;
 }
 

@@ -39,6 +39,12 @@ TEST_CASE(
   CHECK_FALSE(letter_of(message_of(roll_call{1}))); // the library does not know it
 }
 
+TEST_CASE("raft_library: a barrier carries zeros, not the library's uninitialized memory") {
+  std::string heap = "password";
+  const raft_entry barrier{4, RAFT_BARRIER, {heap.data(), heap.size()}, nullptr};
+  CHECK(records_of(&barrier, 1).front().content == std::string(8, '\0'));
+}
+
 TEST_CASE("raft_library: contents lie in one block, each aligned, and none means no array") {
   auto* const entries = entries_of(records);
   for (std::size_t i = 0; i < records.size(); ++i) {
