@@ -1,7 +1,9 @@
 #include <algorithm>
+#include <caf/event_based_actor.hpp>
 #include <doctest/doctest.h>
 #include <map>
 
+#include "actors/broker/drain/drain_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -281,6 +283,43 @@ TEST_CASE_FIXTURE(live_stage, "drain: it waits for open transactions and for con
   commit(2);
   system.advance(2s);
   CHECK(await_settled().unread.empty());
+}
+
+TEST_CASE_FIXTURE(live_stage, "drain: only the counts of a leading master settle it") {
+  auto duty = broker_duty::pausing;
+  drain_status last;
+  // Broker "a" with another duty in its status. It is the drain's connector, too.
+  const auto host = system.system().spawn([&](caf::event_based_actor* self) -> caf::behavior {
+    self->set_default_handler([this, self](caf::scheduled_actor*, caf::message_view& other) {
+      self->delegate(caf::actor_cast<caf::actor>(broker("a")), other.move_content_to_message());
+      return caf::result<caf::message>{caf::delegated<caf::message>{}};
+    });
+    return {
+      [&](const get_broker_status&) {
+        broker_status status;
+        status.replication.duty = duty;
+        return status;
+      },
+      [&](const drain_progressed& progress) { last = progress.status; },
+      [&](const connect_name_server&) { return name_server_link{name_server("names")}; },
+      [&](const connect_broker&) { return broker_link{broker("b")}; },
+    };
+  });
+  config.namesrv_addr = {"names:9876"};
+  config.drain_to = "b";
+  const auto drainer =
+    spawn_drain(system.system(), config, caf::actor_cast<drain_host_handle>(host),
+                caf::actor_cast<connector_handle>(host));
+  system.advance(10s);
+  CHECK(last.phase == drain_phase::closed);
+  CHECK(last.problem.empty());
+  CHECK_FALSE(last.is_settled);
+  duty = broker_duty::leading;
+  system.advance(1s);
+  CHECK(last.is_settled);
+  caf::anon_send_exit(drainer, caf::exit_reason::user_shutdown);
+  caf::anon_send_exit(host, caf::exit_reason::user_shutdown);
+  system.advance(1s);
 }
 
 TEST_CASE_FIXTURE(live_stage, "drain: without its target the broker keeps taking sends") {
