@@ -46,14 +46,19 @@ void follow(pointer self) {
   self->send(state.follower, follow_member{state.master, 0, follow_mode::follow});
 }
 
+bool may_stand_in(const keeper_state& state) {
+  return state.config.enable_slave_acting_master && state.duty == broker_duty::following
+         && state.is_lost && !state.has_other_log;
+}
+
 void stand_in(pointer self) {
   auto& state = self->state;
-  if (state.duty != broker_duty::following || !state.config.enable_slave_acting_master) return;
+  if (!may_stand_in(state)) return;
   make_request(self, state.parts.commit_log, caf::infinite, get_log_extent{})
     .then(
       [=](const log_extent& log) {
         auto& now = self->state;
-        if (now.duty != broker_duty::following || !now.is_lost || log.end <= log.begin) return;
+        if (!may_stand_in(now) || log.end <= log.begin) return;
         log::info("slave-stands-in",
                   "the master is away; its consumers go on here until it is back");
         self->send(now.parts.commit_log, copies_advanced{everything, false});
@@ -97,6 +102,7 @@ void hear_master(pointer self, const follow_news& news) {
     remember_master(self, state.parts.metadata_store, 0, news.address);
     state.is_lost = false;
     state.follows = true;
+    state.has_other_log = false;
     state.may_act = {};
     if (state.duty == broker_duty::acting) return_to_master(self);
     return;
@@ -104,7 +110,7 @@ void hear_master(pointer self, const follow_news& news) {
   if (news.state == follow_state::refused) {
     // It serves, but other messages. The offsets here would make its consumers skip some.
     state.is_lost = false;
-    state.may_act = keeper_state::time_point::max();
+    state.has_other_log = true;
     if (state.duty == broker_duty::acting) change(self, broker_duty::following);
     log::warn("slave-cannot-follow", "this slave does not copy the master at ",
               log::as{"address", news.address}, ": ", news.problem);
@@ -180,9 +186,7 @@ void look_around(pointer self) {
             ask_next_slave(self);
         },
         [](const caf::error&) {});
-  if (state.duty == broker_duty::following && state.is_lost && now >= state.may_act
-      && now - state.lost_since > master_patience)
-    stand_in(self);
+  if (now >= state.may_act && now - state.lost_since > master_patience) stand_in(self);
   self->delayed_send(self, keeper_tick_interval, keep_duty{});
 }
 

@@ -58,7 +58,8 @@ struct keeper_state {
   time_point lost_since{};
   bool follows = false; ///< the master's log comes in
   bool is_lost = false;
-  time_point may_act{}; ///< not before: the master is just coming back, or has another log
+  bool has_other_log = false; ///< than its master; until it follows again
+  time_point may_act{};       ///< not before: the master is just coming back
 };
 
 using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(look_for_name_server),
