@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "actors/broker/store/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/names.hpp"
 
@@ -13,6 +14,12 @@ namespace {
 /// Of one queue in one step.
 constexpr std::int64_t carried_units_max = 65'536;
 
+struct pending_unit {
+  queue_unit unit;
+  const local_queue* queue;
+  queue_offset offset;
+};
+
 } // namespace
 
 bool carry_forward::is_exhausted() const {
@@ -20,7 +27,7 @@ bool carry_forward::is_exhausted() const {
 }
 
 caf::expected<log_position> carry_forward::carry(log_position begin, log_position end) {
-  std::vector<queue_unit> pending;
+  std::vector<pending_unit> pending;
   for (const auto& queue : contents_.queues.all()) {
     if (queue->units.min() == queue->units.max() || queue->units.min_position() >= end) continue;
     const auto* rule = rules_.of(queue->name);
@@ -34,20 +41,22 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
           end = std::min(end, unit.position);
         if (unit.position >= end) return false;
         ++units_read_;
-        if (rule->holds(offset, unit)) pending.push_back(unit);
+        if (rule->holds(offset, unit)) pending.push_back({unit, &queue->name, offset});
         return true;
       });
     if (!read) return read.error();
   }
-  std::ranges::sort(pending, {}, &queue_unit::position);
+  std::ranges::sort(pending, {}, [](const pending_unit& one) { return one.unit.position; });
   retained_file_writer file{contents_.delays};
   auto counted = done_;
-  for (const auto& unit : pending) {
+  for (const auto& [unit, queue, offset] : pending) {
     if (file.record_bytes() >= retained_file_bytes) end = std::min(end, unit.position);
     if (unit.position >= end) break;
     // The units of several lost messages point to one gap, which may begin like a sound record.
+    const auto record = contents_.log.read(unit.position);
     const bool is_intact = !contents_.damage.covers(unit.position)
-                           && file.add(unit.position, contents_.log.read(unit.position).bytes);
+                           && is_record_of(unit, *queue, offset, record.bytes, body_check::skip)
+                           && file.add(unit.position, record.bytes);
     ++(is_intact ? counted.carried : counted.damaged);
   }
   if (!file.empty())

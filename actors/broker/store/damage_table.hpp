@@ -25,6 +25,7 @@ public:
 
   /// Whether a known gap covers `position`. Costs nothing in a log without damage.
   bool covers(log_position position) const;
+  bool any() const { return any_; }
   /// Joins it with those that it overlaps.
   void add(log_gap gap);
   std::vector<log_gap> all() const;

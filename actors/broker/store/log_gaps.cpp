@@ -126,8 +126,8 @@ std::vector<std::uint8_t> restored_record(std::span<const std::uint8_t> bytes, l
   return {};
 }
 
-bool is_record_of(const queue_unit& unit, queue_offset offset, std::span<const std::uint8_t> bytes,
-                  body_check check) {
+bool is_record_of(const queue_unit& unit, const local_queue& queue, queue_offset offset,
+                  std::span<const std::uint8_t> bytes, body_check check) {
   if (unit.size < static_cast<std::int32_t>(record_fixed_bytes_v1)
       || bytes.size() < static_cast<std::size_t>(unit.size) || record_size(bytes) != unit.size)
     return false;
@@ -138,7 +138,15 @@ bool is_record_of(const queue_unit& unit, queue_offset offset, std::span<const s
     return false;
   if (check == body_check::crc && check_record(bytes, check).kind != record_kind::valid)
     return false;
-  return load_big_endian<std::int64_t>(bytes.data() + record_at::queue_offset) == offset.value
+  const bool has_offset =
+    load_big_endian<std::int64_t>(bytes.data() + record_at::queue_offset) == offset.value;
+  // The unit of a lost message has no tags code. It points to a guess, where a repair may have put
+  // a record of another queue.
+  const auto is_in_queue = [&] {
+    const auto record = check_record(bytes).record;
+    return record.queue == queue.id && record.topic == queue.topic.value;
+  };
+  return (has_offset && (unit.tags_code != 0 || is_in_queue()))
          || !find_property(check_record(bytes).record.properties, multi_dispatch).empty();
 }
 

@@ -58,11 +58,11 @@ std::optional<log_position> log_behind(const readable_log& log, log_position at,
 /// not that.
 std::vector<std::uint8_t> restored_record(std::span<const std::uint8_t> bytes, log_position at);
 
-/// Whether the record that `bytes` begin with is the one that the unit at `offset` of a queue
+/// Whether the record that `bytes` begin with is the one that the unit at `offset` of `queue`
 /// means. Without a check of the body it costs a look at a few fields: cheap enough for each
 /// message that is pulled.
-bool is_record_of(const queue_unit& unit, queue_offset offset, std::span<const std::uint8_t> bytes,
-                  body_check check);
+bool is_record_of(const queue_unit& unit, const local_queue& queue, queue_offset offset,
+                  std::span<const std::uint8_t> bytes, body_check check);
 
 /// Whether bytes that are not the unit's record have been that: either the frame still says so, or
 /// what follows them is sound. Otherwise the unit may be what is wrong.

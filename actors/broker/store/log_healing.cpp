@@ -43,7 +43,7 @@ caf::expected<bool> is_replaced(const store_contents& contents, const record_vie
   const auto now = queue->units.read(record.offset, 1);
   if (!now) return now.error();
   return !now->empty() && !contents.damage.covers(now->front().position)
-         && is_record_of(now->front(), record.offset,
+         && is_record_of(now->front(), queue->name, record.offset,
                          contents.log.read(now->front().position).bytes, body_check::skip);
 }
 

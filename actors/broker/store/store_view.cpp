@@ -24,17 +24,18 @@ enum class unit_target : std::uint8_t {
   sound,
   damaged, ///< bytes that are not the unit's record
   gone,    ///< retention was faster
-  refused, ///< by the condition on properties
+  refused, ///< by the filter
 };
 
 /// Collects records of one queue into a block; neighbours in the log are copied as one run.
 class record_collector {
 public:
-  record_collector(const store_contents& contents, const property_filter* condition)
-      : contents_(contents), condition_(condition) {}
+  record_collector(const store_contents& contents, const local_queue& queue,
+                   const property_filter* condition)
+      : contents_(contents), queue_(queue), condition_(condition) {}
 
   /// Adds the record of the unit at `offset` when it is sound and wanted.
-  unit_target add(const queue_unit& unit, queue_offset offset) {
+  unit_target add(const queue_unit& unit, queue_offset offset, bool has_wanted_tag) {
     if (contents_.damage.covers(unit.position)) return unit_target::damaged;
     auto bytes = !run_.empty() && unit.position == run_end_ ? reading_.bytes.subspan(run_.size())
                                                             : std::span<const std::uint8_t>{};
@@ -45,12 +46,13 @@ public:
       bytes = other.bytes;
     }
     if (bytes.empty()) return unit_target::gone;
-    if (!is_record_of(unit, offset, bytes, check_of(unit.position))) {
+    if (!is_record_of(unit, queue_, offset, bytes, check_of(unit.position))) {
       if (is_damaged_record(unit, bytes))
         contents_.damage.add({unit.position, unit.position + unit.size});
       return unit_target::damaged;
     }
-    if (condition_ && !condition_->accepts(check_record(bytes).record.properties))
+    if (!has_wanted_tag
+        || (condition_ && !condition_->accepts(check_record(bytes).record.properties)))
       return unit_target::refused;
     if (!follows) {
       finish_run();
@@ -84,6 +86,7 @@ private:
   }
 
   const store_contents& contents_;
+  const local_queue& queue_;
   const property_filter* condition_; ///< null: none
   byte_block::bytes bytes_;
   stored_bytes reading_;
@@ -122,9 +125,9 @@ caf::expected<examined_units> units_for(const store_contents& contents, const st
 }
 
 /// Fills in the records, the status and the next offset of a pull's response.
-void collect(const store_contents& contents, const pull_messages& request,
+void collect(const store_contents& contents, const local_queue& queue, const pull_messages& request,
              const property_filter* condition, const examined_units& from, pulled_messages& reply) {
-  record_collector records{contents, condition};
+  record_collector records{contents, queue, condition};
   std::int64_t bytes = 0;
   for (const auto& unit : from.units)
     if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
@@ -136,16 +139,15 @@ void collect(const store_contents& contents, const pull_messages& request,
     const auto offset =
       from.offsets.empty() ? request.from + static_cast<std::int64_t>(i) : from.offsets[i];
     // A lost message has no tags code: it may have been any.
-    const bool wanted = unit.size != pre_blank_size
-                        && (request.filter.accepts(unit.tags_code)
-                            || (unit.tags_code == 0 && contents.damage.covers(unit.position)));
-    if (!wanted) continue;
+    const bool may_be_lost = unit.tags_code == 0 && contents.damage.any();
+    const bool has_wanted_tag = request.filter.accepts(unit.tags_code);
+    if (unit.size == pre_blank_size || !(has_wanted_tag || may_be_lost)) continue;
     if (records.count() > 0
         && (records.count() >= request.count_max || bytes + unit.size > request.bytes_max)) {
       reply.next = offset;
       break;
     }
-    switch (records.add(unit, offset)) {
+    switch (records.add(unit, offset, has_wanted_tag)) {
       case unit_target::sound: bytes += unit.size; break;
       case unit_target::damaged: reply.damaged.push_back(offset); break;
       case unit_target::gone:
@@ -270,7 +272,7 @@ caf::expected<pulled_messages> store_view::read(const pull_messages& request,
     if (contents_->log_end.load(std::memory_order_relaxed) - examined->units.front().position.value
         > far)
       reply.suggested_member = contents_->old_reads_member;
-  collect(*contents_, request, condition, *examined, reply);
+  collect(*contents_, found->name, request, condition, *examined, reply);
   return reply;
 }
 

@@ -88,13 +88,17 @@ TEST_CASE("log_gaps: a unit's record is told from any other, and damage from a w
   const auto second = log.add("second");
   const auto size = static_cast<std::int32_t>(second - first);
   const auto bytes = log.source().written(first);
-  CHECK(is_record_of({first, size, 0}, {0}, bytes, body_check::crc));
-  CHECK_FALSE(is_record_of({first, size, 0}, {1}, bytes, body_check::skip)); // another offset
-  CHECK_FALSE(is_record_of({first, size + 1, 0}, {0}, bytes, body_check::skip));
-  CHECK_FALSE(is_record_of({second, size, 0}, {0}, bytes, body_check::skip));
+  const auto record = check_record(bytes).record;
+  const local_queue own{{std::string{record.topic}}, record.queue};
+  CHECK_FALSE(is_record_of({first, size, 0}, {{"other"}, own.id}, {0}, bytes, body_check::skip));
+  CHECK_FALSE(is_record_of({first, size, 0}, {own.topic, {7}}, {0}, bytes, body_check::skip));
+  CHECK(is_record_of({first, size, 0}, own, {0}, bytes, body_check::crc));
+  CHECK_FALSE(is_record_of({first, size, 0}, own, {1}, bytes, body_check::skip)); // another offset
+  CHECK_FALSE(is_record_of({first, size + 1, 0}, own, {0}, bytes, body_check::skip));
+  CHECK_FALSE(is_record_of({second, size, 0}, own, {0}, bytes, body_check::skip));
   CHECK_FALSE(is_damaged_record({first, size, 0}, bytes)); // it is sound: the unit is wrong
   log.flip(first + 90);
-  CHECK_FALSE(is_record_of({first, size, 0}, {0}, bytes, body_check::crc));
+  CHECK_FALSE(is_record_of({first, size, 0}, own, {0}, bytes, body_check::crc));
   CHECK(is_damaged_record({first, size, 0}, bytes));
   log.flip(first);
   CHECK(is_damaged_record({first, size, 0}, bytes)); // what follows is sound

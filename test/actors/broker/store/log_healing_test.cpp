@@ -108,3 +108,39 @@ TEST_CASE("log_healing: the last messages of a queue come back, also when nothin
   s.send(batch_of("orders", 0, {"body 3"}));
   CHECK(s.bodies("orders", 0) == numbered(0, 4));
 }
+
+TEST_CASE("log_healing: a repaired record of another queue is not taken for a lost message") {
+  test::store_stage<test::faulty_directory> s;
+  std::vector<log_position> ends;
+  for (int i = 0; i < 3; ++i)
+    for (const auto* topic : {"orders", "orders", "secret", "filler"}) {
+      const bool is_second = std::string_view{topic} == "orders" && ends.size() % 4 == 1;
+      s.send(batch_of(topic, is_second ? 1 : 0, {topic + std::to_string(i)}));
+      ends.push_back(s.store->end());
+    }
+  const std::string path = "commitlog/" + segment_name(0);
+  const auto copy = s.directory.read_small(path);
+  REQUIRE(copy);
+  const std::vector<std::uint8_t> whole{(*copy)->begin(), (*copy)->end()};
+  const auto heal = [&](std::size_t record) {
+    return s.store->heal(ends[record - 1],
+                         std::span{whole}.subspan(static_cast<std::size_t>(ends[record - 1].value),
+                                                  static_cast<std::size_t>(ends[0].value)));
+  };
+  const std::size_t order = 4, secret = 6; // both have offset 1 in queue 0
+  s.store.reset();
+  for (const auto record : {order, secret})
+    for (std::int64_t at = 0; at < 90; ++at)
+      s.directory.flip_bit(path, ends[record - 1].value + at, 4);
+  for (const auto* queue : {"orders/0", "orders/1", "secret/0", "filler/0"})
+    REQUIRE(s.directory.remove(std::string{"consumequeue/"} + queue + "/" + segment_name(0)));
+  s.open();
+  REQUIRE(heal(secret));
+  CHECK(s.bodies("orders", 0) == std::vector<std::string>{"orders0", "orders2"});
+  pull_messages filtered;
+  filtered.topic = {"orders"};
+  filtered.filter.codes = {1};
+  CHECK(s.store->view()->read(filtered)->damaged == std::vector{queue_offset{1}});
+  REQUIRE(heal(order));
+  CHECK(s.bodies("orders", 0) == std::vector<std::string>{"orders0", "orders1", "orders2"});
+}
