@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "messages/byte_block.hpp"
 #include "messages/delayed_batches.hpp"
@@ -74,6 +75,9 @@ struct send_receipt {
   log_position first_position;
   wall_time_ms store_timestamp = 0;
   queue_id queue{-1}; ///< where the broker has chosen it; below 0: as the batch says
+  /// Of the second message and the following ones, where the broker has named them: over RocketMQ's
+  /// protocol it adds properties, so the sender does not know the sizes. Not serialized.
+  std::vector<log_position> later_positions{};
 };
 CAFMQ_INSPECT(send_receipt, status, first_offset, first_position, store_timestamp, queue)
 

@@ -56,6 +56,23 @@ TEST_CASE("remoting clients: the same seed gives the same history") {
   CHECK(trace_of(1) != trace_of(2));
 }
 
+TEST_CASE("remoting clients: each message of a batch has its own offset message id") {
+  auto batches = remoting_scenario();
+  batches.clients.resize(1);
+  std::get<sender_role>(batches.clients[0].does).messages = 8;
+  std::get<sender_role>(batches.clients[0].does).batch = 4;
+  virtual_performance simulator{1};
+  const auto result = play(batches, simulator);
+  REQUIRE(result);
+  std::vector<std::int64_t> positions;
+  for (const auto& one : result->run.events)
+    if (one.what == happening::acknowledged) positions.push_back(one.position);
+  REQUIRE(positions.size() == 8);
+  const auto size = (positions[4] - positions[0]) / 4; // all are equally long
+  for (std::size_t i = 1; i < positions.size(); ++i)
+    CHECK(positions[i] - positions[i - 1] == size);
+}
+
 TEST_CASE("remoting clients: pop and request-reply are rejected") {
   auto invalid = remoting_scenario();
   REQUIRE(check(invalid).empty());

@@ -31,7 +31,8 @@ std::vector<send_result> send_outcome::all() const {
   for_each_record(drafts_, [&](const record_view& record) {
     results.push_back(result_of(record, receipt, *where_));
     receipt.first_offset = receipt.first_offset + 1;
-    receipt.first_position = receipt.first_position + record.size;
+    receipt.first_position = results.size() <= later_.size() ? later_[results.size() - 1]
+                                                             : receipt.first_position + record.size;
   });
   return results;
 }

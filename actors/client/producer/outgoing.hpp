@@ -21,10 +21,11 @@ namespace cafmq {
 class send_outcome {
 public:
   explicit send_outcome(caf::error why) : failure_(std::move(why)) {}
-  /// `first` is the receipt of the send's first message, `drafts` are its records.
+  /// `first` is the receipt of the send's first message, `drafts` are its records. `later`: the
+  /// positions from its second message on; empty: they follow from the sizes.
   send_outcome(const send_receipt& first, const std::shared_ptr<const sent_to>& where,
-               std::span<const std::uint8_t> drafts)
-      : first_(first), where_(&where), drafts_(drafts) {}
+               std::span<const std::uint8_t> drafts, std::span<const log_position> later = {})
+      : first_(first), where_(&where), drafts_(drafts), later_(later) {}
 
   bool stored() const { return where_ != nullptr; }
   const caf::error& failure() const { return failure_; }
@@ -38,6 +39,7 @@ private:
   send_receipt first_;
   const std::shared_ptr<const sent_to>* where_ = nullptr;
   std::span<const std::uint8_t> drafts_;
+  std::span<const log_position> later_;
 };
 
 using send_completion = std::function<void(const send_outcome&)>;

@@ -14,6 +14,8 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
   note_progress(*landed->to, number);
   landed->to->busy = caf::error{};
   auto first = receipt;
+  const auto named = std::exchange(first.later_positions, {});
+  std::span later{named};
   auto where = landed->to->where;
   if (where && receipt.queue.value >= 0) { // the broker has chosen another one
     auto chosen = std::make_shared<sent_to>(*where);
@@ -27,11 +29,14 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
   for (auto& send : landed->content.sends) {
     if (!send.gone) {
       count_end(send);
-      if (send.done) send.done(send_outcome{first, where, records.first(send.bytes)});
+      if (send.done) send.done(send_outcome{first, where, records.first(send.bytes), later});
     }
     records = records.subspan(send.bytes);
     first.first_offset = first.first_offset + send.count;
-    first.first_position = first.first_position + (send.bytes + growth);
+    const auto count = static_cast<std::size_t>(send.count);
+    first.first_position =
+      count <= later.size() ? later[count - 1] : first.first_position + (send.bytes + growth);
+    later = later.subspan(std::min(count, later.size()));
   }
 }
 

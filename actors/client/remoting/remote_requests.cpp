@@ -120,8 +120,16 @@ caf::expected<send_receipt> receipt_in(const command& answer) {
   receipt.queue.value = fields.small_number("queueId");
   const auto ids = fields.text("msgId");
   if (fields.problem()) return fields.problem();
-  if (const auto place = parse_offset_message_id(ids.substr(0, ids.find(','))))
-    receipt.first_position = place->position;
+  for (std::size_t from = 0; from < ids.size();) {
+    const auto end = std::min(ids.find(',', from), ids.size());
+    const auto place = parse_offset_message_id(ids.substr(from, end - from));
+    if (!place) break;
+    if (from == 0)
+      receipt.first_position = place->position;
+    else
+      receipt.later_positions.push_back(place->position);
+    from = end + 1;
+  }
   return receipt;
 }
 

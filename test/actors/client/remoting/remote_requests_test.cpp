@@ -88,7 +88,7 @@ TEST_CASE("remote_requests: a pull with its filter") {
 
 TEST_CASE("remote_requests: answers, and refusals") {
   remoting::command answer;
-  answer.fields = {{"msgId", "7F00000100002A9F0000000000000100"},
+  answer.fields = {{"msgId", "7F00000100002A9F0000000000000100,7F00000100002A9F0000000000000300"},
                    {"queueId", "2"},
                    {"queueOffset", "5"},
                    {"nextBeginOffset", "8"},
@@ -99,6 +99,7 @@ TEST_CASE("remote_requests: answers, and refusals") {
   REQUIRE(receipt);
   CHECK(receipt->first_offset == queue_offset{5});
   CHECK(receipt->first_position == log_position{256});
+  CHECK(receipt->later_positions == std::vector{log_position{768}});
   CHECK(offset_in(answer) == queue_offset{4});
   answer.code = 19;
   CHECK(pulled_in(answer)->status == pull_status::no_new_message);
