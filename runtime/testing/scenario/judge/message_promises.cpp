@@ -187,6 +187,16 @@ bool may_have_lost_retry(const evidence& seen, const message_fate& message,
   });
 }
 
+/// A pop whose response is lost or late counts as a delivery, so enough of them make a dead letter.
+bool is_dead_by_lost_pops(const evidence& seen, const audience& group,
+                          const message_fate& message) {
+  return group.pops.count() > 0
+         && std::ranges::any_of(seen.run.end.audit, [&](const audit_entry& one) {
+              return one.what == audit_entry::kind::dead_letter && one.who == group.group
+                     && one.message == message.name;
+            });
+}
+
 /// What each audience wants, by the messages' numbers; none: everything.
 std::vector<std::optional<property_filter>> filters_of(const evidence& seen) {
   std::vector<std::optional<property_filter>> all;
@@ -254,6 +264,7 @@ verdict all_that_is_stored_is_consumed(const evidence& seen) {
       // C3: a member that gets everything for itself gets nothing again that it could not do.
       const bool has_it = (one.member.empty() ? delivery.done_at : delivery.begun_at).count() >= 0;
       if (has_it || may_have_lost_retry(seen, message, delivery)) continue;
+      if (is_dead_by_lost_pops(seen, one, message)) continue;
       if (is_at_reused_offset(seen, one,
                               static_cast<std::int32_t>(&message - seen.messages.data())))
         continue;

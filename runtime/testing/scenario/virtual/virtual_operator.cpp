@@ -401,11 +401,15 @@ void virtual_performance::help_to_settle(settling& so_far) {
 
 void virtual_performance::audit_the_end(const std::string& master) {
   records_.ends_as_master(master);
+  note_dead_letters(master);
+  note_parked(master);
+}
+
+void virtual_performance::note_dead_letters(const std::string& master) {
   const auto broker = cluster_.broker(master);
   for (const auto& group : groups_in(story_))
     for (auto& message : dead_letters_on(cluster_.system, broker, group))
       records_.add({.what = audit_kind::dead_letter, .who = group, .message = std::move(message)});
-  note_parked(master);
 }
 
 void virtual_performance::note_parked(const std::string& master) {

@@ -385,6 +385,8 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
       audit_the_end(master);
     else if (has_step(story_, {deed::cut, deed::freeze})) // all checks may go unanswered
       note_parked(master);
+    if (!is_long && has_step(story_, {deed::cut, deed::delay})) // all pops may go unanswered
+      note_dead_letters(master);
     for (const auto* member : members_of(story_, broker))
       if (member->name != master && !is_left_to_operator(member->name))
         result.copies.push_back(

@@ -151,6 +151,7 @@ private:
   void note_commits(const std::string& broker);
   void help_to_settle(settling& so_far);
   void audit_the_end(const std::string& master);
+  void note_dead_letters(const std::string& master);
   void note_parked(const std::string& master);
 
   // Changes of a running cluster, in virtual_live_changes.cpp.
