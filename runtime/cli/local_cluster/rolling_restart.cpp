@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <optional>
 #include <set>
 #include <thread>
@@ -21,6 +22,8 @@ using node_result = local_cluster::node_result;
 /// A slave may have much to copy.
 constexpr std::chrono::seconds catch_up_limit{120};
 constexpr std::chrono::seconds controller_limit{20};
+/// A broker that has not noticed the restart of a name server registers every 30 s.
+constexpr std::chrono::seconds registration_limit{45};
 /// A client may never poll its routes.
 constexpr std::chrono::seconds forwarding_limit{120};
 constexpr std::chrono::milliseconds restart_look_interval{50};
@@ -119,6 +122,40 @@ bool await_controllers(const local_cluster& of, std::ptrdiff_t count) {
   return true;
 }
 
+admin open_one(const local_cluster& cluster, const std::string& name_server) {
+  auto config = cluster.client();
+  config.namesrv_addr = {name_server};
+  return admin{client{std::move(config), spoken_log()}};
+}
+
+std::size_t broker_count(admin& name_server) {
+  const auto brokers = name_server.brokers();
+  return brokers ? brokers.value().size() : 0;
+}
+
+/// How many brokers each name server lists, by its address.
+using registrations = std::map<std::string, std::size_t>;
+
+registrations registrations_in(const local_cluster& cluster) {
+  registrations counts;
+  for (const auto& address : cluster.client().namesrv_addr) {
+    auto name_server = open_one(cluster, address);
+    counts[address] = broker_count(name_server);
+  }
+  return counts;
+}
+
+/// A name server starts without routes. Clients need them, and so does the next switchover.
+bool await_registrations(const local_cluster& cluster, const registrations& before) {
+  const auto deadline = std::chrono::steady_clock::now() + registration_limit;
+  for (const auto& [address, count] : before)
+    for (auto name_server = open_one(cluster, address);
+         count > 0 && broker_count(name_server) < count;
+         std::this_thread::sleep_for(restart_look_interval))
+      if (std::chrono::steady_clock::now() > deadline) return false;
+  return true;
+}
+
 /// Official clients use a former master until their next route poll. Without any, it does not wait.
 void await_new_routes(admin& cluster, const broker_info& broker) {
   const auto deadline = std::chrono::steady_clock::now() + forwarding_limit;
@@ -161,11 +198,17 @@ void sort_by_duty(const local_cluster& of, std::vector<trial_node>& nodes) {
 
 node_result restart(const local_cluster& cluster, const trial_node& one) {
   const auto controllers = one.is_broker ? 0 : controllers_at_work(cluster);
+  const auto registered = registrations_in(cluster);
   if (one.is_broker) release_clients(cluster, one.address);
   auto result = cluster.stop(one);
   if (result.what != local_cluster::outcome::stopped) return result;
   result = cluster.start(one);
   if (result.what == local_cluster::outcome::failed) return result;
+  if (!await_registrations(cluster, registered) && !one.is_broker) {
+    result.what = local_cluster::outcome::failed;
+    result.problem = "it runs, but not all brokers have registered again after 45 s, so the others "
+                     "were not restarted; cafmq cluster show says why";
+  }
   if (!one.is_broker && !await_controllers(cluster, controllers)) {
     result.what = local_cluster::outcome::failed;
     result.problem = "it runs, but the controllers have not found together after 20 s, so the "
