@@ -204,7 +204,8 @@ node_result restart(const local_cluster& cluster, const trial_node& one) {
   if (result.what != local_cluster::outcome::stopped) return result;
   result = cluster.start(one);
   if (result.what == local_cluster::outcome::failed) return result;
-  if (!await_registrations(cluster, registered) && !one.is_broker) {
+  // A mere broker may have been given fewer name servers; `await_in_step` decides for it.
+  if (!await_registrations(cluster, registered) && (one.is_name_server || !one.is_broker)) {
     result.what = local_cluster::outcome::failed;
     result.problem = "it runs, but not all brokers have registered again after 45 s, so the others "
                      "were not restarted; cafmq cluster show says why";

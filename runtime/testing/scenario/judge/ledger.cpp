@@ -231,8 +231,8 @@ private:
   }
 
   /// It was popped, and nothing can have made the broker forget that: pops are saved with the
-  /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected
-  /// or act for its master, and a master that freezes cannot pass it on.
+  /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected,
+  /// and a master that freezes cannot pass it on.
   bool is_popped_for_good(const ledger_entry& entry) const {
     const auto pop = std::ranges::find_if(
       entry.deliveries, [](const event* one) { return one->text == popped_text; });
@@ -244,8 +244,7 @@ private:
     const auto interrupts = [&](const event* one) {
       return one->at >= at && one->at <= saved && !clients_.contains(one->who)
              && (one->what == happening::killed || one->what == happening::leads
-                 || (one->what == happening::stopped
-                     && (story_.controllers > 0 || acts_later(*one)))
+                 || (one->what == happening::stopped && story_.controllers > 0)
                  || (one->what == happening::frozen
                      && members_of(story_, broker_name_of(story_, one->who)).size() > 1));
     };
@@ -254,16 +253,6 @@ private:
              || (one.at >= at && loses_metadata(one.what));
     };
     return std::ranges::none_of(lives_, interrupts) && std::ranges::none_of(story_.steps, discards);
-  }
-
-  /// Whether the stopped slave acts for its master before any master leads again.
-  bool acts_later(const event& stop) const {
-    for (const auto& one : run_.events) {
-      if (one.at < stop.at || one.place.broker != broker_name_of(story_, stop.who)) continue;
-      if (one.what == happening::leads) return false;
-      if (one.what == happening::stands_in && one.who == stop.who) return true;
-    }
-    return false;
   }
 
   /// A pop whose response was lost hides it for hours. The group's offset must not have passed it.
