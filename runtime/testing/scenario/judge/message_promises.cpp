@@ -264,7 +264,7 @@ verdict all_that_is_stored_is_consumed(const evidence& seen) {
       // C3: a member that gets everything for itself gets nothing again that it could not do.
       const bool has_it = (one.member.empty() ? delivery.done_at : delivery.begun_at).count() >= 0;
       if (has_it || may_have_lost_retry(seen, message, delivery)) continue;
-      if (is_dead_by_lost_pops(seen, one, message)) continue;
+      if (delivery.tries == 0 && is_dead_by_lost_pops(seen, one, message)) continue;
       if (is_at_reused_offset(seen, one,
                               static_cast<std::int32_t>(&message - seen.messages.data())))
         continue;
