@@ -35,9 +35,11 @@ struct append_retained {
 };
 using retained_copy_handle = typed_handle<copy_appended(append_retained)>;
 
-/// To the commit log of a returning master: delete nothing until it leads. Its slaves may know of
-/// pops and of retentions that it lacks.
-struct suspend_retention {};
+/// To the commit log of a returning master, or of a slave without its master: delete nothing for
+/// now, because other replicas may know of more pops and retentions. Leading ends it, too.
+struct suspend_retention {
+  bool is_suspended = true; ///< false: it goes on
+};
 using retention_switch_handle = typed_handle<void(suspend_retention)>;
 
 /// A `get_records` with an empty log asks for retained records. Earlier releases answer it with

@@ -8,6 +8,7 @@
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
+#include "actors/broker/retention_messages.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -44,6 +45,15 @@ void follow(pointer self) {
   auto& state = self->state;
   if (state.master.empty()) return;
   self->send(state.follower, follow_member{state.master, 0, follow_mode::follow});
+}
+
+/// The master may have pops that this slave has not copied. If their messages expired here, groups
+/// would pass them while this slave acts, and the master would take that for their completion.
+void keep_expired(pointer self, bool is_without_master) {
+  const auto& state = self->state;
+  if (!state.config.enable_slave_acting_master) return;
+  self->send(caf::actor_cast<retention_switch_handle>(state.parts.commit_log),
+             suspend_retention{is_without_master});
 }
 
 bool may_stand_in(const keeper_state& state) {
@@ -97,6 +107,7 @@ void return_to_master(pointer self) {
 void hear_master(pointer self, const follow_news& news) {
   auto& state = self->state;
   const auto now = self->clock().now();
+  keep_expired(self, news.state == follow_state::lost);
   if (news.state == follow_state::following) {
     self->send(state.parts.metadata_store, log_completed{});
     remember_master(self, state.parts.metadata_store, 0, news.address);
@@ -163,6 +174,7 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
 
 void begin_slave(pointer self) {
   auto& state = self->state;
+  keep_expired(self, true);
   self->send(state.parts.source, require_copies{0, copy_rule::none, {}, true});
   change(self, broker_duty::following);
 }

@@ -346,7 +346,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->state.retention_tick();
       self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
     },
-    [=](suspend_retention) { self->state.is_retention_suspended = true; },
+    [=](suspend_retention order) { self->state.is_retention_suspended = order.is_suspended; },
     [=](continue_cleaning) {
       if (!self->state.was_suspended()) self->state.clean();
     },
