@@ -263,6 +263,21 @@ TEST_CASE("M11 consuming: a group without members, and one that is not there yet
   CHECK(s.bodies().size() == 8);
 }
 
+TEST_CASE("M11 consuming: a confirmed reset survives a broker that ends at once") {
+  for (const auto ends : {&virtual_cluster::kill_broker, &virtual_cluster::power_cut}) {
+    consuming_stage s;
+    s.send_many("orders", 40);
+    REQUIRE(reset(s, "billing", 10));
+    s.pass(1min);
+    REQUIRE(reset(s, "billing", 8));
+    (s.*ends)("broker-a");
+    s.start_broker();
+    s.consume("m1", group("billing"), orders());
+    s.pass(5s);
+    CHECK(s.bodies().size() == 8);
+  }
+}
+
 TEST_CASE("M11 consuming: a frozen member cannot undo where an operator has moved its group") {
   consuming_stage s;
   auto hanging = std::make_shared<listener_script>();

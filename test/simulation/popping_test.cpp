@@ -260,6 +260,19 @@ TEST_CASE_FIXTURE(popping_stage,
   CHECK(contents(pop_all()) == numbers(8));
 }
 
+TEST_CASE_FIXTURE(popping_stage, "M11 popping: a crash right after a reset restores no pops") {
+  send_many("orders", 8);
+  REQUIRE(pop_all(1h).size() == 8);
+  pass(1min);
+  reset_offsets back{{"billing"}, {}};
+  for (std::int32_t queue = 0; queue < 4; ++queue)
+    back.positions.push_back({{{"orders"}, {queue}}, {0}});
+  REQUIRE(system.ask<offsets_committed>(broker(), back));
+  kill_broker("broker-a");
+  start_broker();
+  CHECK(contents(pop_all()) == numbers(8));
+}
+
 TEST_CASE_FIXTURE(popping_stage, "popping: those who wait hear of a group that is moved") {
   send_many("orders", 8);
   settle(pop_all());

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::consumers {
@@ -27,6 +29,21 @@ caf::result<offsets_committed> move_broadcasters(pointer self, const reset_offse
   return offsets_committed{};
 }
 
+/// Commits are written at intervals, and a reset at once: a crash must not undo what was confirmed.
+void confirm_when_stored(pointer self, caf::typed_response_promise<offsets_committed> promise) {
+  tell_offsets(self);
+  save_pops(self);
+  make_request(self, self->state.parts.metadata_store, caf::infinite, flush_metadata{})
+    .then([=](const metadata_saved&) mutable { promise.deliver(offsets_committed{}); },
+          [=](const caf::error& why) mutable {
+            promise.deliver(make_error(
+              errc::io_error,
+              "group " + self->state.parts.group.value
+                + " is moved, but a crash would undo that until its offsets can be written: "
+                + sentence(why)));
+          });
+}
+
 } // namespace
 
 caf::result<offsets_committed> reset(pointer self, const reset_offsets& request) {
@@ -34,13 +51,8 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
   if (state.membership.model() == message_model::broadcasting)
     return move_broadcasters(self, request);
   if (request.positions.empty()) return offsets_committed{};
-  auto promise = self->make_response_promise<offsets_committed>();
-  group_reset wanted{{}, promise};
-  for (const auto& position : request.positions) {
+  for (const auto& position : request.positions)
     state.resets.insert_or_assign(position.queue, position.offset);
-    wanted.open.insert(position.queue);
-  }
-  state.waiting_resets.push_back(std::move(wanted));
   const auto lite_queues = lite::known_queues(state);
   for (const auto& position : request.positions) {
     const auto& earlier = state.parts.popped;
@@ -50,6 +62,15 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
     // Its member hears of it, and claims the queue again to go on there.
     if (state.resets.contains(position.queue)) tell(self, state.owners.revoke(position.queue));
   }
+  // Only now may it be confirmed: the pops of all queues have ended.
+  auto promise = self->make_response_promise<offsets_committed>();
+  group_reset wanted{{}, promise};
+  for (const auto& position : request.positions)
+    if (state.resets.contains(position.queue)) wanted.open.insert(position.queue);
+  if (wanted.open.empty())
+    confirm_when_stored(self, promise);
+  else
+    state.waiting_resets.push_back(std::move(wanted));
   self->send(self, rebalance{});
   return promise;
 }
@@ -78,9 +99,9 @@ bool move_free_queues(pointer self) {
     return true;
   });
   if (!news.positions.empty()) tell_choosing_members(self, news);
-  std::erase_if(state.waiting_resets, [](group_reset& one) {
+  std::erase_if(state.waiting_resets, [=](group_reset& one) {
     if (!one.open.empty()) return false;
-    one.promise.deliver(offsets_committed{});
+    confirm_when_stored(self, one.promise);
     return true;
   });
   return moved > 0;
