@@ -46,6 +46,13 @@ struct transaction_stage : consuming_stage {
     return keys;
   }
 
+  /// With SYNC_FLUSH, so that what is confirmed survives a power cut.
+  void restart_with_sync_flush() {
+    defaults.store.flush_disk = flush_disk_type::sync_flush;
+    kill_broker("broker-a");
+    start_broker();
+  }
+
   std::int64_t open() {
     return system.ask<broker_status>(broker(), get_broker_status{})->transactions;
   }
@@ -136,9 +143,7 @@ TEST_CASE("X2, X6: each transaction ends once and as it was decided, whatever ha
   for (const auto ends : {&virtual_cluster::kill_broker, &virtual_cluster::power_cut,
                           &virtual_cluster::stop_broker}) {
     transaction_stage s;
-    s.defaults.store.flush_disk = flush_disk_type::sync_flush;
-    s.kill_broker("broker-a");
-    s.start_broker();
+    s.restart_with_sync_flush();
     REQUIRE(s.join(s.shop));
     std::multiset<std::string> committed;
     const auto state_of = [](const std::string& key) {
@@ -191,6 +196,67 @@ TEST_CASE_FIXTURE(transaction_stage, "X7: a commit that is said again delivers n
   CHECK(commit("a", a) != transaction_end::open);
   pass(1min);
   CHECK(log.size() == 1);
+}
+
+TEST_CASE("X8: a confirmed rollback survives a broker that ends at once") {
+  for (const auto ends : {&virtual_cluster::kill_broker, &virtual_cluster::power_cut,
+                          &virtual_cluster::stop_broker}) {
+    transaction_stage s;
+    s.restart_with_sync_flush();
+    const auto a = s.send_half("orders", 0, "a");
+    const auto b = s.send_half("orders", 0, "b");
+    s.send_half("orders", 0, "c");
+    CHECK(s.end("a", a, transaction_state::rollback) == transaction_end::rolled_back);
+    CHECK(s.end("b", b, transaction_state::rollback) == transaction_end::rolled_back);
+    (s.*ends)("broker-a");
+    s.start_broker();
+    s.pass(1s);
+    CHECK(s.open() == 1);
+    CHECK(s.commit("a", a) != transaction_end::committed);
+    CHECK(s.commit("b", b) != transaction_end::committed);
+    s.pass(1min);
+    CHECK(s.log.empty());
+  }
+}
+
+TEST_CASE_FIXTURE(transaction_stage, "X8: a rollback after a crash does not deny a commit") {
+  const auto a = send_half("orders", 0, "a");
+  const auto b = send_half("orders", 0, "b");
+  CHECK(commit("a", a) == transaction_end::committed);
+  kill_broker("broker-a");
+  start_broker();
+  REQUIRE(join(shop));
+  pass(10s); // the checks move both
+  REQUIRE(questions(shop) == keys{"a", "b"});
+  CHECK(end("a", a, transaction_state::rollback) == transaction_end::committed);
+  CHECK(end("b", b, transaction_state::rollback) == transaction_end::rolled_back);
+  pass(1min);
+  CHECK(bodies() == std::multiset<std::string>{"a"});
+  CHECK(open() == 0);
+}
+
+TEST_CASE("X8: what was parked just before a crash is parked once, and stays parked") {
+  for (const auto late :
+       {transaction_state::unknown, transaction_state::commit, transaction_state::rollback}) {
+    CAPTURE(static_cast<int>(late));
+    transaction_stage s;
+    s.defaults.transaction_check_max = 1;
+    s.restart_with_sync_flush();
+    REQUIRE(s.join(s.shop));
+    const auto a = s.send_half("orders", 0, "a");
+    s.pass(35s);
+    for (int i = 0; i < 1'000 && s.stored(parked_topic) == 0; ++i)
+      s.pass(5ms);
+    s.kill_broker("broker-a");
+    s.start_broker();
+    REQUIRE(s.stored(parked_topic) == 1);
+    REQUIRE(s.open() == 1);
+    if (late != transaction_state::unknown) CHECK(s.end("a", a, late) == transaction_end::parked);
+    s.pass(1min);
+    CHECK(s.stored(parked_topic) == 1);
+    CHECK(s.open() == 0);
+    CHECK(s.log.empty());
+  }
 }
 
 TEST_CASE_FIXTURE(transaction_stage, "transactions: they wait for producers that are away") {

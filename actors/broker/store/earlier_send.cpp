@@ -4,9 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/rules/name_rules.hpp"
-#include "config/planted_bug.hpp"
-#include "messages/codec/delayed_records.hpp"
+#include "actors/rules/same_write.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
@@ -23,20 +21,6 @@ constexpr std::size_t same_hash_max = 64;
 
 std::string_view unique_key_of(const record_view& record) {
   return find_property(record.properties, property::unique_key);
-}
-
-/// A unique key alone is not enough: applications, retries and resends reuse it. Other properties
-/// may differ, since a broker adds the time of delivery.
-bool is_same_write(const record_view& stored, const record_view& sent) {
-  const auto agree = [&](std::string_view name) {
-    return find_property(stored.properties, name) == find_property(sent.properties, name);
-  };
-  if (planted(bug::deduplicate_by_id)) return agree(property::unique_key);
-  return stored.born_timestamp == sent.born_timestamp && stored.flag == sent.flag
-         && stored.reconsume_times == sent.reconsume_times && agree(property::unique_key)
-         && agree(property::tags) && agree(property::keys) && stored.body == sent.body
-         && (is_open_to_clients({std::string{sent.topic}}) // else it waits for its own topic
-             || own_topic_of(stored.properties) == own_topic_of(sent.properties));
 }
 
 /// Records of the log that may be `first`, which has `key`.

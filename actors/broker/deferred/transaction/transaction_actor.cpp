@@ -24,7 +24,6 @@ namespace {
 
 constexpr std::int32_t read_bytes_max = 1024 * 1024;
 constexpr std::int64_t read_span_max = 1'024;
-constexpr std::chrono::milliseconds between_notes{20};
 
 delay_host_handle host(pointer self) {
   return caf::actor_cast<delay_host_handle>(self->state.parts.broker);
@@ -94,69 +93,78 @@ void read(pointer self, wanted_records wanted) {
   go_on(self, std::make_shared<reading>(reading{std::move(wanted)}));
 }
 
-void note_soon(pointer self) {
-  if (!std::exchange(self->state.is_noting, true))
-    self->delayed_send(self, between_notes, note_ends{});
-}
-
 namespace {
-
-/// When a crash comes before, the producers are asked once more, and nothing is delivered again.
-void write_note(pointer self) {
-  auto& state = self->state;
-  auto ended = state.table.take_ended();
-  if (ended.empty()) {
-    state.is_noting = false;
-    return;
-  }
-  due_batch note{{{std::string{half_ends_topic}}, {0}}, 1, {}, false};
-  encode_note(note.drafts, ended, state.table.settled(), state.parts.clock());
-  delivering::deliver(self, host(self), message_type::transaction, {std::move(note)},
-                      [self, ended = std::move(ended)] {
-                        auto& now = self->state;
-                        now.table.noted(now.parts.end(half_ends_topic) + -1, ended);
-                        self->delayed_send(self, between_notes, note_ends{});
-                      });
-}
 
 // -- decisions ------------------------------------------------------------------------------------
 
-/// The half message of a decision is read: does it fit?
-void judge(pointer self, decisions& all, const record_view& half) {
+/// Ends a transaction as its producer says.
+transaction_end follow(pointer self, decisions& all, const record_view& half,
+                       const transaction_decision& wanted) {
   auto& state = self->state;
-  const auto found = all.open.extract(half.offset);
-  const auto index = found.mapped();
-  const auto& wanted = all.request.decisions[index];
-  const auto facts = facts_of(half);
-  const auto& is_permitted = all.request.is_permitted;
-  if (facts.unique_key != wanted.unique_key || facts.group != all.request.producer_group.value
-      || (is_permitted && !is_permitted({own_topic_of(half.properties)}))) {
-    state.table.release(half.offset);
-    all.answer.ends[index] = transaction_end::gone;
-    return;
-  }
-  auto how = transaction_end::rolled_back;
   if (wanted.state == transaction_state::commit) {
     auto message = for_consumers(half);
     if (message && !state.parts.deletions().covers(message->own.topic.value, half.position)) {
-      how = transaction_end::committed;
-      all.committed.add(std::move(*message), facts.first < state.parts.former_end);
-    } else {
-      log::warn("transaction-without-topic",
-                log::one_message{wanted.unique_key, trace_id_in(half.properties)},
-                " is committed, but its topic was deleted; it is gone with it");
+      all.committed.add(std::move(*message), facts_of(half).first < state.parts.former_end);
+      return transaction_end::committed;
     }
+    log::warn("transaction-without-topic",
+              log::one_message{wanted.unique_key, trace_id_in(half.properties)},
+              " is committed, but its topic was deleted; it is gone with it");
   } else if (state.parts.count_rollback) {
     const topic_name topic{own_topic_of(half.properties)};
     if (!state.parts.deletions().covers(topic.value, half.position))
       state.parts.count_rollback(topic);
   }
-  all.endings.push_back({index, half.offset, facts.first, how});
+  return transaction_end::rolled_back;
+}
+
+void carry_out(pointer self, const std::shared_ptr<decisions>& all);
+
+/// The former master may have ended it without writing a note, and then that outcome stays.
+void judge_inherited(pointer self, const std::shared_ptr<decisions>& all, std::size_t index,
+                     const record_view& half) {
+  const auto kept = std::make_shared<std::vector<std::uint8_t>>();
+  encode_copy(*kept, half, half.topic, half.properties);
+  ++all->lookups;
+  const auto judge = [=, at = half.offset,
+                      position = half.position](std::optional<transaction_end> earlier) {
+    auto copy = check_record(*kept).record;
+    copy.offset = at;
+    copy.position = position;
+    if (earlier == transaction_end::open)
+      earlier = follow(self, *all, copy, all->request.decisions[index]);
+    if (earlier)
+      all->endings.push_back({index, at, facts_of(copy).first, *earlier});
+    else
+      self->state.table.release(at);
+    carry_out(self, all);
+  };
+  find_earlier_outcome(self, half, all->request.decisions[index].state, judge);
+}
+
+/// The half message of a decision is read: does it fit?
+void judge(pointer self, const std::shared_ptr<decisions>& all, const record_view& half) {
+  auto& state = self->state;
+  const auto found = all->open.extract(half.offset);
+  const auto index = found.mapped();
+  const auto& wanted = all->request.decisions[index];
+  const auto facts = facts_of(half);
+  const auto& is_permitted = all->request.is_permitted;
+  if (facts.unique_key != wanted.unique_key || facts.group != all->request.producer_group.value
+      || (is_permitted && !is_permitted({own_topic_of(half.properties)}))) {
+    state.table.release(half.offset);
+    all->answer.ends[index] = transaction_end::gone;
+    return;
+  }
+  if (facts.first < state.parts.former_end) return judge_inherited(self, all, index, half);
+  all->endings.push_back({index, half.offset, facts.first, follow(self, *all, half, wanted)});
 }
 
 void decide(pointer self, const std::shared_ptr<decisions>& all);
 
+/// Follows each lookup, and acts after the last.
 void carry_out(pointer self, const std::shared_ptr<decisions>& all) {
+  if (--all->lookups > 0) return;
   for (const auto& [at, index] : std::exchange(all->open, {}))
     self->state.table.release(at); // it cannot be read now: it stays open
   delivering::deliver(self, host(self), message_type::transaction, all->committed.take(), [=] {
@@ -185,7 +193,7 @@ void decide(pointer self, const std::shared_ptr<decisions>& all) {
   });
   if (all->open.empty()) {
     if (all->undecided.empty())
-      all->promise.deliver(std::move(all->answer));
+      confirm(self, all);
     else
       self->state.waiting.push_back(all);
     return;
@@ -193,8 +201,9 @@ void decide(pointer self, const std::shared_ptr<decisions>& all) {
   std::vector<queue_offset> places;
   for (const auto& [at, index] : all->open)
     places.push_back(at);
+  all->lookups = 1;
   read(self,
-       {half_topic, std::move(places), [=](const record_view& half) { judge(self, *all, half); },
+       {half_topic, std::move(places), [=](const record_view& half) { judge(self, all, half); },
         [=](bool) { carry_out(self, all); }});
 }
 
@@ -382,7 +391,10 @@ caf::behavior transaction_actor(pointer self, const broker_config& config,
     [=](const get_delayed_count&) { return count_open(self); },
     [=](const level_used&) { look_later(self); },
     [](const recovery_step& step) { step.run(); },
-    [=](note_ends) { write_note(self); },
+    [=](note_ends) {
+      self->state.notes.is_due = false;
+      write_note(self);
+    },
     [=](const look_at_open& reminder) { look(self, reminder); },
     [=](const delivering::refused_delivery& one) {
       delivering::deliver_again(self, host(self), one);

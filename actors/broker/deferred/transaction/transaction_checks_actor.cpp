@@ -173,7 +173,8 @@ void park(pointer self, const open_transaction& open) {
               {at},
               [=](const record_view& half) {
                 *parked = true;
-                due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, false};
+                const bool may_be_there = open.half < self->state.parts.former_end;
+                due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
                 encode_copy(one.drafts, half, parked_topic, half.properties);
                 log::warn("transaction-parked", "nobody knows how the transaction of ",
                           log::one_message{open.unique_key, trace_id_in(half.properties)},

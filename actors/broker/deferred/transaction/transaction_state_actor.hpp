@@ -4,6 +4,7 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -15,8 +16,8 @@
 #include "actors/broker/deferred/transaction/transaction_table.hpp"
 #include "messages/message_carrier.hpp"
 
-// The inside of the actor that ends transactions. It has two parts: transaction_actor.cpp carries
-// out decisions and writes notes, transaction_checks_actor.cpp asks for decisions.
+// The inside of the actor that ends transactions: transaction_actor.cpp carries out decisions,
+// transaction_notes_actor.cpp stores and confirms them, transaction_checks_actor.cpp asks for them.
 
 namespace cafmq::transactions {
 
@@ -47,8 +48,21 @@ struct decisions {
   };
   std::vector<ending> endings;
   due_batches committed;
+  std::size_t lookups = 0; ///< under way: of the half messages, and of earlier outcomes
 
   explicit decisions(std::size_t bytes_max) : committed(bytes_max) {}
+};
+
+/// Counts the ends that this actor has put into notes. One note is under way at a time.
+struct note_progress {
+  struct unconfirmed_decisions {
+    std::int64_t ends = 0; ///< so many must be stored
+    std::shared_ptr<decisions> all;
+  };
+  std::int64_t taken = 0;
+  std::int64_t stored = 0;
+  bool is_due = false; ///< a `note_ends` is scheduled
+  std::deque<unconfirmed_decisions> unconfirmed;
 };
 
 struct state {
@@ -59,7 +73,7 @@ struct state {
   transaction_table table;
   bool has_begun = false;  ///< it is known what the former master has settled
   bool has_failed = false; ///< to find that out, and tries again
-  bool is_noting = false;  ///< a note is under way, or about to be
+  note_progress notes;
   std::optional<caf::actor_clock::time_point> woken; ///< the next look is then
   /// They came while their half messages were being stored again, or ended by others.
   std::vector<std::shared_ptr<decisions>> waiting;
@@ -84,6 +98,15 @@ void begin(pointer self);
 void decide_waiting(pointer self);
 /// What has ended is written down soon, together with what ends meanwhile.
 void note_soon(pointer self);
+void write_note(pointer self);
+/// Answers once the outcomes are in the log.
+void confirm(pointer self, const std::shared_ptr<decisions>& all);
+
+/// Whether the log shows that a half message was parked or, if `wanted` is a rollback, committed; a
+/// repeated commit is deduplicated anyway. `then` gets `open` if not, and nullopt if reading
+/// failed.
+void find_earlier_outcome(pointer self, const record_view& half, transaction_state wanted,
+                          std::function<void(std::optional<transaction_end>)> then);
 
 /// Stores an operator's decision about a parked message, after which that may expire.
 caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request);

@@ -86,6 +86,7 @@ public:
   void learn(const half_note& note, queue_offset where);
   /// Ends that no note speaks of yet.
   std::vector<ended_half> take_ended();
+  std::int64_t unnoted_count() const { return std::ssize(ended_); }
   settled_halves settled() const;
   /// A note of those was stored.
   void noted(queue_offset note, const std::vector<ended_half>& ended);

@@ -1,0 +1,65 @@
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
+#include "actors/rules/same_write.hpp"
+#include "actors/support/request_actor.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::transactions {
+
+namespace {
+
+/// The record that an outcome would have written.
+struct outcome_record {
+  transaction_end end = transaction_end::open;
+  std::vector<std::uint8_t> draft;
+};
+
+struct search {
+  std::vector<outcome_record> records; ///< the last one is looked for first
+  std::function<void(std::optional<transaction_end>)> then;
+};
+
+bool is_among(const found_messages& found, const record_view& wanted) {
+  bool is_there = false;
+  for_each_record(found.records.span(), [&](const record_view& record) {
+    is_there |= record.topic == wanted.topic && is_same_write(record, wanted);
+  });
+  return is_there;
+}
+
+void search_on(pointer self, const std::shared_ptr<search>& open) {
+  constexpr std::int32_t same_hash_max = 64;
+  if (open->records.empty()) return open->then(transaction_end::open);
+  const auto wanted = check_record(open->records.back().draft).record;
+  query_messages query{
+    {std::string{wanted.topic}}, std::string{facts_of(wanted).unique_key}, same_hash_max};
+  make_request(self, self->state.parts.cold_reader, caf::infinite, std::move(query))
+    .then(
+      [=](const found_messages& found) {
+        if (is_among(found, wanted)) return open->then(open->records.back().end);
+        open->records.pop_back();
+        search_on(self, open);
+      },
+      [=](const caf::error&) { open->then(std::nullopt); });
+}
+
+} // namespace
+
+void find_earlier_outcome(pointer self, const record_view& half, transaction_state wanted,
+                          std::function<void(std::optional<transaction_end>)> then) {
+  const auto open = std::make_shared<search>(search{{}, std::move(then)});
+  if (self->state.parts.end(parked_topic).value > 0) {
+    open->records.push_back({transaction_end::parked, {}});
+    encode_copy(open->records.back().draft, half, parked_topic, half.properties);
+  }
+  if (wanted == transaction_state::rollback)
+    if (auto message = for_consumers(half))
+      open->records.push_back({transaction_end::committed, std::move(message->draft)});
+  search_on(self, open);
+}
+
+} // namespace cafmq::transactions
