@@ -5,6 +5,7 @@
 #include "actors/client/consumer/queue_consumer.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/duration_text.hpp"
+#include "messages/names.hpp"
 
 // The way of messages through the consumer of their queue: pulled, delivered, consumed, or
 // delivered again.
@@ -110,6 +111,8 @@ void queue_consumer::fail(std::int64_t ticket, errc code, time_point now, consum
                      + (code == errc::system_busy ? wait_when_busy
                         : code == errc::is_slave  ? wait_for_leader
                                                   : wait_after_error));
+  // A name server lists a new group's retry topic before the broker has created it.
+  if (code == errc::topic_not_exist && is_retry_topic(queue_.topic)) return;
   // A broker that stops, or is lost, is told of by its connection.
   const bool is_expected = code == errc::system_busy || code == errc::service_not_available
                            || code == errc::client_closed || code == errc::is_slave;

@@ -50,6 +50,23 @@ TEST_CASE("queue_consumer: over a slow link less is asked for, until answers com
   CHECK(s.asked<pull_messages>().second.bytes_max == 256 * 1024);
 }
 
+TEST_CASE("queue_consumer: a refused pull is a warning, unless a retry topic does not exist yet") {
+  const auto warnings = [](const std::string& topic, errc code) {
+    auto queue = test::first_queue;
+    queue.topic = {topic};
+    queue_stage s{{}, "*", queue};
+    s.start(0);
+    s.consumer->fail(s.asked<pull_messages>().first, code, s.now, s.out);
+    const auto count = s.take<log::line>().size();
+    s.pass(3s);
+    s.asked<pull_messages>();
+    return count;
+  };
+  CHECK(warnings("orders", errc::topic_not_exist) == 1);
+  CHECK(warnings("%RETRY%billing", errc::no_permission) == 1);
+  CHECK(warnings("%RETRY%billing", errc::topic_not_exist) == 0);
+}
+
 TEST_CASE("C13 queue_consumer: empty answers are followed by the next pull, but not in a whirl") {
   queue_stage s;
   s.start(5);

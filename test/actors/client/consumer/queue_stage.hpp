@@ -14,13 +14,14 @@ inline const message_queue first_queue{{"orders"}, {"broker-a"}, {0}};
 
 /// A queue consumer, linked, with what it wants done.
 struct queue_stage {
-  explicit queue_stage(consumer_config config = {}, std::string_view expression = "*") {
+  explicit queue_stage(consumer_config config = {}, std::string_view expression = "*",
+                       const message_queue& queue = first_queue) {
     context.config = std::move(config);
     context.config.consumer_group = "billing";
     context.client = {"m1"};
     context.start = {context.config.from, 1'000};
-    consumer = std::make_unique<queue_consumer>(context, first_queue,
-                                                *subscription_expression::parse(expression));
+    consumer =
+      std::make_unique<queue_consumer>(context, queue, *subscription_expression::parse(expression));
     consumer->link(true, now, out);
   }
   void start(std::int64_t committed, queue_history history = {}) {
