@@ -22,6 +22,28 @@ TEST_CASE("C2 consuming: in a quiet group each message comes to one member, once
         == std::map<std::int32_t, std::int64_t>{{0, 50}, {1, 50}, {2, 50}, {3, 50}});
 }
 
+TEST_CASE("consuming: a replaced member releases its queues as soon as its listener returns") {
+  for (const bool orderly : {false, true}) {
+    CAPTURE(orderly);
+    auto config = group("billing");
+    config.orderly = orderly;
+    auto slow = std::make_shared<listener_script>();
+    slow->takes = 5s;
+    consuming_stage s;
+    s.consume("m1", config, orders(), slow);
+    s.pass(1s);
+    s.send("orders", 0, "begun");
+    s.pass(1s);
+    s.consume("m1/2", config, orders());
+    s.send("orders", 0, "behind it");
+    s.send("orders", 1, "elsewhere");
+    s.pass(1s);
+    CHECK(s.bodies("m1/2") == std::multiset<std::string>{"elsewhere"});
+    s.pass(5s);
+    CHECK(s.bodies("m1/2").count("behind it") == 1);
+  }
+}
+
 TEST_CASE("C2 consuming: members that come and go in turn repeat nothing") {
   consuming_stage s;
   auto first = s.consume("m1", group("billing"), orders());

@@ -151,6 +151,7 @@ void replace(pointer self, const group_member& former) {
   auto& state = self->state;
   log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
             " again from another process, which takes the place of the first");
+  schedule_rebalance(self); // first, since a release counts only once its queue is asked back
   self->send(state.processes.at(former.process), member_replaced{state.parts.group, state.broker});
 }
 

@@ -154,8 +154,10 @@ void consumer_machine::give_back(queue_consumer& consumer) {
   if (consumer.commits().is_held(at)) at = no_offset;
   if (context_.broadcasting() && at != no_offset)
     kept_.insert_or_assign(queue, queue_place{at, consumer.history()});
-  if (!consumer.is_confirmed() || context_.broadcasting()) return;
+  const bool is_replaced = replaced_.contains(queue.broker); // its successor waits for the queue
+  if (!(consumer.is_confirmed() || is_replaced) || context_.broadcasting()) return;
   if (!setup_.config.auto_commit) at = consumer.commits().start().value_or(no_offset);
+  if (is_replaced) at = no_offset;
   group_name group{setup_.config.consumer_group};
   local_queue local{queue.topic, queue.id};
   queue_position last{local, at, consumer.history()};

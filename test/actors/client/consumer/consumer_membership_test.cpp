@@ -75,6 +75,14 @@ TEST_CASE("consumer_membership: who was replaced says so, stops, and does not fi
   CHECK(member.state_of(0) == queue_state::running);
   member.machine->take_effects();
   member.machine->replaced(home, member.now);
+  std::vector<queue_offset> released;
+  for (const auto& effect : member.machine->take_effects())
+    if (const auto* letter = std::get_if<tell_group>(&effect)) {
+      REQUIRE(std::holds_alternative<release_queues>(letter->request));
+      for (const auto& position : std::get<release_queues>(letter->request).queues)
+        released.push_back(position.offset);
+    }
+  CHECK(released == std::vector{no_offset, no_offset}); // it commits nothing
   CHECK_FALSE(member.state_of(0));
   CHECK(member.machine->status().problem.find("under the client id m1") != std::string::npos);
   member.assign(2, {0, 1});
