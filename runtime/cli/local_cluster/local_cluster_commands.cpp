@@ -5,6 +5,7 @@
 
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/local_cluster/local_cluster.hpp"
+#include "runtime/cli/local_cluster/replica_wait.hpp"
 #include "runtime/cli/local_cluster/rolling_restart.hpp"
 #include "runtime/cli/scenario/story_cluster.hpp"
 #include "runtime/format/json_line.hpp"
@@ -94,6 +95,7 @@ exit_code start_cluster(const local_options& options) {
     write_configurations(story, folder);
   }
   bool is_well = print_nodes(options, cluster.start(folder));
+  if (is_well) await_failover_ready(cluster);
   if (is_well) is_well = add_topics(options, story, cluster.name_servers());
   if (!options.json) {
     const auto as_operator = std::filesystem::absolute(folder) / "security/operator.json";
@@ -124,8 +126,9 @@ exit_code restart_cluster(const local_options& options) {
                          "cluster restart needs a folder of configuration files; stop and start a "
                          "scenario's cluster instead");
   auto cluster = options.cluster();
-  return print_nodes(options, restart_in_turn(cluster, options.place)) ? exit_code::ok
-                                                                       : exit_code::failed;
+  if (!print_nodes(options, restart_in_turn(cluster, options.place))) return exit_code::failed;
+  await_failover_ready(cluster);
+  return exit_code::ok;
 }
 
 void add_local_options(CLI::App& command, local_options& options) {

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "runtime/cli/local_cluster/local_cluster.hpp"
+
+namespace cafmq::program {
+
+/// A slave is ready before the controllers have added it to its master's in-sync set, and no
+/// failover is possible until then. Waits for that, for at most 10 s: a slave may have much to
+/// copy. Start no node afterwards.
+void await_failover_ready(const local_cluster& cluster);
+
+} // namespace cafmq::program
