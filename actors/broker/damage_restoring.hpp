@@ -1,5 +1,9 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
+
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
@@ -17,7 +21,10 @@ struct damage_restored {};
 /// To the cold reader, and on to the healer: a broker is about to lead. While the end of its log is
 /// damaged nobody knows where the queues end. All members are asked once more, whoever was asked
 /// just now. Answer: `damage_restored`.
-struct restore_log_end {};
+struct restore_log_end {
+  /// Addresses by id, of members that its store may not know. They are asked for later damage, too.
+  std::map<std::int64_t, std::string> members;
+};
 
 } // namespace cafmq
 

@@ -40,7 +40,7 @@ void announce(controller_pointer self, const broker_name& broker) {
   const auto gone = state.course->gone(broker, self->clock().now());
   for (const auto& [key, one] : state.members)
     if (key.first == broker && (key.second != now.master || one.life == now_agreed->master_life))
-      self->send(one.keeper, reign_changed{now, gone});
+      self->send(one.keeper, reign_changed{state.course->told_to(key.second, now), gone});
   std::erase_if(state.promotions, [&](auto& one) {
     if (one.wish.broker != broker || now.epoch <= one.former_epoch) return false;
     if (now.master == one.wish.member)

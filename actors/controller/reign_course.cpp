@@ -109,6 +109,16 @@ std::vector<std::int64_t> reign_course::gone(const broker_name& broker, time_poi
   return result;
 }
 
+reign reign_course::told_to(std::int64_t member, reign agreed) const {
+  const auto name = names_.find(agreed.broker);
+  if (member != agreed.master || name == names_.end()) return agreed;
+  std::map<std::int64_t, std::string> peers;
+  for (const auto& [id, one] : name->second.members)
+    if (id != member) peers.emplace(id, one.report.address);
+  add_peers(agreed, peers);
+  return agreed;
+}
+
 member_told reign_course::answer(const report_member& report, time_point now) const {
   member_told result;
   result.reign.broker = report.broker;
@@ -118,7 +128,7 @@ member_told reign_course::answer(const report_member& report, time_point now) co
   if (agreed == nullptr) return result;
   const bool is_master = agreed->reign.master == report.member;
   if (is_master && agreed->master_life != report.life) return result;
-  result.reign = agreed->reign;
+  result.reign = told_to(report.member, agreed->reign);
   // A successor may get the office at any moment: no more time for this one.
   const auto name = names_.find(report.broker);
   const bool is_known = name != names_.end();

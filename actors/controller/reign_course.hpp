@@ -46,6 +46,8 @@ public:
   void lose(const broker_name& broker, std::int64_t member);
   /// What a member that has reported is told, once it is proved that this controller leads.
   member_told answer(const report_member& report, time_point now) const;
+  /// The reign as this member hears of it: its master also learns the other members.
+  reign told_to(std::int64_t member, reign agreed) const;
   /// Who of those in sync is known not to live.
   std::vector<std::int64_t> gone(const broker_name& broker, time_point now) const;
 

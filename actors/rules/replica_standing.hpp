@@ -29,6 +29,12 @@ struct replica_standing {
 void add_standing(report_member& report, const replica_standing& standing);
 replica_standing standing_of(const report_member& report);
 
+/// Tells a master the other replicas, which may have what is corrupt in its log. As a slave it has
+/// known only its masters. Appends them to the address, which only the slaves read.
+void add_peers(reign& told, const std::map<std::int64_t, std::string>& peers);
+/// Removes them from the address again.
+std::map<std::int64_t, std::string> take_peers(reign& told);
+
 /// Lets a slave set aside acknowledged messages that its master lacks. Only masters read `gone`.
 inline void allow_discarding(member_told& told, std::int64_t slave) { told.gone = {slave}; }
 inline bool allows_discarding(const member_told& told, std::int64_t slave) {

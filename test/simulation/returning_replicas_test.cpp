@@ -12,9 +12,9 @@ namespace cafmq::returning_replicas_test {
 
 using namespace std::chrono_literals;
 
-/// "a" is the master of "b", and both have one message.
-struct replica_pair : simulation::simulated_cluster {
-  explicit replica_pair(bool has_controller) {
+/// "a" is the master of the others, and all have one message.
+struct replicas : simulation::simulated_cluster {
+  explicit replicas(bool has_controller, const std::vector<std::string>& names = {"a", "b"}) {
     add_name_server("names");
     REQUIRE_FALSE(start("names"));
     if (has_controller) {
@@ -27,7 +27,7 @@ struct replica_pair : simulation::simulated_cluster {
     config.broker_name = "a";
     config.broker_id = has_controller ? 1 : 0;
     config.broker_role = broker_role_type::sync_master;
-    for (const auto* name : {"a", "b"}) {
+    for (const auto& name : names) {
       add_broker(name, config);
       start_and_wait(name);
       ++config.broker_id;
@@ -41,16 +41,28 @@ struct replica_pair : simulation::simulated_cluster {
     system.advance(wait);
   }
 
-  void send(const std::string& master = "a") {
+  send_receipt send(const std::string& master = "a", const std::string& topic = "orders") {
     byte_block::bytes drafts;
-    encode_draft(drafts, {.topic = "orders", .body = "body", .properties = {}});
+    encode_draft(drafts, {.topic = topic, .body = "body", .properties = {}});
     send_batch batch;
-    batch.topic.value = "orders";
+    batch.topic.value = topic;
     batch.drafts = byte_block{std::move(drafts)};
     const auto producer = system.spawn_probe();
     system.send_from(producer, broker(master), batch);
     system.advance(10s);
     REQUIRE(producer.received<send_receipt>().size() == 1);
+    return producer.received<send_receipt>().front();
+  }
+
+  /// Returns as soon as it leads, before the periodic repair can run.
+  void await_master(const std::string& name) {
+    for (int step = 0; step < 60'000 && !leads(name); ++step)
+      system.advance(1ms);
+    REQUIRE(leads(name));
+  }
+
+  bool leads(const std::string& name) {
+    return status(name).replication.duty == broker_duty::leading;
   }
 
   void damage(const std::string& name) {
@@ -68,7 +80,7 @@ TEST_CASE(
   "D24: an empty master gives slaves 3 s to register at a name server that has just come up") {
   for (const bool slave_returns : {true, false}) {
     CAPTURE(slave_returns);
-    replica_pair s{false};
+    replicas s{false};
     const auto end = s.status("a").store.log_max;
     for (const auto* name : {"names", "a", "b"})
       s.kill(name);
@@ -84,7 +96,7 @@ TEST_CASE(
 }
 
 TEST_CASE("D24: an empty master goes on waiting for a slave that the name servers have forgotten") {
-  replica_pair s{false};
+  replicas s{false};
   const auto end = s.status("a").store.log_max;
   s.kill("b");
   s.kill("a");
@@ -101,7 +113,7 @@ TEST_CASE("D24: an empty master goes on waiting for a slave that the name server
 }
 
 TEST_CASE("D24: the longest log wins, also behind a record that all replicas have damaged") {
-  replica_pair s{true};
+  replicas s{true};
   s.damage("a");
   s.damage("b");
   s.send();
@@ -122,7 +134,7 @@ TEST_CASE("D24: the longest log wins, also behind a record that all replicas hav
 TEST_CASE("D24: a damaged replica sets nothing aside that its master has") {
   for (const bool is_master_damaged : {false, true}) {
     CAPTURE(is_master_damaged);
-    replica_pair s{true};
+    replicas s{true};
     s.damage("b");
     if (is_master_damaged) s.damage("a");
     s.send();
@@ -134,6 +146,31 @@ TEST_CASE("D24: a damaged replica sets nothing aside that its master has") {
     CHECK(s.status("b").store.log_max == s.status("a").store.log_max);
     for (const auto* name : {"a", "b"})
       CHECK(truncated_files(s.disk(name))->empty());
+  }
+}
+
+TEST_CASE("D24: a new master repairs its log from a slave that it has never known") {
+  for (const bool has_controller : {true, false}) {
+    CAPTURE(has_controller);
+    replicas s{has_controller, {"a", "b", "c"}};
+    const std::string master = has_controller ? "b" : "a";
+    s.damage("a");
+    s.damage("b");
+    s.kill("c");
+    if (has_controller) s.kill("a");
+    s.system.advance(10s);
+    s.send(master, "bills"); // "c" has the only sound copy of the first message, and a shorter log
+    if (!has_controller) s.kill("a");
+    s.power_cut({"b"});
+    if (!has_controller) s.wipe("a");
+    s.start_and_wait("a", 1s);
+    s.start_and_wait("b", 500ms);
+    if (!has_controller) s.system.advance(5s);
+    REQUIRE_FALSE(s.start("c"));
+    s.await_master(master);
+    CHECK(s.status(master).store.problems.empty());
+    CHECK(s.send(master).first_offset.value == 1);
+    CHECK(truncated_files(s.disk("c"))->empty());
   }
 }
 

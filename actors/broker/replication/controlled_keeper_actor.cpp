@@ -11,6 +11,7 @@
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
+#include "actors/rules/replica_standing.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -96,7 +97,7 @@ void lead_log_now(pointer self) {
 }
 
 /// Other members may have what is damaged at the end of this log.
-void lead(pointer self) {
+void lead(pointer self, std::map<std::int64_t, std::string> peers) {
   auto& state = self->state;
   state.members.begin(state.now, state.parts.identity.copy_id(), self->clock().now() + state.lease);
   state.duty = broker_duty::joining;
@@ -106,7 +107,7 @@ void lead(pointer self) {
   };
   self
     ->request(caf::actor_cast<caf::actor>(state.parts.cold_reader), caf::infinite,
-              restore_log_end{})
+              restore_log_end{std::move(peers)})
     .then([=](damage_restored) { go_on(); }, [=](const caf::error&) { go_on(); });
 }
 
@@ -133,8 +134,9 @@ void discard_and_follow(pointer self) {
   if (state.followed.state == follow_state::refused) order_following(self);
 }
 
-void take_reign(pointer self, const reign& told) {
+void take_reign(pointer self, reign told) {
   auto& state = self->state;
+  auto peers = take_peers(told);
   if (told.broker.value != state.config.broker_name || told.epoch < state.now.epoch) return;
   if (told.epoch == state.now.epoch) {
     if (!is_master(state) || !state.members.learn(told)) return;
@@ -156,7 +158,7 @@ void take_reign(pointer self, const reign& told) {
   log::info("new-master", "member ", told.master, " is the master of ", told.broker, " in reign ",
             told.epoch);
   if (is_master(state))
-    lead(self);
+    lead(self, std::move(peers));
   else
     follow(self);
 }

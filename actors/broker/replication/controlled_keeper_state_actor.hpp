@@ -81,7 +81,7 @@ inline void stop_acknowledging(controlled_keeper_state& state) {
 inline void stop_storing(controlled_keeper_state& state) { state.parts.lease->revoke(); }
 
 /// There may be a new reign, or news of the present one.
-void take_reign(pointer self, const reign& told);
+void take_reign(pointer self, reign told);
 
 /// Of those in sync by `told` these do not live, as the controllers know: a master does not wait
 /// for them any more as soon as the controllers have agreed.

@@ -75,8 +75,7 @@ bool has_hope(healer_pointer self) {
   });
 }
 
-/// Those that copy now, and those that did before this broker started: they may just be on their
-/// way back.
+/// Those that copy now, and those that were known before: they may just be on their way back.
 std::vector<std::string> members_of(const log_healer_state& state,
                                     const replication_status& status) {
   auto addresses = state.parts.members;
@@ -219,8 +218,11 @@ caf::result<damage_restored> take_wish(healer_pointer self) {
 }
 
 /// Those that were asked just now may have had nothing to give yet.
-caf::result<damage_restored> restore_end(healer_pointer self) {
+caf::result<damage_restored> restore_end(healer_pointer self, const restore_log_end& request) {
   auto& state = self->state;
+  for (const auto& [member, address] : request.members)
+    state.parts.members[member] = address;
+  if (state.parts.view->extent().doubtful_bytes == 0) return damage_restored{};
   state.asks_again = state.is_asking;
   if (!state.is_asking) state.hopeless.clear();
   return take_wish(self);
@@ -255,7 +257,7 @@ caf::behavior log_healer_actor(healer_pointer self, const log_healer_parts& part
   return {
     [=](healer_tick) { look_around(self); },
     [=](restore_damage) { return take_wish(self); },
-    [=](restore_log_end) { return restore_end(self); },
+    [=](const restore_log_end& request) { return restore_end(self, request); },
   };
 }
 

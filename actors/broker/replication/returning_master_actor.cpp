@@ -83,7 +83,7 @@ void end_reunion(pointer self) {
 void restore_end(pointer self) {
   self
     ->request(caf::actor_cast<caf::actor>(self->state.parts.cold_reader), caf::infinite,
-              restore_log_end{})
+              restore_log_end{self->state.slaves})
     .then([=](damage_restored) { end_reunion(self); },
           [=](const caf::error&) { end_reunion(self); });
 }

@@ -157,8 +157,8 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
     },
     [=](restore_log_end request) -> caf::result<damage_restored> {
       const auto& restorer = self->state.restorer;
-      if (!restorer || view->extent().doubtful_bytes == 0) return damage_restored{};
-      self->delegate(restorer, request);
+      if (!restorer) return damage_restored{};
+      self->delegate(restorer, std::move(request));
       return caf::delegated<damage_restored>{};
     },
     [=](offer_restoring) {

@@ -47,6 +47,19 @@ TEST_CASE("replica_standing: it survives a report, and earlier releases count as
   CHECK(standing_of(report) == standing);
 }
 
+TEST_CASE("D24: only the master is told the other replicas") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  const auto agreed = stage.agreed.find(name)->reign;
+  const auto slave = course_stage::member(2, 100, 1);
+  CHECK(stage.course.answer(slave, stage.now).reign == agreed);
+  auto told = stage.course.answer(course_stage::member(1, 100, 1), stage.now).reign;
+  CHECK(take_peers(told) == std::map<std::int64_t, std::string>{{2, slave.address}});
+  CHECK(told == agreed);
+  CHECK(take_peers(told).empty()); // as from a controller of an earlier release
+  CHECK(told == agreed);
+}
+
 TEST_CASE("D24: a restored master that was alone in sync waits for the others") {
   course_stage stage;
   stage.begin_reign_of_1();
