@@ -54,7 +54,9 @@ TEST_CASE("D24: only the master is told the other replicas") {
   const auto slave = course_stage::member(2, 100, 1);
   CHECK(stage.course.answer(slave, stage.now).reign == agreed);
   auto told = stage.course.answer(course_stage::member(1, 100, 1), stage.now).reign;
-  CHECK(take_peers(told) == std::map<std::int64_t, std::string>{{2, slave.address}});
+  CHECK(take_peers(told)
+        == std::map<std::int64_t, std::string>{{2, slave.address},
+                                               {3, course_stage::member(3).address}});
   CHECK(told == agreed);
   CHECK(take_peers(told).empty()); // as from a controller of an earlier release
   CHECK(told == agreed);
