@@ -68,7 +68,8 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
   ports.metadata.replace = [roster, replace = ports.metadata.replace](const std::string& name,
                                                                       const std::string& text) {
     auto written = replace(name, text);
-    if (written) roster->add(name);
+    // The manifest lists a new file only at the next checkpoint. Until then its .bak shows a loss.
+    if (written && roster->add(name)) static_cast<void>(replace(name, text));
     return written;
   };
   if (const auto changed = loaded->tables.settle(past); changed > 0)

@@ -149,6 +149,19 @@ TEST_CASE("D24: a damaged replica sets nothing aside that its master has") {
   }
 }
 
+TEST_CASE("D25: a metadata file that is deleted before the manifest lists it is restored") {
+  replicas s{false, {"a"}};
+  update_group creation;
+  creation.group.value = "billing";
+  REQUIRE(s.system.ask<group_updated>(s.broker("a"), creation));
+  s.kill("a");
+  auto& files = s.metadata("a").files;
+  const auto groups = files.extract("subscriptionGroup.json");
+  REQUIRE(groups);
+  s.start_and_wait("a");
+  CHECK(files["subscriptionGroup.json"] == groups.mapped());
+}
+
 TEST_CASE("D24: a new master repairs its log from a slave that it has never known") {
   for (const bool has_controller : {true, false}) {
     CAPTURE(has_controller);

@@ -92,9 +92,10 @@ private:
 /// The names of the metadata files that exist. The metadata store adds to it from its own thread.
 class metadata_roster {
 public:
-  void add(const std::string& name) {
+  /// Whether it is new.
+  bool add(const std::string& name) {
     const std::lock_guard lock{mutex_};
-    names_.insert(name);
+    return names_.insert(name).second;
   }
   std::set<std::string> names() const {
     const std::lock_guard lock{mutex_};
