@@ -48,8 +48,10 @@ void commit_popped(pointer self, const local_queue& queue, queue_offset committe
                    const queue_history& history) {
   auto& state = self->state;
   const auto before = state.offsets.find(queue);
-  if (before.offset == committed) return;
+  // Also at the same offset: its epoch stands for the pops behind it when the queue is opened
+  // again.
   state.offsets.commit({queue, committed, history.log_epoch != 0 ? history : before.history});
+  if (before.offset == committed) return;
   state.progress.consumed(queue, before.offset, committed, self->clock().now());
 }
 
