@@ -92,8 +92,18 @@ bool went_with_its_queue(const evidence& seen, const message_fate& message) {
   return is_gone;
 }
 
-/// A broker that answers nothing for a quarter of sendMsgTimeout is silent (send_batcher.hpp).
-constexpr std::chrono::milliseconds broker_silence{750};
+/// A broker that answers nothing for a quarter of sendMsgTimeout is silent (send_batcher.hpp), and
+/// all unanswered sends leave it together. Whether this message may have been one of them.
+bool met_silence(const evidence& seen, const message_fate& message) {
+  const auto& settings = seen.of.clients[static_cast<std::size_t>(message.sender)].settings;
+  const auto broker_silence =
+    milliseconds_in(settings, "sendMsgTimeout", std::chrono::seconds{3}) / 4;
+  return std::ranges::any_of(seen.messages, [&](const message_fate& first) {
+    return first.sender == message.sender && first.sent_at <= message.sent_at
+           && first.told_at >= message.sent_at
+           && std::min(first.told_at, message.told_at) - first.sent_at >= broker_silence;
+  });
+}
 
 /// Without a majority of controllers masters hold their answers back.
 bool loses_controllers(const evidence& seen) {
@@ -322,7 +332,7 @@ verdict each_message_is_stored_once(const evidence& seen) {
                              : topic->brokers.size();
       // A message that may go to any queue leaves a broker that may have stored it, when that is
       // dead, or silent: on a busy machine it can be so without a fault.
-      const bool waited = message.told_at - message.sent_at >= broker_silence;
+      const bool waited = met_silence(seen, message);
       int copies_max =
         brokers > 1 && !sender.in_order ? 1 + disturbed.deaths + (waited ? 1 : 0) : 1;
       // Of a batch that was torn the first messages are left, and then all of them come again.

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <doctest/doctest.h>
 
 #include "runtime/testing/scenario/judge/promises.hpp"
@@ -252,8 +253,34 @@ TEST_CASE("each message is stored once: a busy broker that answers late may leav
   told.stored(10, 10);
   told.stored(10, 11);
   CHECK_FALSE(keeps(told, each_message_is_stored_once));
-  told.run.events.back().at += std::chrono::milliseconds{1};
+  told.of.clients[0].settings = {"sendMsgTimeout=1000"};
   CHECK(keeps(told, each_message_is_stored_once));
+  told.run.events.back().at += std::chrono::milliseconds{1};
+  told.of.clients[0].settings = {"sendMsgTimeout=10000"};
+  CHECK_FALSE(keeps(told, each_message_is_stored_once));
+  told.of.clients[0].settings.clear();
+  CHECK(keeps(told, each_message_is_stored_once));
+}
+
+TEST_CASE("each message is stored once: silence counts from the oldest unanswered send") {
+  const auto may_be_stored_twice = [](int first_told, int second_sent, int second_told) {
+    auto told = loses_from(10);
+    told.of.brokers.push_back({"broker-b"});
+    told.of.topics[0].brokers.clear();
+    told.add(9'500, happening::sent, "shop", told_run::shop(10));
+    told.add(second_sent, happening::sent, "shop", told_run::shop(11));
+    told.add(first_told, happening::acknowledged, "shop", told_run::shop(10), told_run::place(10));
+    told.add(second_told, happening::acknowledged, "shop", told_run::shop(11), told_run::place(11));
+    std::ranges::stable_sort(told.run.events, {}, &event::at);
+    told.stored(10, 10);
+    told.stored(11, 11);
+    told.stored(11, 12);
+    return keeps(told, each_message_is_stored_once);
+  };
+  CHECK(may_be_stored_twice(10'250, 9'600, 10'250));
+  CHECK_FALSE(may_be_stored_twice(10'249, 9'600, 10'250));  // the broker answered in time
+  CHECK_FALSE(may_be_stored_twice(10'250, 9'600, 10'249));  // it was answered before the silence
+  CHECK_FALSE(may_be_stored_twice(10'250, 10'251, 10'300)); // it was sent afterwards
 }
 
 TEST_CASE("nothing comes twice without a fault: not even when members come and close") {
