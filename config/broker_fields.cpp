@@ -7,27 +7,27 @@ namespace {
 void add_broker_names(field_builder<broker_config>& f) {
   using config = broker_config;
   f.text("brokerClusterName", &config::broker_cluster_name, "The cluster of this broker.");
-  f.text(
-    "brokerName", &config::broker_name,
-    "The broker's name. A master and its slaves have the same one, each other master another.");
-  f.number(
-    "brokerId", &config::broker_id, "", 0, int32_max,
-    "0 for the master, above 0 for its slaves. With controllerAddr each member of a brokerName "
-    "has its own number from 1 on, whoever is the master.");
+  f.text("brokerName", &config::broker_name,
+         "The broker's name. A master and its slaves share one name; every other master needs a "
+         "different one.");
+  f.number("brokerId", &config::broker_id, "", 0, int32_max,
+           "0 for the master, above 0 for its slaves. With controllerAddr, each replica of a "
+           "brokerName has its own id from 1 up, regardless of its role.");
   f.text("brokerIP1", &config::broker_ip1,
          "The IPv4 address that clients connect to. It is also part of message ids.");
   f.text("advertisedHost", &config::advertised_host,
          "What clients connect to instead of brokerIP1: a host name, or an IPv6 address in "
          "brackets. Message ids still hold brokerIP1.");
-  f.number("listenPort", &config::listen_port, "", 0, 65'535, "Its port; 0 takes a free one.");
+  f.number("listenPort", &config::listen_port, "", 0, 65'535,
+           "The port to listen on; 0 picks a free one.");
   f.text("bindAddress", &config::bind_address,
-         "The address it listens on; one that other machines can reach needs node.trustedNetwork.");
-  f.number(
-    "vipListenPort", &config::vip_listen_port, "", 0, 65'535,
-    "A second port for clients of RocketMQ: older ones use it. It is opened where listenPort "
-    "is 2 more, as they expect, and free; 0 is none.");
+         "The address to listen on. An address that other machines can reach needs "
+         "node.trustedNetwork.");
+  f.number("vipListenPort", &config::vip_listen_port, "", 0, 65'535,
+           "A second port, used by older RocketMQ clients. It is opened if it is free and equals "
+           "listenPort minus 2, as they expect; 0 turns it off.");
   f.addresses("namesrvAddr", &config::namesrv_addr,
-              "Name servers to register with, all of them; empty: the one in this node.");
+              "The broker registers with all of these name servers. Empty: the one in this node.");
   f.number("registerNameServerPeriod", &config::register_name_server_period, "ms", 1, day_ms,
            "How often the broker registers again; changed topics are registered at once.");
 }
@@ -35,38 +35,38 @@ void add_broker_names(field_builder<broker_config>& f) {
 void add_broker_behavior(field_builder<broker_config>& f) {
   using config = broker_config;
   f.number("brokerPermission", &config::broker_permission, "", 0, 7,
-           "2 lets clients send, 4 lets them consume, 6 both.");
+           "2 permits sending, 4 permits consuming, 6 both.");
   f.flag("autoCreateTopicEnable", &config::auto_create_topic_enable,
          "Sending to an unknown topic creates it.");
   f.flag("autoCreateSubscriptionGroup", &config::auto_create_subscription_group,
-         "A consumer group is created by its first member.");
+         "A consumer group is created when its first consumer joins.");
   f.number("defaultTopicQueueNums", &config::default_topic_queue_nums, "", 1, 65'536,
-           "Queues of a topic that was created by sending to it.");
+           "Number of queues of an automatically created topic.");
   f.number("channelExpiredTimeout", &config::channel_expired_timeout, "ms", 1, day_ms,
-           "A client that is silent for this time is removed from its groups. One whose process "
-           "ends is removed at once.");
+           "A client that is silent for this time is removed from its groups. A client whose "
+           "process exits is removed at once.");
   f.number("scanNotActiveChannelInterval", &config::scan_not_active_channel_interval, "ms", 1,
            day_ms, "How often the broker looks for silent clients.");
   f.number("flushConsumerOffsetInterval", &config::flush_consumer_offset_interval, "ms", 1, day_ms,
            "How often committed offsets are written to disk.");
   f.number("rebalanceLockMaxLiveTime", &config::rebalance_lock_max_live_time, "ms", 1, day_ms,
-           "The lock of an orderly queue ends when it was not renewed for this time.");
+           "The lock of an orderly queue expires if it is not renewed within this time.");
   f.number("queueReleaseTimeout", &config::queue_release_timeout, "ms", 1, day_ms,
-           "A member that does not give a queue back within this time loses it.");
+           "A consumer that does not release a revoked queue within this time loses it.");
   f.number("longPollingMax", &config::long_polling_max, "ms", 1, day_ms,
-           "The longest time that a pull may wait for messages.");
+           "Maximum time that a pull may wait for messages.");
   f.flag("longPollingEnable", &config::long_polling_enable,
-         "A pull waits until messages come. When off, it is answered at once.");
-  f.number(
-    "slowRequestMs", &config::slow_request, "ms", 0, day_ms,
-    "A send that is acknowledged later than this, or a pull that waits longer for the disk, is "
-    "named in the log, at most one every few seconds. 0 names none.");
+         "A pull waits until messages arrive. When off, it returns at once.");
+  f.number("slowRequestMs", &config::slow_request, "ms", 0, day_ms,
+           "Sends that take longer than this, and pulls that wait longer for the disk, are logged, "
+           "at most one every few seconds. 0 turns this off.");
   f.number("pullRequestsWaitingMax", &config::pull_requests_waiting_max, "", 1, int32_max,
-           "Most pulls that may wait at one queue; further ones are refused (system busy).");
+           "Maximum number of pulls waiting on one queue; further ones are refused (system busy).");
   f.number("groupMembersMax", &config::group_members_max, "", 1, int32_max,
-           "Most members of one group; further ones are refused (system busy).");
+           "Maximum number of consumers in one group; further ones are refused (system busy).");
   f.number("queueActorsMax", &config::queue_actors_max, "", 1, int32_max,
-           "Most queues that the broker serves at once; further ones are refused (system busy).");
+           "Maximum number of queues that the broker serves at once; further ones are refused "
+           "(system busy).");
 }
 
 void add_draining(field_builder<broker_config>& f) {
@@ -75,18 +75,18 @@ void add_draining(field_builder<broker_config>& f) {
          "Set by cafmq cluster drain: the broker that takes over timers, retries and dead letters. "
          "Empty: this broker is not being drained.");
   f.number("drainGracePeriod", &config::drain_grace_period, "ms", 0, day_ms,
-           "How long a draining broker still takes sends after it has left the write routes. It "
+           "How long a draining broker still accepts sends after it has left the write routes. It "
            "must exceed the route poll interval of RocketMQ's clients.");
 }
 
 void add_quotas(field_builder<broker_config>& f) {
   using config = broker_config;
   f.text("topicMessageQuota", &config::topic_message_quota,
-         "Most messages per second that this broker takes for a topic, as NAME:RATE joined by ';'. "
-         "The name * stands for each other topic, and the rate 0 sets no limit.");
+         "Maximum messages per second that this broker accepts for a topic, as NAME:RATE joined by "
+         "';'. The name * applies to every other topic, and the rate 0 sets no limit.");
   f.text("topicByteQuota", &config::topic_byte_quota, "Likewise, in bytes per second.");
   f.text("userMessageQuota", &config::user_message_quota,
-         "With authentication: most messages per second that this broker takes from a user, "
+         "With authentication: maximum messages per second that this broker accepts from a user, "
          "written like topicMessageQuota.");
   f.text("userByteQuota", &config::user_byte_quota, "Likewise, in bytes per second.");
 }
@@ -95,14 +95,14 @@ void add_consuming(field_builder<broker_config>& f) {
   using config = broker_config;
   f.number("maxTransferCountOnMessageInMemory", &config::max_transfer_count_on_message_in_memory,
            "", 0, int32_max,
-           "Most messages in the response to a pull of a RocketMQ client; 0 sets no limit. In a "
-           "broker.conf the default is 32.");
+           "Maximum number of messages in a pull response to a RocketMQ client; 0 sets no limit. "
+           "In a broker.conf the default is 32.");
   f.choice("defaultMessageRequestMode", &config::default_message_request_mode, {"PULL", "POP"},
            "How RocketMQ 5 consumers with clientRebalance=false consume, unless mqadmin "
            "setConsumeMode has set it.");
   f.number(
     "defaultPopShareQueueNum", &config::default_pop_share_queue_num, "", -1, int32_max,
-    "Such a consumer also pops the queues of this many other members; 0 or -1 means all queues.");
+    "Such a consumer also pops the queues of this many other consumers; 0 or -1 means all queues.");
   f.flag("priorityOrderAsc", &config::priority_order_asc,
          "In a priority topic, the highest number is popped first. When off, 0 is.");
   f.number("popFromRetryProbabilityForPriority", &config::pop_from_retry_probability_for_priority,
@@ -113,16 +113,17 @@ void add_consuming(field_builder<broker_config>& f) {
 
 void add_access(field_builder<broker_config>& f) {
   using config = broker_config;
-  f.flag("aclEnable", &config::acl_enable,
-         "Turns on both authenticationEnabled and authorizationEnabled, whatever they say.");
+  f.flag(
+    "aclEnable", &config::acl_enable,
+    "Turns on both authenticationEnabled and authorizationEnabled, regardless of their values.");
   f.flag("authenticationEnabled", &config::authentication_enabled,
          "Remoting clients must sign their requests as a user. Without authorizationEnabled, each "
          "user may do everything except manage super users.");
   f.flag("authorizationEnabled", &config::authorization_enabled,
          "Users may do only what their policies allow. It turns on authentication, too.");
   f.text("plainAclFile", &config::plain_acl_file,
-         "With authentication: RocketMQ 4's file of users, which must exist. It is read again when "
-         "it changes. Empty: config/plain_acl.yml in the store's directory, if there is one.");
+         "With authentication: RocketMQ 4's user file, which must exist. It is reloaded when it "
+         "changes. Empty: config/plain_acl.yml in the store's directory, if there is one.");
   f.text("initAuthenticationUser", &config::init_authentication_user,
          "With authentication: name:password of the first super user. It has no effect once the "
          "cluster has stored users.");
@@ -131,54 +132,56 @@ void add_access(field_builder<broker_config>& f) {
 void add_transactions(field_builder<broker_config>& f) {
   using config = broker_config;
   f.number("transactionTimeOut", &config::transaction_timeout, "ms", 1, day_ms,
-           "When a transaction is open for this time, a producer of its group is asked how it has "
-           "ended.");
+           "When a transaction has been open for this time, the broker sends a transaction check "
+           "to a producer of its group.");
   f.number("transactionCheckInterval", &config::transaction_check_interval, "ms", 1, day_ms,
-           "How long the broker waits before it asks again.");
+           "Interval between checks of a transaction.");
   f.number("transactionCheckMax", &config::transaction_check_max, "", 1, int32_max,
-           "When it has asked this often, it parks the message, for an operator to decide.");
+           "After this many checks, the broker parks the message for an operator to resolve.");
   f.flag("rejectTransactionMessage", &config::reject_transaction_message,
-         "The broker takes no transactions.");
+         "The broker rejects transactional messages.");
 }
 
 void add_replication(field_builder<broker_config>& f) {
   using config = broker_config;
   f.choice("brokerRole", &config::broker_role, {"ASYNC_MASTER", "SYNC_MASTER", "SLAVE"},
-           "ASYNC_MASTER answers a send when it has the message, SYNC_MASTER when a slave has it, "
-           "too. SLAVE copies the master of the same brokerName.");
+           "ASYNC_MASTER acknowledges a send when it has stored the message, SYNC_MASTER when a "
+           "slave has it, too. SLAVE replicates the master of the same brokerName.");
   f.addresses("controllerAddr", &config::controller_addr,
-              "The controllers, which decide who is the master. Empty: the broker with brokerId 0 "
-              "is the master, and no slave takes its place.");
+              "The controllers, which elect the master. Empty: the broker with brokerId 0 is the "
+              "master, and there is no automatic failover.");
   f.flag("enableSlaveActingMaster", &config::enable_slave_acting_master,
-         "While the master is away, consumers go on at this slave.");
+         "While the master is down, this slave serves consumers.");
   f.flag("slaveReadEnable", &config::slave_read_enable,
-         "Consumers that are far behind read from a slave, which spares the master's disk.");
+         "Consumers that are far behind read from a slave, which reduces the load on the master's "
+         "disk.");
   f.number("whichBrokerWhenConsumeSlowly", &config::which_broker_when_consume_slowly, "", 0,
            int32_max, "slaveReadEnable: the brokerId of the slave that they read from.");
   f.number("accessMessageInMemoryMaxRatio", &config::access_message_in_memory_max_ratio, "percent",
            0, 100,
-           "slaveReadEnable: a consumer is far behind when more of the log lies between it and the "
-           "newest message than this share of the RAM.");
+           "slaveReadEnable: a consumer is far behind when the log between it and the newest "
+           "message exceeds this share of the RAM.");
   f.number("minInSyncReplicas", &config::min_in_sync_replicas, "replicas", 1, 16,
            "SYNC_MASTER: SEND_OK requires this many replicas, the master included. With fewer in "
            "sync, sends are refused.");
   f.number("slaveTimeout", &config::slave_timeout, "ms", 1, day_ms,
-           "SYNC_MASTER: a send whose copy takes longer is answered FLUSH_SLAVE_TIMEOUT.");
+           "SYNC_MASTER: a send whose replication takes longer returns FLUSH_SLAVE_TIMEOUT.");
   f.number("haSlaveFallbehindMax", &config::ha_slave_fallbehind_max, "bytes", 1, tib,
-           "SYNC_MASTER: no send waits for a slave that is further behind; without another slave "
-           "it is answered SLAVE_NOT_AVAILABLE.");
+           "SYNC_MASTER: sends do not wait for a slave that is further behind; without another "
+           "slave they return SLAVE_NOT_AVAILABLE.");
   f.number("haHousekeepingInterval", &config::ha_housekeeping_interval, "ms", 1, day_ms,
-           "A master or slave that is silent for this time counts as lost. One whose process ends "
-           "is lost at once.");
+           "A master or slave that is silent for this time counts as lost. If its process exits, "
+           "it is lost at once.");
   f.number("haSendHeartbeatInterval", &config::ha_send_heartbeat_interval, "ms", 1, day_ms,
-           "A slave hears of its master at least this often, also when there is nothing to copy.");
+           "Maximum interval between a master's responses to a slave, even when there is nothing "
+           "to replicate.");
   f.number("haTransferBatchSize", &config::ha_transfer_batch_size, "bytes", 1'024, int32_max,
-           "Most bytes that a slave copies with one request.");
+           "Maximum number of bytes that a slave fetches with one request.");
   f.number("haFetchesInFlight", &config::ha_fetches_in_flight, "", 1, ha_fetches_in_flight_max,
-           "Requests that a slave keeps open at its master. With more than one, the master sends "
+           "Number of fetches that a slave keeps in flight. With more than one, the master sends "
            "while the slave writes. A master of version 1.0 gets one.");
   f.number("haMaxTimeSlaveNotCatchup", &config::ha_max_time_slave_not_catchup, "ms", 1, day_ms,
-           "With controllers: a slave that is behind for this time is no longer waited for, and "
+           "With controllers: a slave that lags for this time leaves the in-sync replicas, and "
            "cannot become the master until it has caught up.");
 }
 

@@ -27,54 +27,55 @@ void add_client_tls(field_builder<client_config>& f) {
 void add_shared(field_builder<client_config>& f) {
   using config = client_config;
   f.addresses("namesrvAddr", &config::namesrv_addr,
-              "Name servers; one is asked, the next when it fails. Empty: the variable "
+              "Name servers; the client uses one, and the next if it fails. Empty: the variable "
               "NAMESRV_ADDR, else 127.0.0.1:9876.");
   f.text("clientIP", &config::client_ip,
-         "The IPv4 address in client ids and message ids; empty: found out.");
+         "The IPv4 address in client ids and message ids; empty: detected automatically.");
   f.text("instanceName", &config::instance_name,
-         "Tells clients of one machine apart; DEFAULT becomes process id and start time.");
+         "Distinguishes clients on one machine; DEFAULT becomes the process id and start time.");
   f.number("pollNameServerInterval", &config::poll_name_server_interval, "ms", 1, day_ms,
-           "How often routes are asked for; changes are pushed as well.");
+           "How often routes are polled; changes are also pushed.");
   f.number("heartbeatBrokerInterval", &config::heartbeat_broker_interval, "ms", 1, day_ms,
-           "How often brokers are told that the client lives.");
+           "How often heartbeats are sent to brokers.");
   f.number("connectTimeout", &config::connect_timeout, "ms", 1, day_ms,
-           "How long it may take to connect.");
+           "Timeout for opening a connection.");
   f.choice("protocol", &config::protocol, {"CAFMQ", "ROCKETMQ"},
            "CAFMQ is for nodes and operators. ROCKETMQ is for applications with a user, and also "
            "reaches Apache's brokers. accessKey implies it, and so does useTLS without "
            "tlsCertPath.");
-  f.text("accessKey", &config::access_key, "The user; empty: none is needed.");
+  f.text("accessKey", &config::access_key, "The user name; empty: no authentication.");
   f.text("secretKey", &config::secret_key, "The user's password.");
   add_client_tls(f);
   f.number("mqClientApiTimeout", &config::mq_client_api_timeout, "ms", 1, day_ms,
-           "How long a request about topics, groups or offsets may take.");
+           "Timeout for requests about topics, groups or offsets.");
   f.flag("enableTrace", &config::enable_trace,
-         "Clients write down what becomes of each message, for cafmq message trace.");
+         "Clients record a trace of each message, for cafmq message trace.");
 }
 
 void add_producer(field_builder<producer_config>& f) {
   using config = producer_config;
-  f.text("producerGroup", &config::producer_group, "The group of a producer that names none.");
+  f.text("producerGroup", &config::producer_group, "The default producer group.");
   f.number("sendMsgTimeout", &config::send_msg_timeout, "ms", 1, day_ms,
-           "How long a send may take with all its attempts. For an async send that waits behind "
-           "others, it counts from the last progress of its broker.");
+           "Timeout of a send, including all attempts. For an async send that waits behind others, "
+           "it counts from the last progress of its broker.");
   f.number("retryTimesWhenSendFailed", &config::retry_times_when_send_failed, "", 0, 1'000,
-           "Further attempts of a sync send, each at another broker where there is one.");
+           "Number of retries of a sync send, each on another broker if there is one.");
   f.number("retryTimesWhenSendAsyncFailed", &config::retry_times_when_send_async_failed, "", 0,
-           1'000, "Further attempts of an async send.");
+           1'000, "Number of retries of an async send.");
   f.number("compressMsgBodyOverHowmuch", &config::compress_msg_body_over_howmuch, "bytes", 0,
            int32_max, "Larger bodies are compressed.");
   f.text_of("compressType", &config::compress_type, {"ZLIB", "LZ4", "ZSTD"},
-            "How they are compressed.");
-  f.number("compressLevel", &config::compress_level, "", 0, 22, "How hard: more is smaller.");
+            "The compression algorithm.");
+  f.number("compressLevel", &config::compress_level, "", 0, 22,
+           "The compression level; higher levels give smaller bodies.");
   f.number("maxMessageSize", &config::max_message_size, "bytes", 1, 1'073'741'824,
            "A larger body is refused before it is sent.");
   f.number("batchBytesMax", &config::batch_bytes_max, "bytes", 1, int32_max,
-           "The largest batch of messages for one queue.");
+           "Maximum size of a batch of messages for one queue.");
   f.number("backPressureForAsyncSendNum", &config::back_pressure_for_async_send_num, "", 1,
-           int32_max, "Most messages that wait for an answer; with more, a send waits or fails.");
+           int32_max, "Maximum number of messages in flight; beyond it, a send waits or fails.");
   f.number("backPressureForAsyncSendSize", &config::back_pressure_for_async_send_size, "bytes", 1,
-           tib, "Most bytes that wait for an answer; with more, a send waits or fails.");
+           tib, "Maximum number of bytes in flight; beyond it, a send waits or fails.");
   f.flag("blockWhenFull", &config::block_when_full,
          "A send waits instead of failing at these limits and at a rate quota. An async send also "
          "waits for a busy broker.");
@@ -82,15 +83,16 @@ void add_producer(field_builder<producer_config>& f) {
 
 void add_consumer_role(field_builder<consumer_config>& f) {
   using config = consumer_config;
-  f.text("consumerGroup", &config::consumer_group, "The group of a consumer that names none.");
+  f.text("consumerGroup", &config::consumer_group, "The default consumer group.");
   f.choice("messageModel", &config::model, {"CLUSTERING", "BROADCASTING"},
-           "CLUSTERING: a message goes to one member of the group; BROADCASTING: to each.");
+           "CLUSTERING: a message goes to one consumer of the group; BROADCASTING: to each.");
   f.choice("consumeFromWhere", &config::from,
            {"CONSUME_FROM_LAST_OFFSET", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_FROM_TIMESTAMP"},
            "Where a group without committed offsets starts.");
   f.number("consumeTimestampMs", &config::consume_timestamp, "ms", 0, INT64_MAX,
-           "CONSUME_FROM_TIMESTAMP: since 1970 in UTC; 0: half an hour before the start.");
-  f.flag("orderly", &config::orderly, "One message of a queue at a time, in order.");
+           "CONSUME_FROM_TIMESTAMP: the start time, since 1970 in UTC; 0: half an hour before the "
+           "consumer starts.");
+  f.flag("orderly", &config::orderly, "Consume one message of a queue at a time, in order.");
   f.text("offsetStoreDir", &config::offset_store_dir,
          "BROADCASTING: where offsets are kept; empty: ~/.cafmq_offsets.");
   f.flag("autoCommit", &config::auto_commit,
@@ -102,44 +104,43 @@ void add_consumer_flow(field_builder<consumer_config>& f) {
   f.number("consumeThreadNums", &config::consume_thread_nums, "", 1, 1'024,
            "Threads that run the listener.");
   f.number("consumeMessageBatchMaxSize", &config::consume_message_batch_max_size, "", 1, 1'024,
-           "Most messages in one call of the listener.");
+           "Maximum number of messages in one call of the listener.");
   f.number("pullBatchSize", &config::pull_batch_size, "", 1, pull_count_limit,
-           "Most messages per pull.");
+           "Maximum number of messages per pull.");
   f.number("pullBatchBytes", &config::pull_batch_bytes, "bytes", 1, pull_bytes_limit,
-           "Most bytes per pull; a larger message comes alone.");
+           "Maximum number of bytes per pull; a larger message is returned alone.");
   f.number("pullSuspend", &config::pull_suspend, "ms", 0, day_ms,
            "How long the broker may hold a pull without messages.");
   f.number(
     "pullTimeout", &config::pull_timeout, "ms", 1, day_ms,
-    "A pull without an answer is repeated after this time; it must be longer than pullSuspend.");
+    "A pull without a response is retried after this time; it must be longer than pullSuspend.");
   f.number("pullThresholdForQueue", &config::pull_threshold_for_queue, "", 1, int32_max,
-           "Nothing is pulled for a queue with more unconsumed messages in memory.");
+           "Pulling pauses for a queue with more unconsumed messages in memory.");
   f.mebibytes("pullThresholdSizeForQueue", &config::pull_threshold_size_for_queue, 1, 1'024,
-              "Nothing is pulled for a queue with more unconsumed bytes in memory.");
-  f.number("consumeConcurrentlyMaxSpan", &config::consume_concurrently_max_span, "", 1, int32_max,
-           "Nothing is pulled for a queue whose oldest unconsumed message is further behind the "
-           "newest one.");
+              "Pulling pauses for a queue with more unconsumed bytes in memory.");
+  f.number(
+    "consumeConcurrentlyMaxSpan", &config::consume_concurrently_max_span, "", 1, int32_max,
+    "Pulling pauses for a queue whose oldest unconsumed message is further behind the newest one.");
   f.number("pullThresholdSizeTotal", &config::pull_threshold_size_total, "bytes", 1, tib,
-           "Nothing is pulled while all queues together have more unconsumed bytes in memory.");
+           "Pulling pauses while all queues together have more unconsumed bytes in memory.");
   f.number("persistConsumerOffsetInterval", &config::persist_consumer_offset_interval, "ms", 1,
            day_ms, "How often offsets are committed.");
   f.number("lockInterval", &config::lock_interval, "ms", 1, day_ms,
            "How often an orderly consumer renews its queue locks.");
-  f.number("lockExpiry", &config::lock_expiry, "ms", 1, day_ms,
-           "A lock that was not renewed for this time no longer counts; it must be longer than "
-           "lockInterval.");
-  f.minutes(
-    "consumeTimeout", &config::consume_timeout, 1, 365 * 1'440,
-    "A listener that works on a message for longer counts as failed: the message comes again. "
-    "Orderly consumers wait for it.");
+  f.number(
+    "lockExpiry", &config::lock_expiry, "ms", 1, day_ms,
+    "A lock that is not renewed within this time expires; it must be longer than lockInterval.");
+  f.minutes("consumeTimeout", &config::consume_timeout, 1, 365 * 1'440,
+            "A listener call that takes longer counts as failed, and the message is redelivered. "
+            "Orderly consumers wait for it.");
   f.number("maxReconsumeTimes", &config::max_reconsume_times, "", -1, int32_max,
-           "How often a failed message comes again before it is a dead letter. With -1 the group's "
-           "setting counts (16), and orderly consumers never give up.");
+           "Number of retries before a failed message becomes a dead letter. With -1 the group's "
+           "setting applies (16), and orderly consumers retry forever.");
   f.number("localRetryBackoff", &config::local_retry_backoff, "ms", 1, day_ms,
-           "First wait before a failed message comes again that its broker did not take back; "
-           "doubled each time.");
+           "Initial delay before the client retries a failed message that its broker did not "
+           "accept for retry; doubled each time.");
   f.number("localRetryBackoffMax", &config::local_retry_backoff_max, "ms", 1, day_ms,
-           "The longest such wait.");
+           "The maximum of that delay.");
   f.number("suspendCurrentQueueTime", &config::suspend_current_queue_time, "ms", 1, day_ms,
            "How long an orderly queue waits after its listener failed.");
   f.number("awaitTermination", &config::await_termination, "ms", 0, day_ms,

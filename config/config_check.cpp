@@ -103,10 +103,10 @@ private:
     if (address.empty())
       faults_.add(path, "is empty; write 127.0.0.1 to serve this machine only");
     else if (!is_loopback(address) && !values_.node.trusted_network && !is_guarded)
-      faults_.add(path, "is " + address
-                          + ", so other machines can connect, and anyone who can reach this port "
-                            "controls the broker. If a firewall keeps strangers out, set "
-                            "node.trustedNetwork=true");
+      faults_.add(
+        path, "is " + address
+                + ", so other machines can connect, and anyone who can reach this port controls "
+                  "the broker. If a firewall restricts access, set node.trustedNetwork=true");
   }
 
   /// Two roles of a node cannot share a port.
@@ -192,9 +192,10 @@ private:
     check_bind("broker.bindAddress", c.bind_address, c.authenticates() || needs_certificates);
     if (c.authenticates() && node.trusted_network && node.trusted_addresses.empty()
         && !requires_tls() && !is_loopback(c.bind_address))
-      faults_.add("broker.aclEnable",
-                  "protects nothing while node.trustedNetwork lets every machine use CafMQ's own "
-                  "link, which knows no users; name those that may in node.trustedAddresses");
+      faults_.add(
+        "broker.aclEnable",
+        "protects nothing while node.trustedNetwork lets every machine use the native protocol, "
+        "which has no user authentication; list the allowed machines in node.trustedAddresses");
     if (const auto& user = c.init_authentication_user;
         !user.empty() && (user.find(':') + 1 == 0 || user.front() == ':' || user.back() == ':'))
       faults_.add("broker.initAuthenticationUser", "must be a name, a colon and a password");

@@ -40,7 +40,7 @@ std::string wanted(const config_field& field) {
   switch (field.kind) {
     case field_kind::boolean: return "true or false";
     case field_kind::integer:
-      return "a whole number" + (field.unit.empty() ? "" : " of " + std::string{field.unit});
+      return "an integer" + (field.unit.empty() ? "" : " in " + std::string{field.unit});
     case field_kind::text: return "a string";
     case field_kind::choice: return "one of " + joined(field.choices);
     case field_kind::addresses: return "host:port strings, in an array or joined by ';'";

@@ -26,7 +26,7 @@ std::string roles_text(const settings& values) {
   const auto& broker = values.broker;
   const auto id = std::to_string(broker.broker_id);
   if (!broker.controller_addr.empty())
-    add("member " + id + " of " + broker.broker_name);
+    add("replica " + id + " of " + broker.broker_name);
   else if (broker.broker_id != 0)
     add("slave " + id + " of " + broker.broker_name);
   else

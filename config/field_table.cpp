@@ -11,7 +11,7 @@ using namespace detail;
 void add_node_fields(std::vector<config_field>& table) {
   field_builder<node_config> f{table, "node", [](settings& s) -> node_config& { return s.node; }};
   f.number("schedulerThreads", &node_config::scheduler_threads, "", 0, 1'024,
-           "Threads that run actors; 0 is one a core.");
+           "Threads that run actors; 0 means one per core.");
   f.number(
     "ioThreads", &node_config::io_threads, "", 0, 64,
     "Threads that serve the connections of RocketMQ clients. With 1, the broker and its commit log "
@@ -23,11 +23,10 @@ void add_node_fields(std::vector<config_field>& table) {
          "The other machines that may control the node, such as 10.0.0.0/24;10.1.0.7; it also "
          "limits peers with a certificate. Empty: all. Applications may come from elsewhere.");
   f.choice("tlsServerMode", &node_config::tls_server_mode, {"DISABLED", "PERMISSIVE", "ENFORCING"},
-           "Whether clients of RocketMQ encrypt: PERMISSIVE serves those that do and those that do "
-           "not.");
+           "Whether RocketMQ clients use TLS: PERMISSIVE accepts both TLS and clear text.");
   f.text("tlsServerCertPath", &node_config::tls_server_cert_path,
-         "The certificate that these clients get, a PEM file. Empty: the node makes one that "
-         "encrypts and proves nothing.");
+         "The server certificate for these clients, a PEM file. Empty: the node generates a "
+         "self-signed one, which encrypts but does not authenticate the server.");
   f.text("tlsServerKeyPath", &node_config::tls_server_key_path, "Its private key, a PEM file.");
   f.text("tlsServerTrustCertPath", &node_config::tls_server_trust_cert_path,
          "Clients need TLS and a certificate from an authority of this PEM file. Empty: they need "
@@ -36,13 +35,14 @@ void add_node_fields(std::vector<config_field>& table) {
            "A connection that is silent for this time is closed. Heartbeats are sent three times "
            "as often. 0 turns both off. Use the same value on all nodes and clients.");
   f.text_of("logLevel", &node_config::log_level, {"debug", "info", "warn", "error", "off"},
-            "The least severe log lines that are written.");
+            "The minimum level of log lines that are written.");
   f.text("logFile", &node_config::log_file, "Where log lines go; empty is standard error.");
   f.choice("logFormat", &node_config::log_format, {"TEXT", "JSON"},
-           "TEXT is for people. JSON writes one object per line, for programs that gather logs.");
-  f.number("grpcListenPort", &node_config::grpc_listen_port, "", 0, 65'535,
-           "A second port for gRPC clients, who can always use the name server's. It is opened if "
-           "it is free; 0 is none. cafmq standalone uses 8081 unless namesrv.listenPort is 0.");
+           "TEXT is for people. JSON writes one object per line, for log collectors.");
+  f.number(
+    "grpcListenPort", &node_config::grpc_listen_port, "", 0, 65'535,
+    "A second port for gRPC clients, which can always use the name server's. It is opened if it is "
+    "free; 0 turns it off. cafmq standalone uses 8081 unless namesrv.listenPort is 0.");
 }
 
 void add_cluster_tls_fields(std::vector<config_field>& table) {
@@ -53,7 +53,7 @@ void add_cluster_tls_fields(std::vector<config_field>& table) {
            "running cluster is being secured. REQUIRED trusts no address, not even loopback.");
   f.text("clusterTlsCertPath", &config::cert_path,
          "This node's certificate, a PEM file, valid for servers and clients. All TLS files are "
-         "read again when they change.");
+         "reloaded when they change.");
   f.text("clusterTlsKeyPath", &config::key_path, "Its private key, a PEM file.");
   f.text("clusterTlsTrustCertPath", &config::trust_cert_path,
          "The authorities that sign the certificates of nodes and operators, a PEM file.");
@@ -70,34 +70,35 @@ void add_cluster_tls_fields(std::vector<config_field>& table) {
 void add_name_server_fields(std::vector<config_field>& table) {
   using config = name_server_config;
   field_builder<config> f{table, "namesrv", [](settings& s) -> config& { return s.name_server; }};
-  f.number("listenPort", &config::listen_port, "", 0, 65'535, "Its port; 0 takes a free one.");
+  f.number("listenPort", &config::listen_port, "", 0, 65'535,
+           "The port to listen on; 0 picks a free one.");
   f.text("bindAddress", &config::bind_address,
-         "The address it listens on; one that other machines can reach needs "
+         "The address to listen on. An address that other machines can reach needs "
          "node.clusterTlsMode=REQUIRED or node.trustedNetwork.");
   f.number("scanNotActiveBrokerInterval", &config::scan_not_active_broker_interval, "ms", 1, day_ms,
            "How often the name server looks for silent brokers.");
   f.number("brokerNotActiveTimeout", &config::broker_not_active_timeout, "ms", 1, day_ms,
-           "A broker that is silent for this time is removed from the routes. One whose process "
-           "ends is removed at once.");
+           "A broker that is silent for this time is removed from the routes. A broker whose "
+           "process exits is removed at once.");
   f.number("missingBrokerTimeout", &config::missing_broker_timeout, "ms", 0, 365 * day_ms,
-           "A broker that left without saying goodbye is shown as missing for this time; 0 forgets "
-           "it at once.");
+           "A broker that disappeared without unregistering is shown as missing for this time; 0 "
+           "forgets it at once.");
   f.number(
     "routeSubscriptionTimeout", &config::route_subscription_timeout, "ms", 1, day_ms,
-    "A client that has not asked again for route changes within this time gets no more of them.");
-  f.number(
-    "routeSubscriptionTopicsMax", &config::route_subscription_topics_max, "", 1, int32_max,
-    "Most topics of one client whose route changes are pushed; a client with more topics polls.");
+    "A client's subscription to route changes expires if it is not renewed within this time.");
+  f.number("routeSubscriptionTopicsMax", &config::route_subscription_topics_max, "", 1, int32_max,
+           "Maximum number of topics per client whose route changes are pushed; a client with more "
+           "topics polls.");
   f.number("routeSubscribersMax", &config::route_subscribers_max, "", 1, int32_max,
-           "Most clients to which route changes are pushed; further clients poll.");
+           "Maximum number of clients to which route changes are pushed; further clients poll.");
   f.text("kvConfigPath", &config::kv_config_path,
          "The file of the key-value configuration. Empty: config/kvConfig.json in the store of "
          "this node's broker; without one, the configuration is lost at a restart.");
   f.flag("orderMessageEnable", &config::order_message_enable,
          "Whether producers send to the queues that mqadmin updateOrderConf has set for a topic.");
   f.number("proxyListenPort", &config::proxy_listen_port, "", 0, 65'535,
-           "The port of the proxy for remoting clients, which then need no address of a broker. It "
-           "is opened if it is free; 0 is none.");
+           "The port of the proxy for remoting clients, which then need no broker address. It is "
+           "opened if it is free; 0 turns it off.");
   f.text("proxyAdvertisedAddress", &config::proxy_advertised_address,
          "The host:port at which clients reach the proxy, such as a load balancer or a mapped "
          "port. Empty: bindAddress and proxyListenPort.");
@@ -106,49 +107,48 @@ void add_name_server_fields(std::vector<config_field>& table) {
 void add_controller_fields(std::vector<config_field>& table) {
   using config = controller_config;
   field_builder<config> f{table, "controller", [](settings& s) -> config& { return s.controller; }};
-  f.number("listenPort", &config::listen_port, "", 0, 65'535, "Its port; 0 takes a free one.");
+  f.number("listenPort", &config::listen_port, "", 0, 65'535,
+           "The port to listen on; 0 picks a free one.");
   f.text("bindAddress", &config::bind_address,
-         "The address it listens on; one that other machines can reach needs "
+         "The address to listen on. An address that other machines can reach needs "
          "node.clusterTlsMode=REQUIRED or node.trustedNetwork.");
-  f.addresses(
-    "controllerPeers", &config::controller_peers,
-    "All controllers, this one included: the same list, in the same order, in the file of "
-    "each. Empty: it is the only one.");
+  f.addresses("controllerPeers", &config::controller_peers,
+              "All controllers, including this one. Each controller needs the same list in the "
+              "same order. Empty: this is the only one.");
   f.number("controllerId", &config::controller_id, "", 1, 99,
-           "Which one of controllerPeers this is, counted from 1.");
+           "The position of this controller in controllerPeers, counted from 1.");
   f.flag("controllerJoin", &config::joins,
          "With an empty controllerStorePath, it waits for cafmq cluster controller add and does "
          "not start a new set. It then needs no controllerPeers, and an unused controllerId.");
   f.text("controllerStorePath", &config::controller_store_path,
-         "The directory for what the controllers have decided. Empty: it is kept in memory only, "
-         "and a restarted controller has forgotten it.");
-  f.number(
-    "masterLease", &config::master_lease, "ms", 100, day_ms,
-    "A master that is silent for this time is replaced by a slave. One whose process ends is "
-    "replaced at once.");
+         "The directory for the controller's Raft log. Empty: the state is kept in memory only, "
+         "and is lost at a restart.");
+  f.number("masterLease", &config::master_lease, "ms", 100, day_ms,
+           "A master that is silent for this time is replaced by a slave. A master whose process "
+           "exits is replaced at once.");
   f.number("electionTimeout", &config::election_timeout, "ms", 50, day_ms,
-           "When the leading controller is silent for this time, the others elect another one.");
+           "When the controller leader is silent for this time, the others elect a new one.");
   f.number("heartbeatInterval", &config::heartbeat_interval, "ms", 10, day_ms,
-           "How often the leading controller tells the others that it lives.");
+           "How often the controller leader sends heartbeats to the others.");
   f.flag("enableElectUncleanMaster", &config::enable_elect_unclean_master,
-         "When no member is left that has all acknowledged messages, one that lacks some becomes "
-         "the master, and these are lost. When off, sends wait until a complete member is back.");
+         "When no replica with all acknowledged messages is left, an out-of-sync replica is "
+         "elected, and the messages that it lacks are lost. When off, sends wait until an in-sync "
+         "replica is back.");
 }
 
 void add_console_fields(std::vector<config_field>& table) {
   using config = console_config;
   field_builder<config> f{table, "console", [](settings& s) -> config& { return s.console; }};
   f.number("listenPort", &config::listen_port, "", 0, 65'535,
-           "Where browsers find the console, and tools /metrics, /health and /ready; 0 takes a "
-           "free port.");
+           "The port of the console, /metrics, /health and /ready; 0 picks a free port.");
   f.text("bindAddress", &config::bind_address,
-         "The address it listens on. Beyond this machine the pages need console.usersFile; the "
-         "figures and probes are for everybody.");
+         "The address to listen on. Beyond this machine the pages need console.usersFile; metrics "
+         "and health probes need no authentication.");
   f.text("usersFile", &config::users_file,
-         "Who may use the pages, a line each: name:role:hash. The role is viewer or operator, the "
-         "hash is from `openssl passwd -6`. The file is read again when it changes. Empty: "
-         "everybody on this machine.");
-  f.flag("useTLS", &config::use_tls, "Browsers connect by https, with node.tlsServerCertPath.");
+         "The console's users, one per line: name:role:hash. The role is viewer or operator, the "
+         "hash is from `openssl passwd -6`. The file is reloaded when it changes. Empty: every "
+         "local user has access.");
+  f.flag("useTLS", &config::use_tls, "Serve HTTPS, with node.tlsServerCertPath.");
   f.addresses("namesrvAddr", &config::namesrv_addr,
               "Name servers of the cluster that the pages show; empty: those of this node.");
 }

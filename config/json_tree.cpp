@@ -53,7 +53,7 @@ std::string plain_sentence(const json::exception& problem) {
   // "syntax error while parsing object key - unexpected '}'; expected string literal"
   if (const auto at = text.find(" - "); at != std::string::npos) text = text.substr(at + 3);
   if (text.starts_with("unexpected '}'") || text.starts_with("unexpected ']'"))
-    text += "; is there a comma too many before it?";
+    text += "; is there a trailing comma before it?";
   if (text.find("UTF-8") != std::string::npos) return "is not UTF-8 text here";
   const bool is_plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
   // An excerpt with a string in it may hold a password.

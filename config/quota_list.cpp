@@ -33,9 +33,10 @@ std::int64_t quota_list::rate_of(std::string_view name) const {
 void check_quotas(const broker_config& broker, fault_list& faults) {
   const auto check_list = [&](const char* key, const std::string& text) {
     if (!quota_list::parse(text))
-      faults.add(key, "is '" + text
-                        + "', but must be a list such as first:5000;*:1000, with whole numbers and "
-                          "each name once");
+      faults.add(
+        key,
+        "is '" + text
+          + "', but must be a list such as first:5000;*:1000, with integers and each name once");
   };
   check_list("broker.topicMessageQuota", broker.topic_message_quota);
   check_list("broker.topicByteQuota", broker.topic_byte_quota);

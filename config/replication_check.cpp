@@ -17,20 +17,19 @@ std::string counted_controllers(std::size_t count) {
 /// With controllers nobody is a slave by configuration, and nobody has the master's id.
 void check_member(const broker_config& broker, fault_list& faults) {
   if (broker.broker_id == 0)
-    faults.add("broker.brokerId", "is 0, but with controllerAddr each member of "
+    faults.add("broker.brokerId", "is 0, but with controllerAddr each replica of "
                                     + broker.broker_name
-                                    + " needs its own number from 1 on, whoever is the master");
+                                    + " needs its own id from 1 up, regardless of its role");
   if (broker.broker_role == broker_role_type::slave)
-    faults.add("broker.brokerRole",
-               "is SLAVE, but with controllerAddr the controllers decide who is a slave; write "
-               "SYNC_MASTER or ASYNC_MASTER for all members");
+    faults.add("broker.brokerRole", "is SLAVE, but with controllerAddr the controllers assign the "
+                                    "roles; write SYNC_MASTER or ASYNC_MASTER for all replicas");
 }
 
 void check_id(const broker_config& broker, fault_list& faults) {
   const bool is_slave = broker.broker_role == broker_role_type::slave;
   if (is_slave && broker.broker_id == 0)
     faults.add("broker.brokerId", "is 0, which is the master's, but broker.brokerRole is SLAVE; "
-                                  "give each slave its own number from 1 on");
+                                  "give each slave its own id from 1 up");
   if (!is_slave && broker.broker_id != 0)
     faults.add("broker.brokerRole", "must be SLAVE, because broker.brokerId is "
                                       + std::to_string(broker.broker_id)
@@ -72,8 +71,8 @@ void check_peers(const controller_config& controller, fault_list& faults) {
   if (!peers.empty() && peers.size() % 2 == 0)
     faults.add("controller.controllerPeers",
                "names " + counted_controllers(peers.size())
-                 + "; use 1, 3 or 5: more than half of them must run, so one more than an odd "
-                   "number makes nothing safer");
+                 + "; use 1, 3 or 5: a majority must run, so an even number tolerates no more "
+                   "failures than one fewer");
 }
 
 } // namespace
@@ -102,13 +101,13 @@ void check_controller(const controller_config& controller, fault_list& faults) {
     faults.add("controller.heartbeatInterval",
                "is " + std::to_string(controller.heartbeat_interval.count())
                  + ", but must be at most half of controller.electionTimeout ("
-                 + std::to_string(election) + "), else one late heartbeat ends a leader");
+                 + std::to_string(election) + "), or else one late heartbeat starts an election");
   if (controller.master_lease.count() < 2 * election)
     faults.add("controller.masterLease",
                "is " + std::to_string(controller.master_lease.count())
                  + ", but must be at least twice controller.electionTimeout ("
                  + std::to_string(election)
-                 + "), else all masters stop whenever the leading controller ends");
+                 + "), or else all masters pause whenever the controller leader fails");
 }
 
 } // namespace cafmq

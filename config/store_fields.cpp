@@ -18,13 +18,13 @@ void add_files(field_builder<config>& f) {
            "Hash slots of an index file.");
   f.number("maxIndexNum", &config::max_index_num, "", 2, 500'000'000, "Entries of an index file.");
   f.flag("messageIndexEnable", &config::message_index_enable,
-         "Messages are indexed by their keys; off, they cannot be found by key.");
+         "Index messages by their keys. When off, they cannot be found by key.");
 }
 
 void add_flushing(field_builder<config>& f) {
   f.choice("flushDiskType", &config::flush_disk, {"SYNC_FLUSH", "ASYNC_FLUSH"},
-           "SYNC_FLUSH answers a send when the disk has it, ASYNC_FLUSH when the operating system "
-           "has it: faster, but a power cut can lose the newest messages.");
+           "SYNC_FLUSH acknowledges a send when it is on disk, ASYNC_FLUSH when it is in the page "
+           "cache: faster, but a power failure can lose the newest messages.");
   f.number("flushIntervalCommitLog", &config::flush_interval_commit_log, "ms", 1, day_ms,
            "ASYNC_FLUSH: how often the log is synced.");
   f.number("flushCommitLogLeastPages", &config::flush_commit_log_least_pages, "pages", 0, 1'000'000,
@@ -34,25 +34,24 @@ void add_flushing(field_builder<config>& f) {
   f.number("flushConsumeQueueThoroughInterval", &config::flush_consume_queue_thorough_interval,
            "ms", 1, day_ms, "After this time consume queues are synced in any case.");
   f.number("syncFlushTimeout", &config::sync_flush_timeout, "ms", 1, day_ms,
-           "SYNC_FLUSH: a send whose sync takes longer is answered FLUSH_DISK_TIMEOUT.");
+           "SYNC_FLUSH: a send whose sync takes longer returns FLUSH_DISK_TIMEOUT.");
 }
 
 void add_limits(field_builder<config>& f) {
   f.number("maxMessageSize", &config::max_message_size, "bytes", 1, 1'073'741'824,
-           "Largest body; a whole record may be 64 KiB larger.");
-  f.number(
-    "sendBytesInFlightMax", &config::send_bytes_in_flight_max, "bytes", 1, tib,
-    "Most bytes of sends that may wait for the log; further ones are refused (system busy).");
+           "Maximum body size; a whole record may be 64 KiB larger.");
+  f.number("sendBytesInFlightMax", &config::send_bytes_in_flight_max, "bytes", 1, tib,
+           "Maximum bytes of sends waiting for the log; further ones are refused (system busy).");
   f.number("maxFilterMessageSize", &config::max_filter_message_size, "bytes", 20, int32_max,
-           "Most consume queue bytes, 20 a message, that one pull looks at.");
+           "Maximum consume queue bytes, 20 per message, that one pull scans.");
   f.number("maxMsgsNumBatch", &config::max_msgs_num_batch, "", 1, 100'000,
-           "Most messages that a query by key returns.");
+           "Maximum number of messages that a query by key returns.");
 }
 
 void add_delays(field_builder<config>& f) {
   f.text("messageDelayLevel", &config::message_delay_level,
-         "How long delayed messages wait, for level 1, 2 and so on: times such as 5s, 10m, 2h or "
-         "1d, separated by spaces. A member of a broker name needs the same as the others.");
+         "The delays of level 1, 2 and so on: times such as 5s, 10m, 2h or 1d, separated by "
+         "spaces. All replicas of a broker name need the same list.");
 }
 
 void add_timers(field_builder<config>& f) {
@@ -73,7 +72,7 @@ void add_retention(field_builder<config>& f) {
   f.number("cleanResourceInterval", &config::clean_resource_interval, "ms", 1, day_ms,
            "How often the broker looks for expired files and checks the disk.");
   f.number("deleteFileBatchMax", &config::delete_file_batch_max, "", 1, 10'000,
-           "Most files deleted at once.");
+           "Maximum number of files deleted at once.");
   f.number("diskMaxUsedSpaceRatio", &config::disk_max_used_space_ratio, "percent", 1, 100,
            "Above this disk use, expired files are deleted at any hour.");
   f.number("diskSpaceCleanForciblyRatio", &config::disk_space_clean_forcibly_ratio, "percent", 1,

@@ -16,39 +16,39 @@ constexpr const char* quota_mark = "rate quota exceeded: ";
 const char* describe(errc code) {
   switch (code) {
     case errc::none: return "no error";
-    case errc::system_error: return "something failed inside the broker; its log says what";
+    case errc::system_error: return "an internal error occurred in the broker; see its log";
     case errc::system_busy:
       return "the broker has reached one of its limits; nothing was stored, try again later";
-    case errc::message_illegal: return "the message breaks a size or format limit";
+    case errc::message_illegal: return "the message violates a size or format limit";
     case errc::service_not_available:
-      return "the broker stores nothing now: it is stopping, or its disk is full or failing";
+      return "the broker is not accepting messages: it is stopping, or its disk is full or failing";
     case errc::no_permission: return "the topic, group or broker does not permit this";
-    case errc::topic_not_exist:
-      return "the topic does not exist and may not be created by sending to it";
-    case errc::topic_exist_already: return "the topic exists already";
+    case errc::topic_not_exist: return "the topic does not exist and is not created automatically";
+    case errc::topic_exist_already: return "the topic already exists";
     case errc::invalid_parameter: return "a value is malformed or out of range";
     case errc::subscription_not_exist: return "the group has no such subscription";
     case errc::group_not_exist: return "the group does not exist";
     case errc::broker_not_exist: return "the broker is not in the route or cannot be reached";
-    case errc::no_name_server: return "no name server answers";
-    case errc::request_timeout: return "the broker did not answer in time";
+    case errc::no_name_server: return "no name server responds";
+    case errc::request_timeout: return "the broker did not respond in time";
     case errc::message_not_found: return "there is no such message";
-    case errc::store_corrupt: return "a file on disk is damaged";
+    case errc::store_corrupt: return "a file on disk is corrupt";
     case errc::io_error: return "the operating system refused a file or socket operation";
     case errc::store_locked: return "another broker uses this store directory";
     case errc::end_of_segment: return "the record does not fit into the rest of the segment";
-    case errc::config_invalid: return "the configuration has faults";
+    case errc::config_invalid: return "the configuration is invalid";
     case errc::client_closed: return "the client or node was closed";
-    case errc::not_lock_owner: return "the queue lock belongs to another member";
+    case errc::not_lock_owner: return "the queue lock belongs to another consumer";
     case errc::compression_failed: return "a body could not be compressed or decompressed";
     case errc::already_member: return "another client holds this client id in the group";
     case errc::outcome_unknown:
-      return "the broker did not answer; the message may or may not be stored";
+      return "the broker did not respond; the message may or may not be stored";
     case errc::broker_name_taken: return "another running broker has the same name and id";
     case errc::not_supported: return "this broker does not support the feature";
-    case errc::message_damaged: return "the message is damaged on the broker's disk";
-    case errc::is_slave: return "only the master does that, and this member is not the master";
-    case errc::subscription_parse_failed: return "the filter expression cannot be read";
+    case errc::message_damaged: return "the message is corrupt on the broker's disk";
+    case errc::is_slave:
+      return "this operation needs the master, and this replica is not the master";
+    case errc::subscription_parse_failed: return "the filter expression cannot be parsed";
   }
   return "an unknown error code";
 }

@@ -62,7 +62,7 @@ struct describer {
     const auto group = log::about(log::as{"group", e.group});
     if (others == 0) return log::line_of(level::warn, "brokers-away", e.reason, group);
     return log::line_of(level::warn, "brokers-away", e.reason, "; ", others,
-                        others == 1 ? " other topic is" : " other topics are", " out of reach, too",
+                        others == 1 ? " other topic is" : " other topics are", " also unreachable",
                         group);
   }
   log::line operator()(const brokers_back& e) const {
@@ -75,12 +75,12 @@ struct describer {
                         log::about(log::as{"group", e.group}));
   }
   log::line operator()(const queues_gained& e) const {
-    return log::line_of(level::info, "queues-gained", "this member of group ",
+    return log::line_of(level::info, "queues-gained", "this consumer of group ",
                         log::as{"group", e.group}, " consumes ", text_of(e.queues));
   }
   log::line operator()(const queues_lost& e) const {
-    return log::line_of(level::info, "queues-lost", "this member of group ",
-                        log::as{"group", e.group}, " has given back ", text_of(e.queues));
+    return log::line_of(level::info, "queues-lost", "this consumer of group ",
+                        log::as{"group", e.group}, " has released ", text_of(e.queues));
   }
   log::line operator()(const queue_held_up& e) const {
     return log::line_of(
@@ -88,8 +88,8 @@ struct describer {
       log::about(e.queue, log::as{"offset", e.queue_offset}, log::as{"group", e.group}));
   }
   log::line operator()(const queue_released& e) const {
-    return log::line_of(level::warn, "queue-released", e.queue,
-                        " is not held up any more in group ", log::as{"group", e.group});
+    return log::line_of(level::warn, "queue-released", e.queue, " is no longer blocked in group ",
+                        log::as{"group", e.group});
   }
 };
 

@@ -46,9 +46,9 @@ void announce(controller_pointer self, const broker_name& broker) {
     if (now.master == one.wish.member)
       one.promise.deliver(now);
     else
-      one.promise.deliver(
-        make_error(errc::invalid_parameter, "member " + std::to_string(now.master) + " of "
-                                              + broker.value + " has become the master meanwhile"));
+      one.promise.deliver(make_error(errc::invalid_parameter,
+                                     "replica " + std::to_string(now.master) + " of " + broker.value
+                                       + " has become the master in the meantime"));
     return true;
   });
 }
@@ -61,11 +61,11 @@ void begin(controller_pointer self, const begin_reign& next,
     state.course->settle(broker, self->clock().now());
     if (how != agreement::reached) return then(not_leading(state));
     if (!reign_register::was_done(result))
-      return then(make_error(errc::invalid_parameter,
-                             "the reign of " + broker.value + " has changed meanwhile"));
+      return then(make_error(errc::invalid_parameter, "the master epoch of " + broker.value
+                                                        + " has changed in the meantime"));
     const auto& now = state.agreed.find(broker)->reign;
-    log::info("new-master", "member ", now.master, " of ", broker, " at ",
-              log::as{"address", now.address}, " is the master now, in reign ", now.epoch);
+    log::info("new-master", "replica ", now.master, " of ", broker, " at ",
+              log::as{"address", now.address}, " is the master now, in master epoch ", now.epoch);
     announce(self, broker);
     then(now);
   });
@@ -86,7 +86,7 @@ void look_after(controller_pointer self) {
   if (state.next) begin_next_generation(self);
   if (const auto failure = state.node && !state.failure ? state.node->failure() : state.failure) {
     log::error("controller-failed", "controller ", state.config.controller_id,
-               " ends: ", sentence(failure));
+               " exits: ", sentence(failure));
     self->quit(failure);
     return;
   }
@@ -98,7 +98,7 @@ void look_after(controller_pointer self) {
   for (auto& one : std::exchange(state.promotions, {}))
     one.promise.deliver(not_leading(state));
   if (term == 0) return;
-  log::info("controller-leads", "controller ", state.config.controller_id, " leads");
+  log::info("controller-leads", "controller ", state.config.controller_id, " is the leader");
   state.course->begin(self->clock().now());
 }
 
@@ -167,8 +167,8 @@ caf::result<reign> change(controller_pointer self, const change_in_sync& wish) {
         promise.deliver(not_leading(self->state));
       } else if (!reign_register::was_done(result)) {
         promise.deliver(
-          make_error(errc::invalid_parameter, "the reign of " + wish.broker.value
-                                                + " is over, or its members in sync have changed"));
+          make_error(errc::invalid_parameter, "the master epoch of " + wish.broker.value
+                                                + " is stale, or its in-sync replicas changed"));
       } else {
         promise.deliver(self->state.agreed.find(wish.broker)->reign);
         announce(self, wish.broker);
@@ -182,11 +182,11 @@ std::optional<caf::error> refusal(const controller_state& state, const broker_na
                                   std::int64_t member) {
   if (state.led_term == 0) return not_leading(state);
   if (state.agreed.find(broker) == nullptr)
-    return make_error(errc::broker_not_exist, "the controllers know no broker " + broker.value);
+    return make_error(errc::broker_not_exist, "the controllers do not know broker " + broker.value);
   if (!state.course->is_in_sync(broker, member))
     return make_error(errc::invalid_parameter,
-                      "member " + std::to_string(member) + " of " + broker.value
-                        + " is not in sync: it lacks messages, or is away");
+                      "replica " + std::to_string(member) + " of " + broker.value
+                        + " is not in sync: it lacks messages, or is offline");
   return std::nullopt;
 }
 
@@ -195,10 +195,11 @@ caf::result<reign> replace(controller_pointer self, const resign& wish) {
   look_after(self);
   if (auto refused = refusal(state, wish.broker, wish.successor)) return std::move(*refused);
   if (state.agreed.find(wish.broker)->reign.epoch != wish.epoch)
-    return make_error(errc::invalid_parameter, "the reign of " + wish.broker.value + " is over");
+    return make_error(errc::invalid_parameter,
+                      "the master epoch of " + wish.broker.value + " is stale");
   const auto next = state.course->succession(wish.broker, wish.successor, self->clock().now());
   if (!next)
-    return make_error(errc::invalid_parameter, "member " + std::to_string(wish.successor) + " of "
+    return make_error(errc::invalid_parameter, "replica " + std::to_string(wish.successor) + " of "
                                                  + wish.broker.value + " cannot be reached");
   auto promise = self->make_response_promise<reign>();
   begin(self, *next, [=](const caf::expected<reign>& now) mutable {
@@ -221,7 +222,7 @@ caf::result<reign> promote(controller_pointer self, const promote_member& wish) 
   if (master == state.members.end())
     return make_error(errc::broker_not_exist,
                       "the master of " + wish.broker.value
-                        + " cannot be reached; the controllers replace it by themselves");
+                        + " cannot be reached; the controllers replace it automatically");
   auto promise = self->make_response_promise<reign>();
   state.promotions.push_back({wish, now.epoch, self->clock().now() + promotion_limit, promise});
   self->send(master->second.keeper, hand_over{now.epoch, wish.member});
@@ -255,7 +256,7 @@ caf::result<reign> forget(controller_pointer self, const forget_reign& wish) {
   const auto* known = state.agreed.find(wish.broker);
   if (known == nullptr)
     return make_error(errc::broker_not_exist,
-                      "the controllers know no broker " + wish.broker.value);
+                      "the controllers do not know broker " + wish.broker.value);
   if (!state.course->forget(wish.broker, self->clock().now()))
     return make_error(errc::invalid_parameter,
                       "a replica of " + wish.broker.value
@@ -275,10 +276,10 @@ void expire_promotions(controller_pointer self) {
   const auto now = self->clock().now();
   std::erase_if(self->state.promotions, [&](auto& one) {
     if (now < one.deadline) return false;
-    one.promise.deliver(
-      make_error(errc::request_timeout,
-                 "the master of " + one.wish.broker.value + " has not handed over in time: member "
-                   + std::to_string(one.wish.member) + " does not keep up with it"));
+    one.promise.deliver(make_error(
+      errc::request_timeout, "the master of " + one.wish.broker.value
+                               + " did not complete the switchover in time: replica "
+                               + std::to_string(one.wish.member) + " has not caught up with it"));
     return true;
   });
 }

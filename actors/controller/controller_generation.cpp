@@ -94,7 +94,7 @@ std::string plan_generation(const controller_generation& now, std::int64_t leade
     const bool is_member = one.members == now.members && now.place_of(one.id) != 0
                            && one.generation == static_cast<std::int64_t>(now.number);
     if (next.place_of(one.id) != 0)
-      return who + " has the id of another one; give each its own controllerId";
+      return who + " has the same id as another controller; give each its own controllerId";
     if (!waits && !is_member)
       return who + " belongs to another set; start it with controllerJoin=true and an empty "
              + "controllerStorePath";

@@ -148,7 +148,7 @@ caf::error check_wish(const controller_state& state, const change_controllers& w
   };
   if (state.led_term == 0) return not_leading(state);
   if (wish.generation != static_cast<std::int64_t>(state.generation.number))
-    return refuse("the set of controllers has changed meanwhile; repeat the command");
+    return refuse("the controller set has changed in the meantime; repeat the command");
   if (wish.addresses.empty() || wish.addresses.size() > set_size_max)
     return refuse("there must be 1 to " + std::to_string(set_size_max) + " controllers");
   for (const auto& address : wish.addresses)
@@ -191,8 +191,9 @@ std::int64_t leader_of(const controller_state& state) {
 caf::error not_leading(const controller_state& state) {
   const auto leader = leader_of(state);
   return make_error(errc::is_slave,
-                    "controller " + std::to_string(state.config.controller_id) + " does not lead"
-                      + (leader == 0 ? "; no leading controller is known"
+                    "controller " + std::to_string(state.config.controller_id)
+                      + " is not the leader"
+                      + (leader == 0 ? "; no controller leader is known"
                                      : "; ask controller " + std::to_string(leader)));
 }
 
@@ -204,10 +205,12 @@ std::string missing_quorum(const controller_state& state) {
         && (found == state.peers.end() || !found->second.handle))
       away += (away.empty() ? "" : ", ") + one.address;
   }
-  return "no controller leads, so no master can be replaced, and masters stop soon"
-         + (away.empty()
-              ? std::string{}
-              : ". Most controllers have to run and reach each other; these are away: " + away);
+  return "the controllers have no leader, so no master can be replaced, and masters will soon stop "
+         "accepting messages"
+         + (away.empty() ? std::string{}
+                         : ". A majority of the controllers must run and reach each other; these "
+                           "are unreachable: "
+                             + away);
 }
 
 std::string why_no_member(const controller_state& state) {
@@ -230,7 +233,7 @@ caf::error open_generation(controller_pointer self) {
     return make_error(
       errc::store_corrupt,
       "the file generation in " + directory.description()
-        + " is damaged; delete it, and set controllerJoin=true to get it from the others");
+        + " is corrupt; delete it, and set controllerJoin=true to get it from the others");
   state.generation = *stored;
   return start_node(self);
 }

@@ -372,21 +372,21 @@ std::vector<std::string> reign_course::problems(time_point now) const {
       name != names_.end() && !agreed.waits_for_copies && best(&agreed, name->second, now);
     if (missing.empty() || somebody_may) {
       result.push_back(broker.value
-                       + " has no master yet: those in sync may have lost their last messages, and "
-                         "others are waited for, up to "
+                       + " has no master yet: the in-sync replicas may have lost their last "
+                         "messages, so the controllers wait for the others for up to "
                        + std::to_string(missing_patience.count()) + " s");
       continue;
     }
     const bool others_live = name != names_.end() && best(nullptr, name->second, now) != nullptr;
     result.push_back(
-      broker.value + " has no master, because no member with all its messages runs. Start member "
+      broker.value
+      + " has no master, because no replica with all its messages is running. Start replica "
       + list(missing) + " with its own disk"
-      + (others_live
-           ? ". If its disk is lost: a member that runs can become the master with "
-               + force_command(broker.value, "ID")
-               + ", or with enableElectUncleanMaster on the controllers, and the messages "
-                 "that it lacks are lost"
-           : ""));
+      + (others_live ? ". If its disk is lost, promote a running replica with "
+                         + force_command(broker.value, "ID")
+                         + ", or with enableElectUncleanMaster on the controllers; the messages "
+                           "that it lacks are then lost"
+                     : ""));
   }
   return result;
 }

@@ -102,7 +102,7 @@ reign_course::fuller_than_empty_master(const registered_reign& agreed, const nam
 caf::error reign_course::force(const broker_name& broker, std::int64_t member, time_point now) {
   const auto name = names_.find(broker);
   if (name == names_.end())
-    return make_error(errc::broker_not_exist, "the controllers know no broker " + broker.value);
+    return make_error(errc::broker_not_exist, "the controllers do not know broker " + broker.value);
   auto& state = name->second;
   const auto found = state.members.find(member);
   if (found == state.members.end() || !lives(found->second, now))

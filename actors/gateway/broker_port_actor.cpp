@@ -126,8 +126,8 @@ void broker_port::recall_by_key(const principal& who, const std::string& unique_
         topic.value = own_topic_of(record.properties);
     });
     if (!topic.value.empty()) return request(who, recall_message{unique_key, topic}, done, failed);
-    failed(make_error(errc::message_not_found, "no message with the id " + unique_key
-                                                 + " waits for its delivery time here"));
+    failed(make_error(errc::message_not_found,
+                      "no message with the id " + unique_key + " is scheduled on this broker"));
   };
   forward(query_messages{{std::string{timer_topic}}, unique_key, same_hash_max})
     .then(recall, failed);

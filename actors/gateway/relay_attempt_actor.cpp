@@ -41,8 +41,8 @@ void relay_attempt::confirm_topic(std::string_view waiting_topic, const std::str
         ++(name == topic.value ? own : others);
     });
     if (own > 0 && others == 0 && found.count < same_hash_max) return done();
-    attempt(make_error(errc::message_not_found,
-                       "no message of topic " + topic.value + " waits under the id " + unique_key));
+    attempt(make_error(errc::message_not_found, "no message of topic " + topic.value
+                                                  + " is scheduled under the id " + unique_key));
   };
   port().request(principal::unrestricted(),
                  query_messages{{std::string{waiting_topic}}, unique_key, same_hash_max}, confirm,

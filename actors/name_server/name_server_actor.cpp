@@ -160,16 +160,16 @@ std::string named(const register_broker& broker) {
 
 caf::error refuse(const register_broker& broker, const std::string& why) {
   auto sentence =
-    "broker " + broker.broker.value + " at " + broker.address + " cannot have its name: " + why;
+    "broker " + broker.broker.value + " at " + broker.address + " cannot register: " + why;
   log::warn("broker-refused", sentence);
   return make_error(errc::broker_name_taken, sentence);
 }
 
 caf::error refuse_second(const register_broker& broker, const std::string& holder,
                          sign_of_life of_holder) {
-  return refuse(broker, named(broker) + " runs at " + holder + " already"
+  return refuse(broker, named(broker) + " already runs at " + holder
                           + (of_holder == sign_of_life::silent
-                               ? ", but does not answer now and may hold messages"
+                               ? ", but is not responding and may hold messages"
                                : std::string{})
                           + "; give one of them another brokerName, or stop it");
 }
@@ -215,10 +215,9 @@ caf::result<broker_registered> settle_dispute(pointer self, const register_broke
 
 caf::error check_registration(const route_table& routes, const register_broker& broker) {
   if (broker.broker.value.empty() || broker.address.empty() || broker.broker_id < 0)
-    return make_error(errc::invalid_parameter,
-                      "a registration must name its broker and address; this one does not");
+    return make_error(errc::invalid_parameter, "a registration must name its broker and address");
   if (routes.examine(broker) != broker_claim::outdated) return {};
-  return refuse(broker, "another master has taken over since, with a higher epoch than "
+  return refuse(broker, "another master has since taken over, with a higher epoch than "
                           + std::to_string(broker.epoch));
 }
 
@@ -248,7 +247,7 @@ caf::result<apache_broker_registered> take_apache_registration(pointer self,
 void leave_routes(pointer self, const broker_key& member, const std::vector<topic_name>& changed,
                   const char* why) {
   log::info("broker-gone", "broker ", member.broker, " (id ", log::as{"brokerId", member.broker_id},
-            ") at ", log::as{"address", member.address}, " leaves the routes: ", why);
+            ") at ", log::as{"address", member.address}, " is removed from the routes: ", why);
   forget_member(self, member);
   publish(self, changed);
 }
@@ -256,7 +255,7 @@ void leave_routes(pointer self, const broker_key& member, const std::vector<topi
 void log_forgotten(pointer self, const unregister_broker& broker) {
   audit::native_change(self->system(), self->current_sender(), change_text(broker), "done");
   log::info("broker-forgotten", "missing broker ", broker.broker, " (id ",
-            log::as{"brokerId", broker.broker_id}, ") is not expected back any more");
+            log::as{"brokerId", broker.broker_id}, ") is no longer expected back");
 }
 
 /// Only who has registered a member can take it out. A missing one can be forgotten by anybody: it
@@ -372,7 +371,7 @@ void subscribe(pointer self, const subscribe_routes& wanted) {
   auto ticket = known == state.tickets.end() ? state.next_ticket : known->second;
   if (!state.subscriptions.subscribe(ticket, wanted.topics, self->clock().now())) {
     log::warn("route-subscription-refused", "a subscription to ", wanted.topics.size(),
-              " routes is beyond the limits; its sender has to poll");
+              " routes exceeds the limits; the client must poll");
     return;
   }
   if (wanted.topics.empty()) return forget_subscriber(self, ticket);
@@ -391,7 +390,7 @@ void bury(pointer self, const caf::actor_addr& who) {
     if (registrant == who) members.push_back(member);
   for (const auto& member : members)
     leave_routes(self, member, state.routes.lose(member, self->clock().now()),
-                 "its process ended, or the connection to it");
+                 "its process exited, or the connection to it was lost");
   if (auto ticket = state.tickets.find(who); ticket != state.tickets.end())
     forget_subscriber(self, ticket->second);
 }
@@ -403,7 +402,7 @@ void expire(pointer self, const name_server_config& config) {
     log::warn("broker-expired", "broker ", member.broker, " (id ",
               log::as{"brokerId", member.broker_id}, ") at ", log::as{"address", member.address},
               " was silent for longer than its timeout (by default ",
-              config.broker_not_active_timeout.count(), " ms) and leaves the routes");
+              config.broker_not_active_timeout.count(), " ms) and is removed from the routes");
     forget_member(self, member);
   }
   publish(self, expired.changed);
@@ -440,8 +439,8 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     [=](expire_silent) { expire(self, config); },
     [=](const admit_writers& wish) {
       const auto topics = self->state.routes.admit_writers(wish.broker, wish.may_write);
-      log::info("write-permission-changed", "an operator ", wish.may_write ? "sends" : "keeps",
-                " producers ", wish.may_write ? "to" : "away from", " broker ", wish.broker);
+      log::info("write-permission-changed", "an operator ", wish.may_write ? "granted" : "revoked",
+                " the write permission of broker ", wish.broker);
       audit::native_change(self->system(), self->current_sender(), change_text(wish), "done");
       publish(self, topics);
       return writers_admitted{static_cast<std::int32_t>(topics.size())};

@@ -86,7 +86,7 @@ caf::error check_lite_group(const group_name& group, const group_settings* known
 caf::error check_not_lite_group(const group_name& group, const group_settings* known) {
   if (known == nullptr || !known->attributes.contains(lite_parent_attribute)) return {};
   return make_error(errc::invalid_parameter, "group " + group.value
-                                               + " takes only lite consumers of topic "
+                                               + " accepts only lite consumers of topic "
                                                + lite_parent_of(*known).value);
 }
 

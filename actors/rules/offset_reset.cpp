@@ -15,7 +15,8 @@ std::string nothing_there(const topic_name& topic, const group_target& target) {
   if (target.queue)
     return "topic " + topic.value + " has no queue " + std::to_string(target.queue->value) + where;
   if (target.place == group_target::to::group)
-    return "group " + target.group.value + " has not begun in topic " + topic.value + where;
+    return "group " + target.group.value + " has no committed offset in topic " + topic.value
+           + where;
   return "topic " + topic.value + " has no queues" + where;
 }
 

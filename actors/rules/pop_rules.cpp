@@ -14,7 +14,7 @@ caf::error check_pop(const pop_messages& wanted) {
     return refuse("no messages; ask for at least one message and byte");
   if (wanted.invisible.count() < 1 || wanted.invisible > invisible_limit)
     return refuse("messages for " + std::to_string(wanted.invisible.count())
-                  + " ms; a member may have them for 1 ms to 12 hours at once");
+                  + " ms; the invisible time must be 1 ms to 12 hours");
   return {};
 }
 

@@ -29,7 +29,7 @@ access_answer create(access_list& made, const std::string& name, const access_re
   if (const auto known = made.users.find(name); known != made.users.end()) {
     fresh.entries = known->second.entries;
     if (may_exist && !problem && fresh == known->second) return {};
-    return refused("user " + name + " exists already");
+    return refused("user " + name + " already exists");
   }
   if (problem) return invalid(problem);
   if (const auto wrong = remoting::check_user_name(name)) return invalid(wrong);

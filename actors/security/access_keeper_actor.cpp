@@ -173,7 +173,7 @@ void catch_up_and_apply(keeper_pointer self, user_change change) {
         + (self->state.is_caught_up
              ? "this broker has just received newer users; repeat the command"
              : "this broker cannot compare its users with the cluster's yet ("
-                 + (result.has_name_server ? listed(result.failures) : "no name server answers")
+                 + (result.has_name_server ? listed(result.failures) : "no name server responds")
                  + ")")));
   });
 }

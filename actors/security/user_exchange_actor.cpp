@@ -99,7 +99,7 @@ void user_exchange::check_in_sync(const shared_result& result, const on_result& 
   const auto finish = [=](const caf::error&) {
     if (*is_decided) return;
     result->failures.emplace_back(
-      "no leading controller has answered, so the in-sync replicas are unknown");
+      "no controller leader has responded, so the in-sync replicas are unknown");
     done(*result);
   };
   const countdown open{position_.controllers.size(), finish};

@@ -143,11 +143,11 @@ void user_store::look_at_files() {
   if (failed_reads_ == 1) return;
   if (!file && failed_reads_ == 2)
     log::error("users-unreadable",
-               "the users of the file are refused now: ", sentence(file.error()));
+               "the users in the file are now refused: ", sentence(file.error()));
   if (text == plain_text_) return;
   if (const auto problem = take_plain_acl(text))
-    return log::error("users-unreadable", "the users stay as they were: ", sentence(problem));
-  log::info("users-changed", sources_.plain_acl_path, " was read again; it has ",
+    return log::error("users-unreadable", "the users are unchanged: ", sentence(problem));
+  log::info("users-changed", sources_.plain_acl_path, " was reloaded; it has ",
             from_file_.users.size(), " users");
   publish();
 }

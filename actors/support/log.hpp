@@ -26,7 +26,8 @@ class event_id {
 public:
   consteval event_id(const char* text) : text_(text) {
     for (const char c : text_)
-      if ((c < 'a' || c > 'z') && c != '-') throw "an event id has small letters and dashes only";
+      if ((c < 'a' || c > 'z') && c != '-')
+        throw "an event id has only lowercase letters and dashes";
   }
   constexpr std::string_view text() const { return text_; }
 

@@ -5,7 +5,7 @@ namespace cafmq {
 void make_safe(caf::scheduled_actor* self) {
   self->set_default_handler(
     [](caf::scheduled_actor* who, caf::message_view& what) -> caf::result<caf::message> {
-      log::warn("unknown-request-ignored", who->name(), " dropped a message of an unknown kind");
+      log::warn("unknown-request-ignored", who->name(), " dropped a message of an unknown type");
       static_cast<void>(what);
       if (who->current_message_id().is_request())
         return caf::make_error(caf::sec::unexpected_message);

@@ -72,8 +72,8 @@ std::optional<role> role_of(apache_file& file) {
     if (file.text("listenPort") == "9876") return role::name_server;
     if (file.text("listenPort") == "10911") return role::broker;
   }
-  file.refuse("", "does not show beyond doubt which program it is for; add --role broker, --role "
-                  "namesrv or --role controller");
+  file.refuse("", "does not clearly show which role it is for; add --role broker, --role namesrv "
+                  "or --role controller");
   return std::nullopt;
 }
 

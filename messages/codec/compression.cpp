@@ -60,9 +60,9 @@ text_result inflate_zlib(std::string_view stored, std::size_t bytes_max) {
     auto status = inflate(&stream, Z_NO_FLUSH);
     out.used(out.free_bytes() - stream.avail_out);
     if (status == Z_STREAM_END) return out.take();
-    if (status != Z_OK) return failure("its zlib stream is damaged or cut short");
+    if (status != Z_OK) return failure("its zlib stream is corrupt or truncated");
     if (stream.avail_in == 0 && out.free_bytes() > 0)
-      return failure("its zlib stream is damaged or cut short");
+      return failure("its zlib stream is corrupt or truncated");
   }
 }
 
@@ -79,11 +79,11 @@ text_result unpack_lz4(std::string_view stored, std::size_t bytes_max) {
     auto consumed = stored.size();
     auto hint =
       LZ4F_decompress(context, out.free_space(), &produced, stored.data(), &consumed, nullptr);
-    if (LZ4F_isError(hint)) return failure("its LZ4 frame is damaged");
+    if (LZ4F_isError(hint)) return failure("its LZ4 frame is corrupt");
     out.used(produced);
     stored.remove_prefix(consumed);
     if (hint == 0) return out.take();
-    if (stored.empty() && out.free_bytes() > 0) return failure("its LZ4 frame is cut short");
+    if (stored.empty() && out.free_bytes() > 0) return failure("its LZ4 frame is truncated");
   }
 }
 
@@ -97,11 +97,11 @@ text_result unpack_zstd(std::string_view stored, std::size_t bytes_max) {
     if (!out.grow()) return failure("it is larger than allowed");
     ZSTD_outBuffer to{out.free_space(), out.free_bytes(), 0};
     auto hint = ZSTD_decompressStream(stream.get(), &to, &in);
-    if (ZSTD_isError(hint)) return failure("its Zstandard frame is damaged");
+    if (ZSTD_isError(hint)) return failure("its Zstandard frame is corrupt");
     out.used(to.pos);
     if (hint == 0) return out.take();
     if (in.pos == in.size && out.free_bytes() > 0)
-      return failure("its Zstandard frame is cut short");
+      return failure("its Zstandard frame is truncated");
   }
 }
 
@@ -176,7 +176,7 @@ text_result decompress(std::string_view stored, std::int32_t sys_flags, std::siz
     case 3: return inflate_zlib(stored, bytes_max);
     case 1: return unpack_lz4(stored, bytes_max);
     case 2: return unpack_zstd(stored, bytes_max);
-    default: return failure("its compression is of an unknown kind");
+    default: return failure("its compression type is unknown");
   }
 }
 

@@ -110,7 +110,7 @@ caf::expected<std::vector<std::uint8_t>> half_of(const record_view& message, que
   constexpr std::size_t room_for_checks = 64;
   if (properties.size() > properties_bytes_max - room_for_checks)
     return make_error(errc::message_illegal,
-                      "a message of a transaction for " + std::string{message.topic} + " has "
+                      "a transactional message for " + std::string{message.topic} + " has "
                         + std::to_string(properties.size())
                         + " bytes of properties with those that the broker needs; the limit is "
                         + std::to_string(properties_bytes_max - room_for_checks));

@@ -48,7 +48,7 @@ public:
       T number = 0;
       const auto* const end = text.data() + text.size();
       const auto [stop, failure] = std::from_chars(text.data(), end, number);
-      if (failure != std::errc{} || stop != end) return fail(key, "a whole number");
+      if (failure != std::errc{} || stop != end) return fail(key, "an integer");
       into = number;
     }
   }

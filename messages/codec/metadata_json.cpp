@@ -47,8 +47,7 @@ std::int64_t integer_of(const json& value, const std::string& name) {
   if (value.is_number_unsigned()
       && value.get<std::uint64_t>() > std::uint64_t{std::numeric_limits<std::int64_t>::max()})
     throw shape_fault{"its value of " + name + " is beyond 64 bits"};
-  if (!value.is_number_integer())
-    throw shape_fault{"its value of " + name + " is not a whole number"};
+  if (!value.is_number_integer()) throw shape_fault{"its value of " + name + " is not an integer"};
   return value.get<std::int64_t>();
 }
 
@@ -308,7 +307,7 @@ json popped_json(const std::vector<pop_progress>& queues) {
 
 std::vector<pop_progress> popped_of(const std::string& group, const json& queues) {
   const auto refuse = [&]() -> shape_fault {
-    return {"its popTable of group " + group + " has another shape"};
+    return {"its popTable of group " + group + " has an unexpected format"};
   };
   std::vector<pop_progress> result;
   if (!queues.is_array()) throw refuse();

@@ -56,7 +56,7 @@ private:
                           return (static_cast<unsigned char>(c) & 0xC0) != 0x80;
                         });
     problem_ = make_error(errc::subscription_parse_failed, "the filter '" + std::string{expression_}
-                                                             + "' is wrong at column "
+                                                             + "' is invalid at column "
                                                              + std::to_string(column) + ": " + why);
     token_ = {.is = token_type::end, .position = position};
     next_ = expression_.size();
@@ -66,7 +66,7 @@ private:
     if (token_.is == token_type::end)
       refuse(token_.position, "the expression ends too early; " + wanted);
     else
-      refuse(token_.position, "'" + std::string{token_.text} + "' cannot stand here; " + wanted);
+      refuse(token_.position, "'" + std::string{token_.text} + "' is not allowed here; " + wanted);
   }
 
   bool take_symbol(std::string_view symbol) {
@@ -89,8 +89,7 @@ private:
     if (node.is != node_type::constant && node.is != node_type::property)
       node.depth = 1 + std::max(nodes_[node.first].depth, nodes_[node.second].depth);
     if (node.depth > depth_max)
-      refuse(node.position,
-             "more than " + std::to_string(depth_max) + " parts depend on each other");
+      refuse(node.position, "more than " + std::to_string(depth_max) + " nested operations");
     nodes_.push_back(std::move(node));
     return nodes_.size() - 1;
   }
@@ -113,7 +112,7 @@ private:
     if (nodes_[id].is_condition()) return id;
     const auto position = nodes_[id].position;
     if (nodes_[id].is != node_type::property)
-      refuse(position, source(id) + " is no condition; compare it with a property");
+      refuse(position, source(id) + " is not a condition; compare it with a property");
     return apply(node_type::truth_of, id, position);
   }
 
@@ -147,7 +146,7 @@ private:
         left = apply(node_type::negation, left, nodes_[left].position);
       } else if (take_keyword("IS")) {
         const bool is_not = take_keyword("NOT");
-        if (!take_keyword("NULL")) refuse_token("write NULL or NOT NULL behind IS");
+        if (!take_keyword("NULL")) refuse_token("write NULL or NOT NULL after IS");
         left = apply(node_type::is_null, left, nodes_[left].position);
         if (is_not) left = apply(node_type::negation, left, nodes_[left].position);
       } else {
@@ -187,7 +186,7 @@ private:
           left = searched(*search, left, negated);
         } else {
           if (negated)
-            refuse_token("write BETWEEN, IN, CONTAINS, STARTSWITH or ENDSWITH behind NOT");
+            refuse_token("write BETWEEN, IN, CONTAINS, STARTSWITH or ENDSWITH after NOT");
           if (begin.is == token_type::name) refuse_token(advice_on(begin.text));
           return left;
         }
@@ -211,8 +210,9 @@ private:
     for (const auto id : {left, right}) {
       const auto& node = nodes_[id];
       const bool is_text = node.is == node_type::constant && !node.texts.empty();
-      if (is_text) refuse(node.position, source(id) + " is no number; only = and <> compare texts");
-      if (node.is_condition()) refuse(node.position, "only numbers are less or greater");
+      if (is_text)
+        refuse(node.position, source(id) + " is not a number; only = and <> compare strings");
+      if (node.is_condition()) refuse(node.position, "only numbers can be compared with < and >");
     }
     return join(is, left, right);
   }
@@ -227,7 +227,7 @@ private:
       compared(negated ? node_type::greater : node_type::less_or_equal, left, high);
     if (!problem_ && !negated && is_constant(low) && is_constant(high)
         && compare(nodes_[high].value, nodes_[low].value).value_or(0) < 0)
-      refuse(nodes_[low].position, "nothing is between these; write the smaller number first");
+      refuse(nodes_[low].position, "the range is empty; write the smaller number first");
     return join(negated ? node_type::disjunction : node_type::conjunction, first, second);
   }
 
@@ -236,9 +236,9 @@ private:
     if (nodes_[left].is != node_type::property)
       refuse(position, "only a property can be IN a list");
     expect_symbol("(");
-    std::vector<std::string> texts{text("IN compares texts: write ('a', 'b')")};
+    std::vector<std::string> texts{text("IN compares strings: write ('a', 'b')")};
     while (take_symbol(","))
-      texts.push_back(text("IN compares texts: write ('a', 'b')"));
+      texts.push_back(text("IN compares strings: write ('a', 'b')"));
     expect_symbol(")");
     std::ranges::sort(texts);
     const auto found = add({.is = node_type::is_one_of,
@@ -250,7 +250,7 @@ private:
   }
 
   node_id searched(node_type is, node_id left, bool negated) {
-    std::vector<std::string> wanted{text("write the text to look for in single quotes")};
+    std::vector<std::string> wanted{text("write the string to look for in single quotes")};
     return add({.is = is,
                 .negated = negated,
                 .first = left,
@@ -262,7 +262,7 @@ private:
   node_id sign() {
     const auto position = token_.position;
     if (nesting_ == nesting_max)
-      refuse(position, "more than " + std::to_string(nesting_max) + " brackets inside each other");
+      refuse(position, "more than " + std::to_string(nesting_max) + " nested parentheses");
     ++nesting_;
     auto result = sign_inside(position);
     --nesting_;
@@ -312,7 +312,7 @@ private:
       return result;
     }
     if (token.text.size() > 1 && token.text.front() == '0')
-      refuse(token.position, "a whole number has no 0 in front");
+      refuse(token.position, "an integer must not have a leading 0");
     if (!read(result.integer)) refuse(token.position, "this number is too large");
     result.is = result.integer <= std::numeric_limits<std::int32_t>::max()
                   ? value_type::integer

@@ -79,7 +79,8 @@ read_token quoted(std::string_view text, std::size_t begin) {
   while (true) {
     end = text.find('\'', end);
     if (end == std::string_view::npos)
-      return {{token_type::wrong, "this text has no end; write ' behind it", begin}, text.size()};
+      return {{token_type::wrong, "this string is not terminated; close it with '", begin},
+              text.size()};
     if (end + 1 >= text.size() || text[end + 1] != '\'') break;
     end += 2;
   }
@@ -92,7 +93,7 @@ std::string_view advice(std::string_view rest) {
   if (rest.starts_with("==")) return "== is not known; write =";
   if (rest.starts_with("&&")) return "&& is not known; write AND";
   if (rest.starts_with("||")) return "|| is not known; write OR";
-  if (rest.starts_with('"')) return "texts stand in single quotes: 'text'";
+  if (rest.starts_with('"')) return "strings need single quotes: 'text'";
   return {};
 }
 
@@ -101,7 +102,7 @@ std::string_view advice(std::string_view rest) {
 read_token next_token(std::string_view expression, std::size_t from) {
   const auto begin = skip_blanks(expression, from);
   if (begin == std::string_view::npos)
-    return {{token_type::wrong, "a comment has no end; write */ behind it", from},
+    return {{token_type::wrong, "a comment is not terminated; close it with */", from},
             expression.size()};
   if (begin == expression.size()) return {{token_type::end, {}, begin}, begin};
   const auto rest = expression.substr(begin);
@@ -122,7 +123,7 @@ read_token next_token(std::string_view expression, std::size_t from) {
   for (const std::string_view symbol : {"<>", "<=", ">=", "<", ">", "=", "(", ")", ",", "+", "-"})
     if (rest.starts_with(symbol))
       return {{token_type::symbol, rest.substr(0, symbol.size()), begin}, begin + symbol.size()};
-  return {{token_type::wrong, "this character has no meaning here", begin}, expression.size()};
+  return {{token_type::wrong, "this character is not allowed here", begin}, expression.size()};
 }
 
 } // namespace cafmq

@@ -285,7 +285,8 @@ caf::expected<access_list> read_access_file(std::string_view text) {
   for (const auto& one : list_at(*data, "acls")) {
     const auto subject = text_at(one, "subject");
     const auto user = result.users.find(subject.substr(subject.find(':') + 1));
-    if (user == result.users.end()) return wrong("a policy is for " + subject + ", who is no user");
+    if (user == result.users.end())
+      return wrong("a policy is for " + subject + ", which is not a user");
     if (auto refused = take_policies(one, false, user->second)) return refused;
   }
   return result;

@@ -86,7 +86,7 @@ caf::expected<heartbeat> read_heartbeat(std::string_view body) {
 }
 
 caf::expected<queue_locks> read_locks(std::string_view body) {
-  const auto data = parse(body, "a request for locks");
+  const auto data = parse(body, "a lock request");
   if (!data) return data.error();
   queue_locks result{{text_at(*data, "consumerGroup")}, {text_at(*data, "clientId")}, {}};
   for (const auto& one : list_at(*data, "mqSet"))
@@ -101,7 +101,7 @@ std::string locked_body(const std::vector<message_queue>& queues) {
 }
 
 caf::expected<subscription> read_filter_check(std::string_view body) {
-  const auto data = parse(body, "a check of a filter");
+  const auto data = parse(body, "a filter check");
   if (!data) return data.error();
   const auto found = data->find("subscriptionData");
   return found == data->end() || !found->is_object() ? subscription{} : subscription_of(*found);
@@ -170,7 +170,7 @@ caf::error check_filter_type(std::string_view type) {
 }
 
 caf::expected<update_group> read_group(std::string_view body) {
-  const auto data = parse(body, "a change of a group");
+  const auto data = parse(body, "a group update");
   if (!data) return data.error();
   return group_in(*data);
 }
@@ -211,7 +211,7 @@ caf::expected<std::vector<batch_ack>> read_batch_ack(std::string_view body) {
     ack.revive_queue = static_cast<std::int32_t>(number_at(one, "rq", "reviveQueueId"));
     const auto bits = from_base64(text_at(one, "b", "bitSet"));
     if (!bits)
-      return make_error(errc::system_error, "the offsets of an acknowledgement are no base64");
+      return make_error(errc::system_error, "the offsets of an acknowledgement are not base64");
     constexpr std::size_t bits_per_byte = 8;
     const auto start = number_at(one, "so", "startOffset");
     for (std::size_t i = 0; i < bits->size() * bits_per_byte; ++i)
@@ -222,7 +222,7 @@ caf::expected<std::vector<batch_ack>> read_batch_ack(std::string_view body) {
 }
 
 caf::expected<assignment_query> read_assignment_query(std::string_view body) {
-  const auto data = parse(body, "a question for queues");
+  const auto data = parse(body, "an assignment query");
   if (!data) return data.error();
   return assignment_query{{text_at(*data, "clientId")},
                           {text_at(*data, "consumerGroup")},

@@ -58,7 +58,7 @@ std::string locks_body(const group_name& group, const client_id& client,
 
 std::vector<local_queue> read_locked(std::string_view body) {
   std::vector<local_queue> result;
-  if (const auto data = parse(body, "an answer about locks"))
+  if (const auto data = parse(body, "a lock response"))
     for (const auto& one : list_at(*data, "lockOKMQSet"))
       result.push_back(
         {{text_at(one, "topic")}, {static_cast<std::int32_t>(number_at(one, "queueId"))}});

@@ -150,12 +150,12 @@ caf::error command_reader::read_json(std::string_view header, command& result) {
   ondemand::object members;
   if (parser.iterate(padded.data(), padded.size(), padded.capacity()).get(document)
       || document.get_object().get(members))
-    return unreadable("it is no JSON object");
+    return unreadable("it is not a JSON object");
   for (auto member : members) {
     std::string_view name;
     ondemand::value value;
     if (member.unescaped_key().get(name) || member.value().get(value))
-      return unreadable("it is no valid JSON");
+      return unreadable("it is not valid JSON");
     if (name == "code") {
       result.code = number_of(value);
     } else if (name == "opaque") {
@@ -173,7 +173,7 @@ caf::error command_reader::read_json(std::string_view header, command& result) {
         std::string_view key;
         ondemand::value content;
         if (field.unescaped_key().get(key) || field.value().get(content))
-          return unreadable("its extFields are no valid JSON");
+          return unreadable("its extFields are not valid JSON");
         if (auto failed = set_field(result, key, text_of(content))) return failed;
       }
     }

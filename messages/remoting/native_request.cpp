@@ -99,8 +99,8 @@ caf::error error_in_native(const command& response) {
   if (code != response_code::request_code_not_supported)
     return make_error(errc_of(code), std::string{response.remark});
   return make_error(errc::not_supported,
-                    "the server does not support this operation over RocketMQ's protocol; it needs "
-                    "a current CafMQ server, or the native link (client.protocol=CAFMQ)");
+                    "the server does not support this operation over the remoting protocol; it "
+                    "needs a current CafMQ server, or the native protocol (client.protocol=CAFMQ)");
 }
 
 } // namespace cafmq::remoting

@@ -148,7 +148,7 @@ TEST_CASE("program: a consumer says why nothing comes, once, and ends with 3") {
   CHECK(mistyped.exit_code == 3);
   CHECK(mistyped.out.empty());
   CHECK(mistyped.err
-        == "cafmq: topic ordrs is served by no live broker; create it, or start its broker\n");
+        == "cafmq: topic ordrs is not served by any live broker; create it, or start its broker\n");
   const auto idle = run_program(
     {"consume", "orders", "--group", "g", "--idle-exit", "1.5", "-n", nodes.name_servers()});
   CHECK(idle.exit_code == 3);
@@ -161,7 +161,7 @@ TEST_CASE("program: a consumer without a name server says so, and ends with 3") 
   CHECK(consumed.exit_code == 3);
   CHECK(consumed.out.empty());
   CHECK(consumed.err
-        == "cafmq: no name server answers at 127.0.0.1:1; start one, or name another\n");
+        == "cafmq: no name server responds at 127.0.0.1:1; start one, or specify another\n");
 }
 
 TEST_CASE("program: consume writes whole bodies, byte for byte, where nobody looks at a terminal") {

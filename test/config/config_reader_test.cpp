@@ -91,13 +91,12 @@ TEST_CASE(
                                     "node.json");
   const std::vector<std::string> expected{
     "node.json:4: broker.brokerNmae: is not a known key (did you mean brokerName?)",
-    "node.json:5: broker.listenPort: must be a whole number, not the string \"10911\"",
+    "node.json:5: broker.listenPort: must be an integer, not the string \"10911\"",
     "node.json:6: broker.defaultTopicQueueNums: is 0, but must be within 1..65536",
     "node.json:7: broker.brokerIP1: is \"localhost\", but must be an IPv4 address that clients can "
     "reach",
     "node.json:8: broker.bindAddress: is 0.0.0.0, so other machines can connect, and anyone who "
-    "can "
-    "reach this port controls the broker. If a firewall keeps strangers out, set "
+    "can reach this port controls the broker. If a firewall restricts access, set "
     "node.trustedNetwork=true",
     "node.json:9: broker.flushDiskType: is not a known key (did you mean store.flushDiskType?)",
     "node.json:12: store.mappedFileSizeConsumeQueue: is 1001, but must be a multiple of 20, the "
@@ -105,8 +104,8 @@ TEST_CASE(
     "node.json:13: store.flushDiskType: must be one of SYNC_FLUSH, ASYNC_FLUSH, not the string "
     "\"SYNC\" (did you mean SYNC_FLUSH?)",
     "node.json:14: store.deleteWhen: \"25\" is not an hour of 00..23",
-    "node.json:15: store.fileReservedTime: must be a whole number of h, not a number with a "
-    "fraction or beyond 64 bits",
+    "node.json:15: store.fileReservedTime: must be an integer in h, not a number with a fraction "
+    "or beyond 64 bits",
     "node.json:17: brocker: is not a known section; they are node, namesrv, controller, broker, "
     "store, console, "
     "client (did you mean broker?)",
@@ -144,7 +143,7 @@ TEST_CASE(
     "n.json:5: listenPort: is not a known section; they are node, namesrv, controller, broker, "
     "store, console, "
     "client (did you mean broker.listenPort?)",
-    "n.json:6: namesrv.listenPort: must be a whole number, not an object",
+    "n.json:6: namesrv.listenPort: must be an integer, not an object",
     "n.json:6: namesrv.bindAddress: must be a string, not an array",
   };
   CHECK(joined(lines_of(result)) == joined(expected));

@@ -40,10 +40,9 @@ TEST_CASE("json_tree: what is not JSON is one fault with its line, whatever it i
     return to_line(faults[0]);
   };
   CHECK(line_of("").starts_with("f:1: is not JSON here: "));
-  CHECK(
-    line_of("{\n\"a\": 1,\n}")
-    == "f:3: is not JSON here: unexpected '}'; expected string literal; is there a comma too many "
-       "before it?");
+  CHECK(line_of("{\n\"a\": 1,\n}")
+        == "f:3: is not JSON here: unexpected '}'; expected string literal; is there a trailing "
+           "comma before it?");
   CHECK(line_of("[\n\"\xFF\"]") == "f:2: is not UTF-8 text here");
   CHECK(line_of("[\n\xFF]").starts_with("f:2: is not JSON here: "));
   CHECK(line_of("[\"" + std::string(10'000, 'x')).size() < 300);

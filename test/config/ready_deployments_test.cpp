@@ -101,10 +101,10 @@ TEST_CASE("ready deployments: each folder runs what its name says") {
         == roles{{"name-server-1", "name server, controller 1"},
                  {"name-server-2", "name server, controller 2"},
                  {"name-server-3", "name server, controller 3"},
-                 {"broker-a-1", "member 1 of broker-a"},
-                 {"broker-a-2", "member 2 of broker-a"},
-                 {"broker-b-1", "member 1 of broker-b"},
-                 {"broker-b-2", "member 2 of broker-b"}});
+                 {"broker-a-1", "replica 1 of broker-a"},
+                 {"broker-a-2", "replica 2 of broker-a"},
+                 {"broker-b-1", "replica 1 of broker-b"},
+                 {"broker-b-2", "replica 2 of broker-b"}});
   CHECK(roles_in("three-replicas").size() == 6);
 }
 

@@ -39,7 +39,7 @@ TEST_CASE(
   CHECK(faults_of_broker(R"("brokerId": 1, "brokerRole": "SLAVE")").empty());
   CHECK(faults_of_broker(R"("brokerId": 0, "brokerRole": "SLAVE")")
         == lines{"broker.brokerId: is 0, which is the master's, but broker.brokerRole is SLAVE; "
-                 "give each slave its own number from 1 on"});
+                 "give each slave its own id from 1 up"});
   CHECK(faults_of_broker(R"("brokerId": 2, "brokerRole": "SYNC_MASTER")")
         == lines{"broker.brokerRole: must be SLAVE, because broker.brokerId is 2; only 0 is a "
                  "master without controllerAddr"});
@@ -50,11 +50,11 @@ TEST_CASE("replication_check: with controllers nobody is the master or a slave b
   CHECK(faults_of_broker(controllers + R"("brokerId": 1)").empty());
   CHECK(faults_of_broker(controllers + R"("brokerId": 2, "brokerRole": "SYNC_MASTER")").empty());
   CHECK(faults_of_broker(controllers + R"("brokerId": 0)")
-        == lines{"broker.brokerId: is 0, but with controllerAddr each member of broker-a needs its "
-                 "own number from 1 on, whoever is the master"});
+        == lines{"broker.brokerId: is 0, but with controllerAddr each replica of broker-a needs "
+                 "its own id from 1 up, regardless of its role"});
   CHECK(faults_of_broker(controllers + R"("brokerId": 1, "brokerRole": "SLAVE")")
-        == lines{"broker.brokerRole: is SLAVE, but with controllerAddr the controllers decide who "
-                 "is a slave; write SYNC_MASTER or ASYNC_MASTER for all members"});
+        == lines{"broker.brokerRole: is SLAVE, but with controllerAddr the controllers assign the "
+                 "roles; write SYNC_MASTER or ASYNC_MASTER for all replicas"});
 }
 
 TEST_CASE("replication_check: a heartbeat that is rarer than the limit of silence is refused") {
@@ -87,10 +87,9 @@ TEST_CASE("replication_check: a copied file with another controller's id is refu
 }
 
 TEST_CASE("replication_check: an even number of controllers, and one that is named twice") {
-  CHECK(
-    faults_of_controller(R"("controllerPeers": "a:9878;b:9878")")
-    == lines{"controller.controllerPeers: names 2 controllers; use 1, 3 or 5: more than half of "
-             "them must run, so one more than an odd number makes nothing safer"});
+  CHECK(faults_of_controller(R"("controllerPeers": "a:9878;b:9878")")
+        == lines{"controller.controllerPeers: names 2 controllers; use 1, 3 or 5: a majority must "
+                 "run, so an even number tolerates no more failures than one fewer"});
   CHECK(faults_of_controller(R"("controllerPeers": "a:9878;b:9878;a:9878")")
         == lines{"controller.controllerPeers: names a:9878 twice"});
 }
@@ -109,14 +108,15 @@ TEST_CASE("replication_check: controllers for other machines are not named by lo
 TEST_CASE("replication_check: the times of controllers leave room for a late heartbeat, and for an "
           "election") {
   CHECK(faults_of_controller(R"("heartbeatInterval": 250)").empty());
-  CHECK(faults_of_controller(R"("heartbeatInterval": 251)")
-        == lines{"controller.heartbeatInterval: is 251, but must be at most half of "
-                 "controller.electionTimeout (500), else one late heartbeat ends a leader"});
+  CHECK(
+    faults_of_controller(R"("heartbeatInterval": 251)")
+    == lines{"controller.heartbeatInterval: is 251, but must be at most half of "
+             "controller.electionTimeout (500), or else one late heartbeat starts an election"});
   CHECK(faults_of_controller(R"("masterLease": 1000)").empty());
   CHECK(faults_of_controller(R"("masterLease": 999)")
-        == lines{"controller.masterLease: is 999, but must be at least twice "
-                 "controller.electionTimeout (500), else all masters stop whenever the leading "
-                 "controller ends"});
+        == lines{
+          "controller.masterLease: is 999, but must be at least twice controller.electionTimeout "
+          "(500), or else all masters pause whenever the controller leader fails"});
 }
 
 TEST_CASE("config_check: the roles of a node have different ports") {
@@ -155,7 +155,8 @@ TEST_CASE("config_show: the roles of a node in words") {
   CHECK(roles(R"({"namesrv": {}, "controller": {}, "broker": {}})")
         == "name server, controller 1, master of broker-a");
   CHECK(roles(R"({"broker": {"brokerId": 2, "brokerRole": "SLAVE"}})") == "slave 2 of broker-a");
-  CHECK(roles(R"({"broker": {"brokerId": 2, "controllerAddr": "c:1"}})") == "member 2 of broker-a");
+  CHECK(roles(R"({"broker": {"brokerId": 2, "controllerAddr": "c:1"}})")
+        == "replica 2 of broker-a");
 }
 
 } // namespace replication_check_test

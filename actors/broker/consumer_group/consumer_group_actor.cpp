@@ -150,7 +150,7 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
 void replace(pointer self, const group_member& former) {
   auto& state = self->state;
   log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
-            " again from another process, which takes the place of the first");
+            " again from another process, which replaces the first");
   schedule_rebalance(self); // first, since a release counts only once its queue is asked back
   self->send(state.processes.at(former.process), member_replaced{state.parts.group, state.broker});
 }
@@ -220,7 +220,7 @@ void bury(pointer self, const caf::actor_addr& address) {
     state.membership.leave(client);
     gone.push_back({client, process});
     log::info("member-died", client, " of group ", state.parts.group,
-              " died; its queues go to the others");
+              " died; its queues are reassigned");
   }
   clear_up(self, gone, farewell::silent);
 }
@@ -234,7 +234,7 @@ void expire(pointer self) {
   for (const auto& client : state.membership.expire(self->clock().now())) {
     silent.push_back({client, senders.at(client)});
     log::warn("member-expired", client, " of group ", state.parts.group,
-              " was silent for too long; its queues go to the others");
+              " timed out; its queues are reassigned");
   }
   clear_up(self, silent, farewell::silent);
   for (const auto& who : silent)
@@ -276,9 +276,9 @@ caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& r
   const auto has_room = commit(self, who, request.positions);
   settle_commit(self, who);
   if (has_room) return offsets_committed{};
-  return make_error(errc::system_busy, "group " + request.group.value + " keeps offsets of "
-                                         + std::to_string(offset_table::queues_max)
-                                         + " queues and no more");
+  return make_error(errc::system_busy, "group " + request.group.value
+                                         + " can store offsets for at most "
+                                         + std::to_string(offset_table::queues_max) + " queues");
 }
 
 /// The allocation skips claimed queues, so it has to run again when a claim ends.
@@ -387,7 +387,7 @@ void stop(pointer self, caf::error why) {
   save_pops(self);
   lite::refuse_waiting(
     self, make_error(errc::service_not_available,
-                     "group " + self->state.parts.group.value + " has stopped at this broker"));
+                     "group " + self->state.parts.group.value + " has stopped on this broker"));
   self->state.parts.cold_reader = nullptr; // who looks at the group is answered at once
   end_round(self);
   self->state.parts = {};        // the host holds this actor

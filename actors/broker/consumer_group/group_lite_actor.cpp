@@ -72,7 +72,7 @@ void use_parent(pointer self, const topic_name& topic, std::int32_t queues) {
   auto& all = self->state.lite;
   const auto changed = [&] {
     return make_error(errc::invalid_parameter, "group " + self->state.parts.group.value
-                                                 + " takes only lite consumers of topic "
+                                                 + " accepts only lite consumers of topic "
                                                  + topic.value);
   };
   if (self->state.pops.waiting.contains(topic)) refuse_pops(self, topic, changed());
@@ -240,7 +240,7 @@ caf::result<popped_lite> take_pop(pointer self, pop_lite& wanted) {
   if (all.waiting.size() >= waiting_pops_max)
     return make_error(errc::system_busy, "group " + wanted.group.value + " has "
                                            + std::to_string(waiting_pops_max)
-                                           + " waiting requests for messages, and takes no more");
+                                           + " waiting requests for messages, which is the limit");
   use_parent(self, wanted.topic, wanted.queues);
   all.deliveries_max = wanted.deliveries_max;
   all.expiration = wanted.expiration;

@@ -28,15 +28,15 @@ group_membership::join(const join_consumer_group& request, process sender, time_
   if (request.subscriptions.size() > subscriptions_max)
     return make_error(errc::system_busy, "group " + request.group.value + " subscribes to "
                                            + std::to_string(request.subscriptions.size())
-                                           + " topics, more than the "
-                                           + std::to_string(subscriptions_max) + " a group may");
+                                           + " topics; the limit per group is "
+                                           + std::to_string(subscriptions_max));
   auto known = members_.find(request.client);
   const auto is_new = known == members_.end();
   if (!is_new && was_replaced(request.client, sender))
-    return make_error(errc::already_member, "another client has joined group " + request.group.value
-                                              + " as " + request.client.value
-                                              + " and taken its place; give each consumer its own "
-                                                "instance name");
+    return make_error(errc::already_member,
+                      "another client has joined group " + request.group.value + " as "
+                        + request.client.value
+                        + " and replaced this one; give each consumer its own instance name");
   if (is_new && members_.size() >= members_max_)
     return make_error(errc::system_busy, "group " + request.group.value + " is full with "
                                            + std::to_string(members_.size()) + " members");

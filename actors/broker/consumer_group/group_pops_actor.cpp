@@ -245,7 +245,7 @@ caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
   if (pops.waiting[wanted.topic].size() >= waiting_max)
     return make_error(errc::system_busy, "group " + wanted.group.value + " has "
                                            + std::to_string(waiting_max)
-                                           + " requests for messages that wait, and takes no more");
+                                           + " waiting requests for messages, which is the limit");
   wanted.count_max = std::min(wanted.count_max, pop_count_limit);
   pops.last_pop = self->clock().now();
   forget_popped(self, wanted.topic, wanted.queues); // the topic may have lost some

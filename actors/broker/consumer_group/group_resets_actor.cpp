@@ -23,8 +23,8 @@ caf::result<offsets_committed> move_broadcasters(pointer self, const reset_offse
   if (members.empty() || !std::ranges::all_of(members, can_be_told))
     return make_error(errc::no_permission,
                       "group " + state.parts.group.value
-                        + " is not moved, because its members keep their offsets themselves; only "
-                          "RocketMQ's clients can be moved, while they run");
+                        + " was not reset, because its consumers store their own offsets; only "
+                          "running RocketMQ clients can be reset");
   tell_choosing_members(self, group_moved{state.parts.group, request.positions});
   return offsets_committed{};
 }
@@ -39,7 +39,7 @@ void confirm_when_stored(pointer self, caf::typed_response_promise<offsets_commi
             promise.deliver(make_error(
               errc::io_error,
               "group " + self->state.parts.group.value
-                + " is moved, but a crash would undo that until its offsets can be written: "
+                + " was reset, but a crash would undo the reset until its offsets are written: "
                 + sentence(why)));
           });
 }
@@ -90,7 +90,7 @@ bool move_free_queues(pointer self) {
     const auto before = state.offsets.find(queue);
     state.offsets.commit({queue, offset, {before.history.topic_created, 0}});
     state.progress.moved(queue, self->clock().now());
-    log::info("group-reset", "an operator has moved group ", state.parts.group, " from ",
+    log::info("group-reset", "an operator reset group ", state.parts.group, " from ",
               log::as{"from", before.offset.value}, " to ", log::as{"to", offset.value},
               " in queue ", queue.id, " of topic ", queue.topic);
     for (auto& waiting : state.waiting_resets)

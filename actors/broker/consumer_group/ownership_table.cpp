@@ -293,13 +293,13 @@ std::string ownership_table::check_invariants() const {
   for (const auto& [queue, what] : queues_) {
     if ((what.is == state::free) != is_nobody(what.owner)) return "a free queue has an owner";
     if (what.is == state::free && !(is_nobody(what.wanted) && is_nobody(what.claimant)))
-      return "a queue is free although somebody is to have it";
+      return "a queue is free although it is allocated to a consumer";
     if (what.is == state::assigned && !holders.contains(queue))
-      return "an owner does not know of its queue";
+      return "an owner was not told of its queue";
     if (what.is == state::moving && !members_.contains(what.owner))
-      return "a queue is to come back from somebody who is gone";
+      return "a queue is being revoked from a consumer that has left";
     if (!is_nobody(what.wanted) && !members_.contains(what.wanted))
-      return "the allocation wants an owner that is not a member";
+      return "the allocation names an owner that is not a member";
   }
   return {};
 }

@@ -73,8 +73,9 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
             again.outcome = pop_outcome::again;
             again.after = std::chrono::seconds{5};
             settle_pops(self, again);
-            log::warn("dead-letter-not-stored", "a message of group ", done.group,
-                      " that failed too often is not with its dead letters yet: ", sentence(why));
+            log::warn(
+              "dead-letter-not-stored", "a message of group ", done.group,
+              " that exhausted its retries is not in the dead-letter topic yet: ", sentence(why));
           });
 }
 

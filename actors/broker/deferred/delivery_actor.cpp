@@ -30,13 +30,12 @@ void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
           [=](const caf::error& why) {
             const auto& batch = due.batch;
             if (is_final(why)) {
-              log::error("delayed-not-delivered", batch.count,
-                         " messages that have waited for topic ", batch.topic,
-                         " cannot be delivered: ", sentence(why));
+              log::error("delayed-not-delivered", batch.count, " pending messages for topic ",
+                         batch.topic, " cannot be delivered: ", sentence(why));
               return then();
             }
-            log::debug("delayed-retried", "messages that have waited for topic ", batch.topic,
-                       " are tried again: ", sentence(why));
+            log::debug("delayed-retried", "pending messages for topic ", batch.topic,
+                       " will be retried: ", sentence(why));
             refused_delivery again{due, then};
             again.due.batch.repeated = true; // it may be stored all the same
             self->delayed_send(self, between_tries, std::move(again));

@@ -54,7 +54,7 @@ const char* name_of_needed(const state& broker, const caf::actor_addr& who) {
 void take_down(pointer self, const caf::down_msg& down) {
   if (const auto* needed = name_of_needed(self->state, down.source)) {
     log::error("broker-failed", "broker ", log::as{"broker", self->state.config.broker_name},
-               " ends, because the actor that ", needed, " died");
+               " exits, because the actor that ", needed, " died");
     return stop(self, down.reason ? down.reason : caf::error{caf::exit_reason::unknown});
   }
   if (bury_name_server(self, down.source) || bury_queue(self, down.source)
@@ -117,8 +117,8 @@ template <class Reply, class Request>
 caf::result<Reply> serve_copy(pointer self, const Request& request) {
   const auto& source = self->state.parts.log_source;
   if (!source)
-    return make_error(errc::not_supported,
-                      "broker " + self->state.config.broker_name + " lets nobody copy its log");
+    return make_error(errc::not_supported, "broker " + self->state.config.broker_name
+                                             + " does not serve replication requests");
   return self->delegate(source, request);
 }
 

@@ -109,7 +109,7 @@ caf::result<found_messages> find_by_key(pointer self, const query_messages& quer
   auto& broker = self->state;
   if (query.key.empty() || query.count_max < 1 || query.begin > query.end)
     return make_error(errc::invalid_parameter,
-                      "a key query needs a key, a count and a time span that is not empty");
+                      "a key query needs a key, a count and a non-empty time range");
   auto bounded = query;
   bounded.count_max = std::min(query.count_max, key_query_count_limit);
   if (query.topic.value.empty()) {
@@ -127,7 +127,7 @@ caf::result<access_answer> ask_for_access(pointer self, access_request& request)
   const auto& keeper = self->state.parts.access;
   if (!keeper)
     return make_error(errc::no_permission,
-                      "this broker has no users; aclEnable=true asks for them");
+                      "authentication is off on this broker; turn it on with aclEnable=true");
   return self->delegate(keeper, std::move(request));
 }
 

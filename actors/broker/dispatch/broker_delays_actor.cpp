@@ -60,8 +60,7 @@ bool bury_delays(pointer self, const caf::actor_addr& who) {
   auto& desk = *self->state.delays;
   for (auto& one : desk.deliverers) {
     if (!one || one.address() != who) continue;
-    log::error("delay-actor-died",
-               "an actor that delivers delayed messages died; another one follows");
+    log::error("delay-actor-died", "an actor that delivers delayed messages died and is restarted");
     one = nullptr;
     desk.told.clear();
     return true;
@@ -129,13 +128,13 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
       is_delivered |= copy.position > position && copy.born_timestamp == born && copy.body == body
                       && find_property(copy.properties, property::unique_key) == key;
     });
-    if (is_delivered) return fail_for(key + " was delivered already");
+    if (is_delivered) return fail_for(key + " was already delivered");
     make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
       .then([=](const send_receipt&) mutable { promise.deliver(answer); }, fail);
   };
   auto look_for_copies = [=](const delayed_count& open) mutable {
     if (open.messages == 0)
-      return fail_for(key + " was delivered already, or moved to another broker by a drain");
+      return fail_for(key + " was already delivered, or moved to another broker by a drain");
     make_request(self, self->state.parts.cold_reader, caf::infinite,
                  query_messages{answer.topic, key, copies_max})
       .then(recall, fail);
@@ -154,7 +153,7 @@ void recall_by_name(pointer self, const recall_message& wish,
   const std::chrono::milliseconds longest = self->state.config.store.timer_max_delay;
   if (wish.due < now + margin || wish.due > now + longest.count()) {
     promise.deliver(make_error(errc::message_not_found, "no message with the id " + wish.unique_key
-                                                          + " waits for its delivery time here"));
+                                                          + " is scheduled on this broker"));
     return;
   }
   deliver_due due;
@@ -192,8 +191,9 @@ caf::result<message_recalled> take_recall(pointer self, const recall_message& wi
     const message_recalled answer{{own_topic_of(waiting->properties)},
                                   timer_code(waiting->properties)};
     if (answer.due - now < too_late) {
-      promise.deliver(make_error(errc::invalid_parameter,
-                                 "message " + key + " is due within a second: too late"));
+      promise.deliver(
+        make_error(errc::invalid_parameter,
+                   "message " + key + " is due within a second, so it is too late to recall it"));
       return;
     }
     recall_unless_delivered(self, *waiting, key, answer, promise);

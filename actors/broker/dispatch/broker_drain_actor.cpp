@@ -105,7 +105,7 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
   const auto topic = due.batch.topic;
   if (!broker.config.drain_to.empty())
     return make_error(errc::service_not_available,
-                      "broker " + broker.config.broker_name + " is being drained, too");
+                      "broker " + broker.config.broker_name + " is also being drained");
   const bool is_timer = topic.value == timer_topic;
   if (due.batch.queue.value < 0
       || (!is_timer && !is_retry_topic(topic) && !is_dead_letter_topic(topic)))

@@ -108,7 +108,7 @@ void set_duty(pointer self, const change_duty& wanted) {
   if (desk.now.duty != wanted.duty || desk.now.reign != wanted.reign)
     log::info("duty-changed", "broker ", log::as{"broker", self->state.config.broker_name}, " at ",
               log::as{"address", self->state.parts.address}, " is now: ", name_of(wanted.duty),
-              wanted.reign == 0 ? "" : ", reign " + std::to_string(wanted.reign));
+              wanted.reign == 0 ? "" : ", master epoch " + std::to_string(wanted.reign));
   desk.now = wanted;
   tell_tunnel_host(self);
 }
@@ -127,7 +127,7 @@ void begin_groups(pointer self, const change_duty& wanted) {
   };
   make_request(self, self->state.parts.metadata_store, caf::infinite, get_all_progress{})
     .then(begin, [=](const caf::error& why) {
-      log::error("offsets-unknown", "the metadata store did not answer: ", sentence(why));
+      log::error("offsets-unknown", "the metadata store did not respond: ", sentence(why));
       begin({});
     });
 }
@@ -172,7 +172,7 @@ caf::result<Reply> to_keeper(pointer self, const Request& request) {
   const auto& keeper = self->state.duty->keeper;
   if (!keeper)
     return make_error(errc::not_supported,
-                      "broker " + self->state.config.broker_name + " has no other members");
+                      "broker " + self->state.config.broker_name + " has no other replicas");
   return self->delegate(keeper, request);
 }
 
@@ -250,8 +250,9 @@ caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request
   auto& desk = *self->state.duty;
   auto promise = self->make_response_promise<metadata_taken>();
   if (duty_of(self->state) == broker_duty::leading)
-    promise.deliver(make_error(errc::no_permission, "broker " + self->state.config.broker_name
-                                                      + " leads, and takes no metadata"));
+    promise.deliver(make_error(errc::no_permission,
+                               "broker " + self->state.config.broker_name
+                                 + " is the master, and does not accept replicated metadata"));
   else if (keeps_progress(self))
     desk.copies.push_back({request, promise});
   else
@@ -272,7 +273,7 @@ caf::result<reign> pass_to_keeper(pointer self, const force_master& request) {
                        "force " + change_text(promote_member{request.broker, request.member}));
   const auto& keeper = self->state.duty->keeper;
   if (!keeper || !self->state.config.controller_addr.empty())
-    return make_error(errc::not_supported, "this broker does not choose its master");
+    return make_error(errc::not_supported, "this broker does not support promotion");
   return self->delegate(caf::actor_cast<overruling_handle>(keeper), request);
 }
 
@@ -290,7 +291,7 @@ void ask_keeper(pointer self, std::function<void(replication_status)> then) {
     .then([=](const replication_status& status) { then(status); },
           [=](const caf::error& why) {
             auto without = plain;
-            without.problems.push_back("how the slaves stand is not known: " + sentence(why));
+            without.problems.push_back("the replication status is unavailable: " + sentence(why));
             then(std::move(without));
           });
 }

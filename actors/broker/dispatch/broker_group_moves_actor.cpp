@@ -93,9 +93,7 @@ void merge_into_groups(pointer self, const merge_progress& theirs) {
     .then([](const metadata_saved&) {},
           [](const caf::error& why) {
             log::error("offsets-not-saved",
-                       "offsets that groups have reached at another member "
-                       "were not written: ",
-                       sentence(why));
+                       "group offsets from another replica were not written: ", sentence(why));
           });
 }
 

@@ -222,7 +222,7 @@ caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& r
     return make_error(errc::topic_not_exist, "topic " + request.positions.front().queue.topic.value
                                                + " was deleted from broker "
                                                + broker.config.broker_name
-                                               + ", or is not there; no offset was committed");
+                                               + ", or does not exist; no offset was committed");
   return to_group<offsets_committed>(self, kept);
 }
 
@@ -465,7 +465,7 @@ bool bury_group(pointer self, const caf::actor_addr& who) {
         return true;
       }
       log::error("group-actor-died", "the actor of consumer group ", group,
-                 " died; it is made anew, with the stored offsets, when it is next needed");
+                 " died; it restarts from the stored offsets when it is next needed");
       dismiss_watcher(self, who);
       entry.consumers = nullptr;
       return true;

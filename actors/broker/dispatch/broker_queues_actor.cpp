@@ -50,7 +50,7 @@ caf::error take_room(const state& broker, send_batch& batch) {
   if (batch.charge) return {};
   return make_error(errc::system_busy,
                     "broker " + broker.config.broker_name + " has " + std::to_string(gauge->used())
-                      + " bytes of unanswered sends and takes no more now; nothing was stored");
+                      + " bytes of sends in flight, which is the limit; nothing was stored");
 }
 
 /// What needs no topic to be refused.
@@ -58,9 +58,10 @@ caf::error check_door(const state& broker, const send_batch& batch) {
   if (auto refused = check_duty(broker, service::writing)) return refused;
   auto refusal = refused_because(broker);
   if (refusal.empty()) return check_send(broker.config, batch);
-  return make_error(errc::service_not_available,
-                    "broker " + broker.config.broker_name
-                      + " takes no messages, because no name server accepts it: " + refusal);
+  return make_error(
+    errc::service_not_available,
+    "broker " + broker.config.broker_name
+      + " is not accepting messages, because no name server accepts its registration: " + refusal);
 }
 
 /// The actor of a queue whose topic and id were checked. Error: system_busy.
@@ -74,9 +75,9 @@ caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config
   auto& handle = of_topic[index];
   if (handle) return handle;
   if (desk.living >= broker.config.queue_actors_max)
-    return make_error(errc::system_busy, "broker " + broker.config.broker_name + " serves "
+    return make_error(errc::system_busy, "broker " + broker.config.broker_name + " serves at most "
                                            + std::to_string(desk.living)
-                                           + " queues and no more (queueActorsMax)");
+                                           + " queues (queueActorsMax)");
   handle = broker.parts.make_queue(self->system(), {topic.topic, id}, topic.created);
   ++desk.living;
   self->monitor(handle);
@@ -247,7 +248,7 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
     if (topics_of(broker).find(batch.topic) == nullptr)
       make_found_topic(self, batch.topic, batch.queue.value + 1);
     return make_error(errc::topic_not_exist,
-                      "topic " + batch.topic.value + " is just being made or deleted");
+                      "topic " + batch.topic.value + " is being created or deleted");
   }
   // A queue that is closed for sends is about to be removed.
   const auto [fewer, more] = std::minmax(topic->read_queues, topic->write_queues);
@@ -362,7 +363,7 @@ bool bury_queue(pointer self, const caf::actor_addr& who) {
     for (std::size_t id = 0; id < handles.size(); ++id) {
       if (!handles[id] || handles[id].address() != who) continue;
       log::error("queue-actor-died", "the actor of queue ", id, " of topic ", topic,
-                 " died; it is made anew when it is next needed");
+                 " died; it restarts when it is next needed");
       handles[id] = nullptr;
       --desk.living;
       return true;

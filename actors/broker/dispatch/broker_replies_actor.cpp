@@ -24,7 +24,7 @@ void pass_replies(pointer self, const send_batch& batch) {
     if (const group_name named{of(property::reply_to_group)}; !named.value.empty()) {
       const auto group = groups.find(named);
       if (group == groups.end() || !group->second.producers)
-        return log::debug("reply-late", "the client that is answered is not connected any more");
+        return log::debug("reply-late", "the recipient of the reply is no longer connected");
       return self->send(group->second.producers, letter);
     }
     // RocketMQ's clients do not say in which group they are.

@@ -128,8 +128,8 @@ void follow_routes(pointer self, const std::string& address) {
 }
 
 void lose(pointer self, const std::string& address, const std::string& why) {
-  log::warn("name-server-lost", "name server ", log::as{"address", address}, " is lost: ", why,
-            "; connecting again");
+  log::warn("name-server-lost", "name server ", log::as{"address", address},
+            " is disconnected: ", why, "; reconnecting");
   forget_link(self, address);
   auto& desk = *self->state.routes;
   desk.registrations.lost(address, self->clock().now());
@@ -225,13 +225,13 @@ void do_one(pointer self, const announce_broker& what) {
 void do_one(pointer self, const give_up_name& what) {
   const auto& state = self->state;
   if (state.routes->refused_as == 0 && !state.config.controller_addr.empty()) return;
-  log::error("broker-name-taken", what.why, "; this broker ends");
+  log::error("broker-name-taken", what.why, "; this broker exits");
   stop(self, make_error(errc::broker_name_taken, what.why));
 }
 
 void do_one(pointer self, const drop_name_server& what) {
   log::warn("name-server-silent", "name server ", log::as{"address", what.address},
-            " does not answer; connecting again");
+            " does not respond; reconnecting");
   forget_link(self, what.address);
 }
 
@@ -341,7 +341,7 @@ bool bury_name_server(pointer self, const caf::actor_addr& who) {
   for (const auto& [address, link] : self->state.routes->name_servers)
     if (link.handle.address() == who) dead.push_back(address);
   for (const auto& address : dead)
-    lose(self, address, "its process ended");
+    lose(self, address, "its process exited");
   return !dead.empty();
 }
 

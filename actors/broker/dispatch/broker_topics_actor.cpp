@@ -30,7 +30,7 @@ namespace {
 constexpr std::size_t waiting_changes_max = 10'000;
 
 caf::error busy_with_changes(const state& broker) {
-  return make_error(errc::system_busy, "too many topic changes wait for the disk of broker "
+  return make_error(errc::system_busy, "too many topic changes are waiting for the disk of broker "
                                          + broker.config.broker_name + "; try again later");
 }
 
@@ -75,7 +75,7 @@ caf::error being_deleted(const state& broker, const topic_name& topic) {
 /// The master died before its slave, which takes over, heard that the topic has more queues.
 void widen_topic(pointer self, topic_config topic, std::int32_t queues) {
   log::warn("topic-queues-recovered", "the log has messages in queue ", queues - 1, " of topic ",
-            topic.topic, ", and the table knows fewer queues; it has ", queues, " now");
+            topic.topic, ", but the topic table had fewer; the topic now has ", queues, " queues");
   topic.read_queues = topic.write_queues = queues;
   submit_change(self, set_topic{std::move(topic)}, [](const auto&) {});
 }
@@ -142,7 +142,7 @@ caf::error create_by_sending(pointer self, const topic_name& topic,
   if (!topics_of(broker).may_auto_create(topic))
     return make_error(errc::topic_not_exist,
                       "topic " + topic.value + " is not on broker " + broker.config.broker_name
-                        + ", which does not create topics by sending; create it first");
+                        + ", which does not create topics automatically; create it first");
   auto finish = [done = std::move(done)](const topic_journal::outcome& outcome) {
     done(outcome.topic);
   };
@@ -247,7 +247,7 @@ void make_found_topic(pointer self, const topic_name& topic, std::int32_t queues
   config.topic = topic;
   config.read_queues = config.write_queues = queues;
   log::warn("topic-recovered", "the log has messages of topic ", topic,
-            ", which is not in the table; it is made with ", queues, " queues");
+            ", which is not in the topic table; it is created with ", queues, " queues");
   submit_change(self, set_topic{std::move(config)}, [](const auto&) {});
 }
 

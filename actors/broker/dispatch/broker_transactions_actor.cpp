@@ -55,7 +55,7 @@ bool bury_transactions(pointer self, const caf::actor_addr& who) {
   auto& desk = *self->state.transactions;
   if (!desk.ends || desk.ends.address() != who) return false;
   log::error("transaction-actor-died",
-             "the actor that ends transactions died; another one follows");
+             "the actor that resolves transactions died and is restarted");
   desk = {};
   return true;
 }
@@ -72,14 +72,14 @@ caf::error take_halves(pointer self, send_batch& batch) {
   auto& broker = self->state;
   if (broker.config.reject_transaction_message)
     return make_error(errc::no_permission, "broker " + broker.config.broker_name
-                                             + " takes no transactions (rejectTransactionMessage)");
+                                             + " rejects transactions (rejectTransactionMessage)");
   std::vector<std::uint8_t> halves;
   halves.reserve(batch.drafts.size() + static_cast<std::size_t>(batch.count) * 128);
   for (auto rest = batch.drafts.span(); !rest.empty();) {
     const auto checked = check_record(rest);
     if (checked.kind != record_kind::valid || checked.record.topic != batch.topic.value)
-      return make_error(errc::message_illegal, "a batch for topic " + batch.topic.value
-                                                 + " holds what is no message for it");
+      return make_error(errc::message_illegal,
+                        "a batch for topic " + batch.topic.value + " contains an invalid message");
     const auto half = half_of(checked.record, batch.queue, batch.producer_group.value);
     if (!half) return half.error();
     halves.insert(halves.end(), half->begin(), half->end());
@@ -96,7 +96,7 @@ namespace {
 
 caf::error no_transactions(const state& broker) {
   return make_error(errc::service_not_available, "broker " + broker.config.broker_name
-                                                   + " does not end transactions now; ask again");
+                                                   + " cannot resolve transactions now; try again");
 }
 
 } // namespace

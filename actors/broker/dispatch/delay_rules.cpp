@@ -30,9 +30,8 @@ caf::error check_longest_delay(const send_batch& batch, wall_time_ms delay,
 }
 
 caf::error mixed_delays(const send_batch& batch) {
-  return make_error(errc::message_illegal,
-                    "the messages of a batch for topic " + batch.topic.value
-                      + " are not all delayed in the same way; send them separately");
+  return make_error(errc::message_illegal, "the messages of a batch for topic " + batch.topic.value
+                                             + " have different delays; send them separately");
 }
 
 /// The drafts of `batch` for the queue of `level`.

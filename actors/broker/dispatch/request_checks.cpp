@@ -40,8 +40,8 @@ std::int32_t all_queues(const topic_config& topic) {
 
 caf::error check_readable(const broker_config& config) {
   if ((config.broker_permission & permission::read) != 0) return {};
-  return make_error(errc::no_permission,
-                    "broker " + config.broker_name + " lets nobody consume (brokerPermission)");
+  return make_error(errc::no_permission, "broker " + config.broker_name
+                                           + " does not permit consuming (brokerPermission)");
 }
 
 caf::error check_group(const broker_config& config, const group_settings* known,
@@ -51,7 +51,7 @@ caf::error check_group(const broker_config& config, const group_settings* known,
     if (!config.auto_create_subscription_group)
       return make_error(errc::group_not_exist, "group " + group.value + " is not on broker "
                                                  + config.broker_name
-                                                 + ", which does not create groups by consuming");
+                                                 + ", which does not create groups automatically");
     return {};
   }
   if (!known->consume_enable)
@@ -70,8 +70,8 @@ caf::error check_broadcasting(const group_settings* known, const group_name& gro
 
 caf::error check_send(const broker_config& config, const send_batch& batch) {
   if ((config.broker_permission & permission::write) == 0)
-    return make_error(errc::no_permission,
-                      "broker " + config.broker_name + " lets nobody send (brokerPermission)");
+    return make_error(errc::no_permission, "broker " + config.broker_name
+                                             + " does not permit sending (brokerPermission)");
   if (auto named = check_name(batch.topic); !named) return named.error();
   if (!is_open_to_clients(batch.topic))
     return make_error(errc::no_permission,
@@ -85,12 +85,12 @@ caf::error check_send(const broker_config& config, const send_batch& batch) {
     std::int64_t{config.store.max_message_size} + record_bytes_over_body_max;
   if (bytes > bytes_max)
     return make_error(errc::message_illegal,
-                      "a batch of " + std::to_string(bytes) + " bytes is more than the "
+                      "a batch of " + std::to_string(bytes) + " bytes exceeds the "
                         + std::to_string(bytes_max)
-                        + " that a broker takes at once (maxMessageSize and 64 KiB)");
+                        + " that a broker accepts in one request (maxMessageSize and 64 KiB)");
   if (batch.count > 1 && is_retry_topic(batch.topic))
     return make_error(errc::message_illegal,
-                      "topic " + batch.topic.value + " takes one message at a time");
+                      "topic " + batch.topic.value + " accepts only one message per request");
   return {};
 }
 
@@ -177,7 +177,7 @@ caf::error check_join(const broker_config& config, const group_settings* known,
                       "a member of group " + request.group.value + " must have a client id");
   if (request.model > message_model::broadcasting || request.from > consume_from::timestamp)
     return make_error(errc::invalid_parameter,
-                      "the joining of group " + request.group.value + " has an unknown mode");
+                      "the join request for group " + request.group.value + " has an unknown mode");
   if (auto refused = check_readable(config)) return refused;
   if (auto refused = check_group(config, known, request.group)) return refused;
   if (request.sharing.strategy != popping_strategy)

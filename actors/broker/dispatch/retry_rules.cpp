@@ -102,7 +102,7 @@ caf::expected<std::vector<send_batch>> retry_batches(const return_messages& retu
     const auto checked = check_record(rest);
     if (checked.kind != record_kind::valid)
       return make_error(errc::message_illegal,
-                        "group " + returned.group.value + " gives back what is no message");
+                        "group " + returned.group.value + " returned an invalid message for retry");
     auto draft = draft_of(checked.record, returned.failures, plan);
     if (!draft) return std::move(draft.error());
     if (count > 0 && drafts.size() + draft->size() > bytes_max) close();
@@ -112,7 +112,7 @@ caf::expected<std::vector<send_batch>> retry_batches(const return_messages& retu
   }
   if (count == 0)
     return make_error(errc::message_illegal,
-                      "group " + returned.group.value + " gives back nothing");
+                      "group " + returned.group.value + " returned no message for retry");
   close();
   return batches;
 }

@@ -35,7 +35,7 @@ caf::expected<void> check(const topic_config& topic) {
                   + " is not valid; it is the sum of read 4, write 2 and inherit 1");
   for (const auto& [name, value] : topic.attributes)
     if (name.empty() || (name + value).find(' ') != std::string::npos)
-      return refuse("attribute '" + name + "' is empty or has a space in it");
+      return refuse("attribute '" + name + "' is empty or contains a space");
   if (const auto own = topic.attributes.find(retention_attribute); own != topic.attributes.end()) {
     const auto retention = parse_retention(own->second);
     if (!retention)
@@ -128,8 +128,9 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
   if (is_system_topic(wanted.topic, config_)) return system_topic_error(wanted.topic);
   auto known = topics_.find(wanted.topic);
   if (known != topics_.end() && change.must_be_new)
-    return make_error(errc::topic_exist_already, "topic " + wanted.topic.value + " is on broker "
-                                                   + config_.broker_name + " already");
+    return make_error(errc::topic_exist_already, "topic " + wanted.topic.value
+                                                   + " already exists on broker "
+                                                   + config_.broker_name);
   if (known == topics_.end()) return insert(std::move(wanted), now);
   wanted.created = known->second.created;
   if (known->second == wanted) return wanted;
@@ -145,7 +146,7 @@ caf::expected<topic_config> topic_table::apply_one(const auto_create_topic& chan
   if (!may_auto_create(change.topic))
     return make_error(errc::topic_not_exist,
                       "topic " + change.topic.value + " is not on broker " + config_.broker_name
-                        + ", which does not create topics by sending; create it first");
+                        + ", which does not create topics automatically; create it first");
   const auto& key = *find({auto_create_topic_key});
   topic_config made;
   made.topic = change.topic;
@@ -178,7 +179,7 @@ caf::expected<topic_config> topic_table::apply_one(const adopt_topic& change, wa
   if (const auto* known = find(topic)) return *known;
   if (!adopts_topics())
     return make_error(errc::topic_not_exist, "broker " + config_.broker_name
-                                               + " has the topics of its cluster already, without "
+                                               + " already has the topics of its cluster, without "
                                                + topic.value);
   return apply_one(set_topic{change.config, true}, now);
 }

@@ -64,7 +64,7 @@ caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
   const auto later = [](const std::string& why) {
     return make_error(errc::service_not_available, why);
   };
-  if (!self->state.target) return later("the target of the drain is not found yet");
+  if (!self->state.target) return later("the drain target has not been found yet");
   auto promise = self->make_response_promise<send_receipt>();
   const auto count = timers.batch.count;
   make_request(self, operations_of_target(self->state), request_limit, std::move(timers))

@@ -122,8 +122,9 @@ void find_target(pointer self, const step& then) { ask_name_server(self, 0, then
 void prepare_target(pointer self, const step& then) {
   ask(self, operations_of_target(self->state), get_drain_status{}, [=](const drain_status& other) {
     if (!other.accepts_sends)
-      return end_round(self, "broker " + self->state.config.drain_to
-                               + " takes no sends, or is being drained too; choose another target");
+      return end_round(
+        self, "broker " + self->state.config.drain_to
+                + " is not accepting sends, or is also being drained; choose another target");
     ask(self, self->state.host, get_topic_configs{}, [=](const topic_configs& own) {
       ask(self, self->state.target, get_topic_configs{}, [=](const topic_configs& theirs) {
         copy_topics(self, own, theirs, [=] { copy_groups(self, then); });

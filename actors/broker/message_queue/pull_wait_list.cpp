@@ -14,10 +14,10 @@ caf::expected<pull_wait_list::parked> pull_wait_list::park(pull_messages pull, t
     auto id = earlier->second;
     result.replaced.emplace(id, take(id));
   } else if (waiting_.size() >= waiting_max_) {
-    return make_error(errc::system_busy, std::to_string(waiting_.size()) + " pulls wait in queue "
-                                           + std::to_string(pull.queue.value) + " of topic "
-                                           + pull.topic.value
-                                           + " (pullRequestsWaitingMax); pull again later");
+    return make_error(errc::system_busy,
+                      std::to_string(waiting_.size()) + " pulls are waiting in queue "
+                        + std::to_string(pull.queue.value) + " of topic " + pull.topic.value
+                        + " (pullRequestsWaitingMax); pull again later");
   }
   result.id = ++last_;
   auto deadline = now + pull.suspend;

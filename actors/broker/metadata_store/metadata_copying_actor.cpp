@@ -149,7 +149,7 @@ caf::result<metadata_copy> copy(pointer self, const copy_metadata& request) {
   if (self->state.ending) return stopping();
   if (!copies.waiting.contains(request.member)
       && copies.waiting.size() >= metadata_revisions::members_max)
-    return make_error(errc::system_busy, "too many members copy the metadata");
+    return make_error(errc::system_busy, "too many replicas are replicating the metadata");
   copies.revisions.copied(request.member, request.revision);
   settle(self, request.member);
   auto promise = self->make_response_promise<metadata_copy>();
@@ -168,8 +168,8 @@ caf::result<copy_complete> await_member(pointer self, const await_copy& request)
   auto& copies = self->state.copies;
   if (self->state.ending) return stopping();
   if (!copies.revisions.knows(request.member))
-    return make_error(errc::broker_not_exist,
-                      "member " + std::to_string(request.member) + " does not copy the metadata");
+    return make_error(errc::broker_not_exist, "replica " + std::to_string(request.member)
+                                                + " is not replicating the metadata");
   if (copies.revisions.has_all(request.member)) return copy_complete{};
   auto promise = self->make_response_promise<copy_complete>();
   copies.awaited.emplace(request.member, promise);
@@ -201,8 +201,8 @@ void end_wait(pointer self, const end_waiting& reminder) {
 void give_up_slaves(pointer self, const end_topic_wait& reminder) {
   auto& copies = self->state.copies;
   if (copies.revisions.are_topics_everywhere(reminder.revision)) return;
-  log::warn("topic-change-not-copied", "a slave did not take the change of a topic within ",
-            slave_patience.count(), " ms, and is not waited for until it asks again");
+  log::warn("topic-change-not-copied", "a slave did not apply a topic change within ",
+            slave_patience.count(), " ms; the master stops waiting for it until its next fetch");
   copies.revisions.give_up(reminder.revision);
   settle(self, 0);
 }

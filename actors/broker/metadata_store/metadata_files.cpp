@@ -55,7 +55,7 @@ caf::expected<loaded_metadata> load_metadata(const metadata_files& files) {
 void write_identity(const metadata_files& files, const store_identity& identity) {
   if (auto written = files.replace(identity_file, write_identity_json(identity)); !written)
     log::warn("identity-not-saved", "config/", identity_file,
-              " is not kept: ", sentence(written.error()));
+              " was not saved: ", sentence(written.error()));
 }
 
 void note_machine_run(const metadata_files& files, store_identity& identity,

@@ -31,7 +31,7 @@ void finish_flush(pointer self, const caf::error& problem) {
   if (problem) {
     state.offsets_changed = true;
     log::error("offsets-not-saved", "config/", offsets_file,
-               " was not written and is tried again: ", sentence(problem));
+               " was not written; retrying: ", sentence(problem));
   }
   for (const auto& go_on : std::exchange(state.flush_waiters, {}))
     go_on(problem);

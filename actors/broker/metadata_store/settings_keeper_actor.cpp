@@ -37,7 +37,7 @@ void report_overlay(settings_keeper_parts& parts) {
   auto& stored = parts.stored;
   for (const auto& [key, one] : stored.overlay.stored())
     log::info("setting-overridden", log::as{"key", key}, " is \"", one.value,
-              "\", as set while the broker ran; the configuration says \"", one.replaces, "\"");
+              "\", as set at run time; the configuration says \"", one.replaces, "\"");
   // Else it is written with the next change.
   if (stored.is_outdated && save_overlay(parts.files, stored.overlay)) stored.is_outdated = false;
   if (parts.on_change) parts.on_change(stored.overlay.in_force());

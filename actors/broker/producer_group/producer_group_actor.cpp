@@ -79,7 +79,7 @@ caf::result<group_joined> join(pointer self, const join_producer_group& request,
   if (joined->replaced) {
     // Usual when a remoting client changes its route. A native producer that is replaced warns.
     log::info("member-replaced", request.client, " has joined producer group ", request.group,
-              " again over another connection, which takes the place of the first");
+              " again over another connection, which replaces the first");
     self->send(state.processes.at(*joined->replaced),
                member_replaced{request.group, {config.broker_name}});
   }
@@ -98,8 +98,7 @@ void bury(pointer self, const caf::actor_addr& who) {
 void expire(pointer self, const group_name& group) {
   auto silent = self->state.members.expire(self->clock().now());
   for (const auto& client : silent)
-    log::info("producer-expired", "producer ", client, " of group ", group,
-              " was silent for too long");
+    log::info("producer-expired", "producer ", client, " of group ", group, " timed out");
   if (!silent.empty()) release_strangers(self);
 }
 

@@ -24,7 +24,7 @@ caf::expected<producer_table::joined> producer_table::join(const join_producer_g
       return make_error(errc::already_member,
                         "another producer has joined group " + request.group.value + " as "
                           + client.value
-                          + " and taken its place; give each producer its own instance name");
+                          + " and replaced this one; give each producer its own instance name");
     result.replaced = known->second.sender;
   }
   known->second = {sender, now, request.has_answers};

@@ -91,7 +91,7 @@ void lead_log_now(pointer self) {
       },
       [=](const caf::error& why) {
         // It reports no more, so that another member gets the office.
-        self->state.problem = "this broker cannot lead: " + sentence(why);
+        self->state.problem = "this broker cannot become the master: " + sentence(why);
         log::error("cannot-lead", self->state.problem);
       });
 }
@@ -155,8 +155,8 @@ void take_reign(pointer self, reign told) {
   state.has_resigned = false;
   state.may_discard = false;
   state.followed = {};
-  log::info("new-master", "member ", told.master, " is the master of ", told.broker, " in reign ",
-            told.epoch);
+  log::info("new-master", "replica ", told.master, " is the master of ", told.broker,
+            " in master epoch ", told.epoch);
   if (is_master(state))
     lead(self, std::move(peers));
   else
@@ -176,8 +176,8 @@ namespace {
 
 void resume(pointer self, const std::string& why) {
   auto& state = self->state;
-  log::warn("hand-over-failed", "member ", state.successor, " of ",
-            log::as{"broker", state.config.broker_name}, " does not become the master: ", why);
+  log::warn("hand-over-failed", "replica ", state.successor, " of ",
+            log::as{"broker", state.config.broker_name}, " cannot become the master: ", why);
   state.successor = 0;
   if (state.duty == broker_duty::pausing)
     change_to(self, broker_duty::leading, [=] { settle_members(self); });
@@ -213,9 +213,9 @@ void await_successor(pointer self, const Whom& whom, std::chrono::milliseconds l
       [=](const caf::error& why) {
         if (!still_wanted()) return;
         const bool is_late = why == caf::sec::request_timeout;
-        resume(self, is_late ? "it has not copied everything within "
-                                 + std::to_string(limit.count()) + " ms"
-                             : sentence(why));
+        resume(self, is_late
+                       ? "it has not caught up within " + std::to_string(limit.count()) + " ms"
+                       : sentence(why));
       });
 }
 
@@ -251,12 +251,12 @@ std::vector<std::string> problems(pointer self) {
     std::string addresses;
     for (const auto& one : state.config.controller_addr)
       addresses += (addresses.empty() ? "" : ", ") + one;
-    result.push_back("no leading controller answers (" + addresses + "); "
-                     + (is_master(state) ? "this master takes no messages until one does"
-                                         : "no other master can be named until one does"));
+    result.push_back("no controller leader responds (" + addresses + "); "
+                     + (is_master(state) ? "this master accepts no messages until one does"
+                                         : "no other master can be elected until one does"));
   }
   if (state.duty == broker_duty::leading && state.now.in_sync.size() < 2)
-    result.push_back("no slave is in sync: when this broker ends, " + state.config.broker_name
+    result.push_back("no slave is in sync: if this broker stops, " + state.config.broker_name
                      + " has no master until it is back");
   if (state.duty == broker_duty::following && !state.followed.problem.empty())
     result.push_back(state.followed.problem);
@@ -353,7 +353,7 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
           && !std::exchange(self->state.is_verified, true))
         report(self);
       if (news.state == follow_state::refused)
-        log::warn("slave-cannot-follow", "this slave does not copy the master at ",
+        log::warn("slave-cannot-follow", "this slave is not replicating from the master at ",
                   log::as{"address", news.address}, ": ", news.problem);
     },
     [=](const copies_changed& news) {

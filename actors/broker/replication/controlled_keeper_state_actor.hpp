@@ -105,7 +105,7 @@ void ask_controller(pointer self, const Wish& wish,
                     const std::function<void(const caf::expected<reign>&)>& then) {
   const auto& state = self->state;
   const auto& to = state.controllers[state.leading].handle;
-  if (!to) return then(make_error(errc::request_timeout, "no leading controller is reached"));
+  if (!to) return then(make_error(errc::request_timeout, "no controller leader is reachable"));
   make_request(self, to, state.lease, wish)
     .then([=](const reign& agreed) { then(agreed); }, [=](caf::error& why) { then(why); });
 }

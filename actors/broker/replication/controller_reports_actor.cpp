@@ -104,7 +104,7 @@ void take_controllers(pointer self, const controllers_changed& news) {
     .then([](const settings_changed&) {},
           [=](const caf::error& why) {
             log::warn("controllers-not-saved",
-                      "the new controllers are not stored: ", sentence(why));
+                      "the new controller set was not saved: ", sentence(why));
             self->state.generation = 0; // they tell it again
           });
 }

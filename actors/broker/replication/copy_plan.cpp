@@ -55,12 +55,10 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
   if (have_common) return {go_on, {}, has_all_sound(own, other.log)};
   if (is_outlived(own, other)) return {begin_anew, {}, other.common_end == own.end};
   if (reigns || other.common_end.value > 0) return {begin_anew};
-  return {
-    refuse,
-    "this slave's log and its master's have nothing in common: the master has begun with an "
-    "empty disk, or it is another one. If the slave's messages are wanted and its log is longer, "
-    "restart the master: it takes them over and sets its own aside. If not, delete the slave's "
-    "store"};
+  return {refuse, "this slave's log and its master's have nothing in common: the master started "
+                  "with an empty disk, or it is a different broker. If you need the slave's "
+                  "messages and its log is longer, restart the master: it replicates them and sets "
+                  "its own aside. Otherwise, delete the slave's store"};
 }
 
 bool can_replace_damaged_end(const log_extent& own, const followed_log& other) {

@@ -70,7 +70,7 @@ void stand_in(pointer self) {
         auto& now = self->state;
         if (!may_stand_in(now) || log.end <= log.begin) return;
         log::info("slave-stands-in",
-                  "the master is away; its consumers go on here until it is back");
+                  "the master is down; this slave serves its consumers until it is back");
         self->send(now.parts.commit_log, copies_advanced{everything, false});
         change(self, broker_duty::acting);
       },
@@ -92,10 +92,10 @@ void return_to_master(pointer self) {
                 make_request(self, link.handle, reunion_patience, return_groups{progress.groups})
                   .then([](const groups_returned&) {},
                         [](const caf::error& why) {
-                          log::warn("offsets-not-merged",
-                                    "the master did not take the offsets that its "
-                                    "groups have reached here: ",
-                                    sentence(why), "; messages come again");
+                          log::warn(
+                            "offsets-not-merged",
+                            "the master did not accept the group offsets committed on this slave: ",
+                            sentence(why), "; messages will be redelivered");
                         });
               },
               [](const caf::error&) {});
@@ -123,7 +123,7 @@ void hear_master(pointer self, const follow_news& news) {
     state.is_lost = false;
     state.has_other_log = true;
     if (state.duty == broker_duty::acting) change(self, broker_duty::following);
-    log::warn("slave-cannot-follow", "this slave does not copy the master at ",
+    log::warn("slave-cannot-follow", "this slave is not replicating from the master at ",
               log::as{"address", news.address}, ": ", news.problem);
     return;
   }
@@ -150,7 +150,7 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
   auto& state = self->state;
   if (state.config.broker_id == 0 || request.broker.value != state.config.broker_name)
     return make_error(errc::invalid_parameter,
-                      "this broker is no slave of " + request.broker.value);
+                      "this broker is not a slave of " + request.broker.value);
   const bool has_acted = state.duty == broker_duty::acting;
   state.master = request.address;
   state.may_act = self->clock().now() + reunion_patience;
@@ -236,9 +236,9 @@ caf::result<replication_status> describe(pointer self) {
         if (const auto& problem = self->state.problem; !problem.empty())
           status.problems.push_back(problem);
         else if (status.copies.empty() && config.broker_role == broker_role_type::sync_master)
-          status.problems.push_back("no slave copies " + config.broker_name
-                                    + ", so its messages have one copy only; start a slave, or set "
-                                      "brokerRole to ASYNC_MASTER");
+          status.problems.push_back("no slave replicates " + config.broker_name
+                                    + ", so its messages have only one replica; start a slave, or "
+                                      "set brokerRole to ASYNC_MASTER");
         promise.deliver(std::move(status));
       },
       [=](caf::error& why) mutable { promise.deliver(std::move(why)); });

@@ -127,7 +127,7 @@ void finish_fetch(follower_pointer self) {
 void take_piece(follower_pointer self, const log_piece& piece) {
   auto& state = self->state;
   if (piece.from != state.received)
-    return give_up(self, follow_state::lost, "a response of the master was lost");
+    return give_up(self, follow_state::lost, "a response from the master was lost");
   state.heard = self->clock().now();
   state.received = end_of(piece);
   state.last.behind_bytes = std::max<std::int64_t>(0, piece.end - state.received);
@@ -226,8 +226,8 @@ void copy_retained(follower_pointer self, byte_block records, log_position log_b
 }
 
 std::string stale_master_problem(const broker_config& config) {
-  return "the master lacks acknowledged messages of this replica, which therefore does not follow "
-         "it. Decide whose log counts: "
+  return "the master lacks acknowledged messages of this replica, so this replica does not follow "
+         "it. Choose the log to keep: "
          + force_command(config.broker_name, "ID") + ", with " + std::to_string(config.broker_id)
          + " for this replica, or with the master's id. The other log is set aside";
 }
@@ -366,7 +366,7 @@ void look_around(follower_pointer self) {
   if (state.is_wanted && state.is_under_way && state.last.state != follow_state::caught_up
       && now - state.heard > state.config.ha_housekeeping_interval)
     give_up(self, follow_state::lost,
-            "the master at " + state.order.address + " is silent for more than "
+            "the master at " + state.order.address + " has been silent for more than "
               + std::to_string(state.config.ha_housekeeping_interval.count()) + " ms");
   if (state.is_wanted && !state.is_under_way && now >= state.next_attempt) dial(self);
   self->delayed_send(self, follower_tick_interval, follower_tick{});
@@ -375,7 +375,8 @@ void look_around(follower_pointer self) {
 void lose_master(follower_pointer self, const caf::actor_addr& who) {
   if (self->state.master && self->state.master.address() == who)
     give_up(self, follow_state::lost,
-            "the master at " + self->state.order.address + " has ended, or the connection to it",
+            "the master at " + self->state.order.address
+              + " has exited, or the connection to it was lost",
             true);
 }
 

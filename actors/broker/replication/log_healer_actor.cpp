@@ -98,8 +98,8 @@ void answer_waiting(healer_pointer self) {
     for (auto& one : std::exchange(state.waiting, {}))
       if (stands_in || (state.misses_member && is_early))
         one.deliver(make_error(errc::service_not_available,
-                               "the disk has damaged messages here, and a member that is away may "
-                               "have them; they can be read when it is back"));
+                               "this store has corrupt messages, and an offline replica may have "
+                               "intact copies; they can be read when it is back"));
       else
         one.deliver(damage_restored{});
   };

@@ -126,8 +126,8 @@ void settle_ends(source_pointer self) {
   auto& state = self->state;
   std::erase_if(state.waiting_ends, [&](auto& one) {
     if (!state.copies.follows(one.member)) {
-      one.promise.deliver(make_error(errc::broker_not_exist, "member " + std::to_string(one.member)
-                                                               + " does not copy this log"));
+      one.promise.deliver(make_error(errc::broker_not_exist, "replica " + std::to_string(one.member)
+                                                               + " is not replicating this log"));
       return true;
     }
     if (!state.copies.has_all(one.member, one.needed.value_or(state.log_end))) return false;
@@ -139,7 +139,7 @@ void settle_ends(source_pointer self) {
 void report_lost(const log_source_state& state, std::int64_t member, const char* why) {
   if (member != returning_master)
     log::warn("slave-lost", "slave ", member, " of ", log::as{"broker", state.config.broker_name},
-              " is lost: ", why);
+              " is disconnected: ", why);
 }
 
 /// One that finds that it cannot copy this log asks again and again, which is no news.
@@ -147,11 +147,11 @@ void report_begun(const log_source_state& state, std::int64_t member) {
   const auto& address = state.addresses.at(member);
   if (member == returning_master)
     log::info("master-returns", "the master at ", log::as{"address", address},
-              " takes what it lacks from this slave");
+              " is fetching its missing records from this slave");
   else
     log::info("slave-follows", "slave ", member, " of ",
               log::as{"broker", state.config.broker_name}, " at ", log::as{"address", address},
-              " copies this log");
+              " is replicating this log");
 }
 
 /// It may live, and would wait for ever.
@@ -159,8 +159,8 @@ void end_waiting(log_source_state& state, std::int64_t member) {
   auto ended = state.fetches.extract(member);
   if (ended.empty()) return;
   for (auto& one : ended.mapped().waiting)
-    one.promise.deliver(
-      make_error(errc::is_slave, "this member does not follow any more; it has to ask again"));
+    one.promise.deliver(make_error(
+      errc::is_slave, "this replica is no longer following; it must repeat the handshake"));
 }
 
 void lose(source_pointer self, std::int64_t member) {
@@ -243,9 +243,9 @@ void serve(source_pointer self, std::int64_t member, log_piece& last) {
 caf::error check_follower(const log_source_state& state, std::int64_t reign) {
   const auto& name = state.config.broker_name;
   if (!state.order.may_serve)
-    return make_error(errc::is_slave, "this member of " + name + " is not its master");
+    return make_error(errc::is_slave, "this replica of " + name + " is not its master");
   if (reign > state.order.reign)
-    return make_error(errc::is_slave, "another member of " + name + " has become its master");
+    return make_error(errc::is_slave, "another replica of " + name + " has become its master");
   return {};
 }
 
@@ -255,12 +255,13 @@ caf::result<log_piece> take_request(source_pointer self, copy_log& request) {
   const auto now = self->clock().now();
   request.bytes_max = std::clamp(request.bytes_max, 1, state.config.ha_transfer_batch_size);
   if (request.reign != state.order.reign || !state.copies.follows(request.member))
-    return make_error(errc::is_slave, "member " + std::to_string(request.member)
-                                        + " does not follow this log; it has to ask first");
+    return make_error(errc::is_slave,
+                      "replica " + std::to_string(request.member)
+                        + " is not following this log; it must send a handshake first");
   auto& fetches = state.fetches[request.member];
   if (std::ssize(fetches.waiting) >= ha_fetches_in_flight_max)
     return make_error(errc::system_busy,
-                      "member " + std::to_string(request.member) + " has too many open fetches");
+                      "replica " + std::to_string(request.member) + " has too many open fetches");
   if (state.copies.is_new(request.member)) report_begun(state, request.member);
   state.copies.hear(request.member, request.from, state.log_end, now, fetches.sent);
   fetches.sent = std::max(fetches.sent, request.from);
@@ -346,15 +347,17 @@ caf::result<followed_log> take_follower(source_pointer self, const follow_log& r
                         + ", the slave's is " + std::to_string(request.segment_bytes)
                         + "; they must be equal");
   if (!state.addresses.contains(request.member) && state.addresses.size() >= members_max)
-    return make_error(errc::invalid_parameter,
-                      config.broker_name + " has " + std::to_string(members_max)
-                        + " members already; give this one the brokerId of one that is gone");
+    return make_error(
+      errc::invalid_parameter,
+      config.broker_name + " has " + std::to_string(members_max)
+        + " replicas already; give this one the brokerId of a replica that was removed");
   const auto sender = self->current_sender();
-  if (!sender) return make_error(errc::invalid_parameter, "a slave needs a sender");
+  if (!sender) return make_error(errc::invalid_parameter, "a replication request needs a sender");
   if (!std::exchange(state.watches_log, true)) self->send(state.parts.commit_log, watch_log{});
   auto promise = self->make_response_promise<followed_log>();
   if (const auto former = state.early.extract(request.member); !former.empty())
-    former.mapped().promise.deliver(make_error(errc::is_slave, "the member has asked again"));
+    former.mapped().promise.deliver(
+      make_error(errc::is_slave, "the replica has repeated the handshake"));
   if (check_follower(state, request.reign))
     state.early.emplace(request.member,
                         log_source_state::early_follower{
@@ -401,7 +404,7 @@ void look_around(source_pointer self) {
 void bury_follower(source_pointer self, const caf::actor_addr& who) {
   for (const auto& [member, follower] : std::map{self->state.followers}) {
     if (follower != who) continue;
-    report_lost(self->state, member, "its process ended, or the connection to it");
+    report_lost(self->state, member, "its process exited, or the connection to it was lost");
     lose(self, member);
   }
 }

@@ -29,7 +29,7 @@ void lead(pointer self) {
         change(self, broker_duty::leading);
       },
       [=](caf::error& why) {
-        log::error("cannot-lead", "the broker cannot lead: ", sentence(why));
+        log::error("cannot-lead", "the broker cannot become the master: ", sentence(why));
         self->quit(std::move(why));
       });
 }
@@ -48,8 +48,8 @@ void take_progress(pointer self) {
     .then([=](const metadata_saved&) { take_progress(self); },
           [=](const caf::error& why) {
             log::warn("offsets-not-merged",
-                      "offsets of a slave could not be taken over: ", sentence(why),
-                      "; its groups go on where this master knows them");
+                      "the offsets of a slave could not be merged: ", sentence(why),
+                      "; its groups resume from this master's offsets");
             take_progress(self);
           });
 }
@@ -97,9 +97,10 @@ void wait_for_slave(pointer self) {
                     + ", which may have more messages. Start it, or accept their loss with "
                     + force_command(state.config.broker_name, "0", state.parts.address);
   else
-    state.problem = "this master may have lost its last messages in a power cut; it waits up to "
-                    + std::to_string(recovery_patience.count() / 1'000) + " s for " + slave
-                    + ", which may have them";
+    state.problem =
+      "this master may have lost its last messages in a power failure; it waits up to "
+      + std::to_string(recovery_patience.count() / 1'000) + " s for " + slave
+      + ", which may have them";
   log::warn("slave-awaited", state.problem);
 }
 
@@ -110,7 +111,8 @@ void begin_reunion(pointer self, std::map<std::int64_t, std::string> slaves) {
   if (state.slaves.empty()) return lead(self);
   self->send(caf::actor_cast<retention_switch_handle>(state.parts.commit_log), suspend_retention{});
   log::info("master-returns", "asking ", state.slaves.size(),
-            state.slaves.size() == 1 ? " slave" : " slaves", " for what this master may lack");
+            state.slaves.size() == 1 ? " slave" : " slaves",
+            " for records that this master may lack");
   ask_next_slave(self);
 }
 
@@ -119,7 +121,8 @@ void remember_slaves(pointer self, const std::map<std::int64_t, std::string>& sl
   make_request(self, self->state.parts.metadata_store, caf::infinite, save_members{slaves})
     .then([](const metadata_saved&) {},
           [](const caf::error& why) {
-            log::warn("identity-not-saved", "the slaves' addresses are not kept: ", sentence(why));
+            log::warn("identity-not-saved",
+                      "the slaves' addresses were not saved: ", sentence(why));
           });
 }
 
@@ -141,10 +144,10 @@ void look_again_or_lead(pointer self) {
     state.problem.clear();
     return lead(self);
   }
-  if (std::exchange(state.problem,
-                    "this master has an empty disk or has lost power, and no name server answers "
-                    "who may have its messages; it waits up to "
-                      + std::to_string(recovery_patience.count() / 1'000) + " s for one")
+  if (std::exchange(state.problem, "this master has an empty disk or has lost power, and no name "
+                                   "server responds with its slaves; it waits up to "
+                                     + std::to_string(recovery_patience.count() / 1'000)
+                                     + " s for one")
         .empty())
     log::warn("name-server-awaited", state.problem);
   self->delayed_send(self, keeper_tick_interval, look_for_name_server{});
@@ -194,7 +197,7 @@ void hear_slave(pointer self, const follow_news& news) {
   if (news.state == follow_state::following) return;
   if (news.state == follow_state::refused)
     log::warn("slave-cannot-help", "slave ", asked->first, " at ", asked->second,
-              " has nothing that this master could take: ", news.problem);
+              " has no records that this master can use: ", news.problem);
   ask_next_slave(self);
 }
 

@@ -86,7 +86,7 @@ caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& 
       " of topic ", pull.topic, " has waited ",
       log::as{"diskMs", std::chrono::duration_cast<std::chrono::milliseconds>(now - begun).count()},
       " ms for the disk",
-      *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last such line",
+      *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last report",
       log::about(pull.from));
   return found;
 }

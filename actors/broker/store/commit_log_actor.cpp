@@ -64,7 +64,7 @@ caf::result<send_receipt> commit_log_state::confirm(const earlier_send& earlier,
     return promise;
   }
   tell_change();
-  return make_error(errc::outcome_unknown, "the message is stored, but the disk fails: "
+  return make_error(errc::outcome_unknown, "the message is stored, but the disk is failing: "
                                              + store().refusal().value_or("it cannot be synced"));
 }
 
@@ -123,7 +123,7 @@ void commit_log_state::close_burst() {
       store().publish(parts.clock());
       return refuse_waiting(
         make_error(errc::outcome_unknown,
-                   "the message is stored, but the disk fails: " + sentence(synced.error())));
+                   "the message is stored, but the disk is failing: " + sentence(synced.error())));
     }
     if (now() - started > config.sync_flush_timeout) status = send_status::flush_disk_timeout;
   }
@@ -162,9 +162,9 @@ void commit_log_state::refuse_waiting(const caf::error& why) {
 void commit_log_state::tell_recovery() {
   const auto& recovered = store().recovered();
   if (recovered.cut_bytes > 0)
-    log::warn("log-cut-after-crash", "the broker died while it was writing; ", recovered.cut_bytes,
-              " bytes behind log position ", recovered.end,
-              " were an incomplete message and are removed");
+    log::warn("log-cut-after-crash", "the broker crashed during a write; ", recovered.cut_bytes,
+              " bytes after log position ", recovered.end,
+              " were an incomplete message and were truncated");
   for (const auto& remark : store().remarks())
     log::warn("store-file-restored", remark);
   if (!recovered.rebuilt_for.empty())
@@ -188,9 +188,9 @@ void commit_log_state::tell_change() {
   refusing = reason.has_value();
   report();
   if (refusing)
-    log::error("store-refuses", "the store takes no messages: ", *reason);
+    log::error("store-refuses", "the store is not accepting messages: ", *reason);
   else
-    log::info("store-accepts", "the store takes messages again");
+    log::info("store-accepts", "the store is accepting messages again");
 }
 
 void commit_log_state::settle() {

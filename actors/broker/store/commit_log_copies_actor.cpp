@@ -52,9 +52,9 @@ void commit_log_state::acknowledge(waiting_send send) {
 
 void commit_log_state::answer(waiting_send& send, copy_verdict verdict) {
   if (verdict == copy_verdict::unknown) {
-    send.promise.deliver(make_error(errc::outcome_unknown,
-                                    "this broker may not be the master any more; the message may "
-                                    "or may not be stored"));
+    send.promise.deliver(
+      make_error(errc::outcome_unknown,
+                 "this broker may no longer be the master; the message may or may not be stored"));
     return;
   }
   if (verdict == copy_verdict::no_copy) send.receipt.status = send_status::slave_not_available;
@@ -130,9 +130,9 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
       if (auto saved = store().set_acknowledges_all(true); !saved) return saved;
     if (const auto cut = end - store().end(); cut > 0)
       log::warn("log-cut-to-master", "the last ", cut, " bytes of this log are ",
-                how.is_redundant ? "copied again, because some of them are damaged"
-                                 : "removed, because the master's log does not have them; they "
-                                   "are set aside in the store's folder truncated");
+                how.is_redundant ? "replicated again, because some of them are corrupt"
+                                 : "truncated, because the master's log does not have them; they "
+                                   "are set aside in the store's directory truncated");
     is_copy = true;
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
@@ -142,7 +142,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
 
 /// Also a piece that does not fit is taken up to where it stops to fit.
 caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
-  if (!is_copy) return make_error(errc::is_slave, "this log is not a copy");
+  if (!is_copy) return make_error(errc::is_slave, "this log is not following a master");
   auto done = store().copy_deletions(piece.deletions);
   if (done) done = store().append_copy(piece, parts.clock());
   if (store().has_burst() && !store().is_broken()) {
@@ -165,8 +165,8 @@ caf::result<log_healed> commit_log_state::heal(const heal_log& gift) {
   close_burst();
   const auto healed = store().heal(gift.begin, gift.records.span());
   if (!healed) return healed.error();
-  log::info("log-healed", "damaged messages at log position ", gift.begin,
-            " were restored from another copy of the log");
+  log::info("log-healed", "corrupt messages at log position ", gift.begin,
+            " were restored from another replica");
   return log_healed{*healed};
 }
 

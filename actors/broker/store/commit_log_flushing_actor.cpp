@@ -85,7 +85,8 @@ caf::result<log_synced> commit_log_state::sync_now() {
   close_burst();
   if (store().synced_end() >= store().end()) return log_synced{};
   if (store().is_broken())
-    return make_error(errc::service_not_available, store().refusal().value_or("the store fails"));
+    return make_error(errc::service_not_available,
+                      store().refusal().value_or("the store is failing"));
   auto promise = self->make_response_promise<log_synced>();
   syncs.add(store().end(), log_safety::synced, promise);
   flush(false);

@@ -22,7 +22,7 @@ void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin)
   if (cleaned.unexpired > 0)
     log::warn("messages-deleted-early", "the disk is nearly full: the oldest ", cleaned.segments,
               " files of the log are deleted, ", cleaned.unexpired,
-              " of them before their time (cleanFileForciblyEnable); the log begins at position ",
+              " of them before they expired (cleanFileForciblyEnable); the log begins at position ",
               log::as{"position", begin.value});
   else if (cleaned.short_lived > 0)
     log::info("messages-expired", cleaned.segments,

@@ -30,13 +30,13 @@ void commit_log_state::tell_slow(const waiting_send& send) {
   if (const auto waits = bring_back(record)) queue = waits->own;
   const auto stored = send.stored.value_or(now());
   const auto copied = milliseconds(now() - stored);
-  log::warn(
-    "send-slow", log::one_message{message.msg_id(), message.trace_id()}, " from ",
-    log::as{"client", message.born_host()}, " to queue ", queue.id, " of topic ", queue.topic,
-    " was acknowledged after ", log::as{"tookMs", milliseconds(now() - send.taken)},
-    " ms: storing it took ", log::as{"storingMs", milliseconds(stored - send.taken)},
-    " ms, waiting for other members ", log::as{"copiesMs", copied}, " ms",
-    *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last such line");
+  log::warn("send-slow", log::one_message{message.msg_id(), message.trace_id()}, " from ",
+            log::as{"client", message.born_host()}, " to queue ", queue.id, " of topic ",
+            queue.topic, " was acknowledged after ",
+            log::as{"tookMs", milliseconds(now() - send.taken)}, " ms: storing it took ",
+            log::as{"storingMs", milliseconds(stored - send.taken)},
+            " ms, waiting for other replicas ", log::as{"copiesMs", copied}, " ms",
+            *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last report");
 }
 
 } // namespace cafmq::writing

@@ -118,16 +118,16 @@ caf::expected<void> damage_table::save() {
 std::vector<std::string> describe_damage(const std::vector<log_gap>& gaps,
                                          std::int64_t segment_bytes, const std::string& directory) {
   std::vector<std::string> sentences;
-  const auto remedy = "; the messages there cannot be read, all others can. To mend the log, stop "
-                      "the broker and run: cafmq store repair "
+  const auto remedy = "; the messages there cannot be read, all others can. To repair the log, "
+                      "stop the broker and run: cafmq store repair "
                       + directory;
   for (const auto& gap : gaps) {
     if (sentences.size() == described_max) break;
-    sentences.push_back("the disk has damaged " + std::to_string(gap.bytes()) + " bytes of "
+    sentences.push_back("the disk has corrupted " + std::to_string(gap.bytes()) + " bytes of "
                         + place_of(gap, segment_bytes) + remedy);
   }
   if (gaps.size() > described_max)
-    sentences.push_back("the disk has damaged " + std::to_string(gaps.size() - described_max)
+    sentences.push_back("the disk has corrupted " + std::to_string(gaps.size() - described_max)
                         + " more places of the log");
   return sentences;
 }

@@ -64,8 +64,8 @@ caf::expected<void> log_epochs::load() {
   if (!epochs)
     return make_error(errc::store_corrupt,
                       directory_.description() + "/" + epochs_path
-                        + " is damaged. Remove it to start without it: consumers then cannot tell "
-                          "which of their offsets an earlier crash has made invalid");
+                        + " is corrupt. Remove it to start without it: consumers then cannot tell "
+                          "which of their offsets an earlier crash invalidated");
   std::lock_guard lock{mutex_};
   epochs_ = std::move(*epochs);
   return caf::unit;

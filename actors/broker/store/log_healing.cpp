@@ -146,10 +146,10 @@ caf::expected<log_position> heal(store_contents& contents, log_position at,
     known, [&](const log_gap& one) { return one.begin <= at && at < one.end; });
   if (gap == known.end())
     return make_error(errc::message_not_found,
-                      "no damage is known at log position " + std::to_string(at.value));
+                      "no corruption is known at log position " + std::to_string(at.value));
   if (records.empty() || part.end > gap->end || !(is_blank || are_records_of(records, at)))
     return make_error(errc::message_illegal,
-                      "these bytes are no records for the damage at log position "
+                      "these bytes are not valid records for the corrupt range at log position "
                         + std::to_string(at.value));
   caf::expected<bool> replaced = false;
   for_each_record(records, [&](const record_view& record) {
@@ -159,7 +159,7 @@ caf::expected<log_position> heal(store_contents& contents, log_position at,
   if (!replaced) return replaced.error();
   if (*replaced)
     return make_error(errc::message_illegal,
-                      "later messages have taken the offsets of those at log position "
+                      "later messages have reused the offsets of those at log position "
                         + std::to_string(at.value));
   if (auto kept = set_aside_superseded(contents, at, records); !kept) return kept.error();
   if (auto written = contents.log.write(at, records); !written) return written.error();

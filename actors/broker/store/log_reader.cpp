@@ -170,7 +170,7 @@ caf::expected<log_piece> read_log(const store_contents& contents, log_position f
   if (from < contents.log.read_begin())
     return make_error(errc::message_not_found, "the log begins at position "
                                                  + std::to_string(contents.log.read_begin().value)
-                                                 + ", behind " + std::to_string(from.value));
+                                                 + ", after " + std::to_string(from.value));
   if (from >= piece.end) return piece;
   const auto reading = copyable(contents, from);
   auto size = sound_part(contents, reading.bytes, from, bytes_max);
@@ -207,7 +207,7 @@ caf::expected<log_piece> read_records(const store_contents& contents, log_positi
     if (size > 0)
       return log_piece{from, copy_of(bytes.first(size)), {contents.copy_end.load()}, {}, false, {}};
   }
-  return make_error(errc::message_not_found, "this log has no sound message from position "
+  return make_error(errc::message_not_found, "this log has no intact message from position "
                                                + std::to_string(begin.value) + " to "
                                                + std::to_string(end.value));
 }

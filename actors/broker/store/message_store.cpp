@@ -119,11 +119,10 @@ caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_
       const std::string property{entered.deferred_by};
       burst_.drop_last();
       writer_.drop_last(drafts.size());
-      return make_error(
-        errc::not_supported,
-        "a message has the property " + property
-          + ", by which others come later: delayed messages are sent one by one, and those of "
-            "transactions as such");
+      return make_error(errc::not_supported,
+                        "a message has the property " + property
+                          + ", which defers its delivery: send delayed messages one at a time, and "
+                            "transactional messages in a transaction");
     }
     position = position + size;
     rest = rest.subspan(static_cast<std::size_t>(size));

@@ -15,7 +15,7 @@ namespace cafmq {
 namespace {
 
 caf::error misfit(log_position at) {
-  return make_error(errc::store_corrupt, "what the other copy holds at log position "
+  return make_error(errc::store_corrupt, "the other replica's data at log position "
                                            + std::to_string(at.value)
                                            + " does not continue this log");
 }
@@ -70,7 +70,7 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
     if (recovered_.exit == last_exit::crash) doubt_end(how);
     return make_error(errc::store_corrupt, "this log and the master's differ before position "
                                              + std::to_string(how.keep_until.value)
-                                             + ", though they should be copies of one log");
+                                             + ", although they should be replicas of one log");
   }
   if (auto saved = set_acknowledges_all(false); !saved) return saved;
   auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
@@ -213,9 +213,10 @@ caf::expected<void> message_store::copy_deletions(const std::vector<topic_deleti
 caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time_ms now) {
   if (auto reason = refusal()) return unavailable(*reason);
   if (piece.from != writer_.end())
-    return make_error(errc::invalid_parameter,
-                      "the copy goes on at log position " + std::to_string(piece.from.value)
-                        + ", but this log ends at " + std::to_string(writer_.end().value));
+    return make_error(errc::invalid_parameter, "the replicated data continues at log position "
+                                                 + std::to_string(piece.from.value)
+                                                 + ", but this log ends at "
+                                                 + std::to_string(writer_.end().value));
   copied_queue_ = nullptr;
   for (auto bytes = piece.bytes.span(); !bytes.empty();) {
     const auto left = contents_->log.capacity() - writer_.end();

@@ -13,7 +13,7 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_cra
   const auto text = directory.read_small(manifest_path);
   if (!text) return text.error();
   const auto found = *text ? read_manifest(**text) : std::nullopt;
-  if (*text && !found) remarks_.emplace_back("the file manifest was damaged, and is written again");
+  if (*text && !found) remarks_.emplace_back("the file manifest was corrupt and is rewritten");
   if (found) {
     manifest_ = *found;
     auto remarks = check_inventory(*contents_, manifest_, now, has_crashed);
@@ -31,7 +31,7 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_cra
   const bool was_beginning_anew = found && found->synced.end.value == 0 && contents_->log.empty();
   if (contents_->retained.end() > contents_->log.capacity() && !was_beginning_anew)
     return make_error(errc::store_corrupt,
-                      directory.description() + "/commitlog is missing or older than the folder "
+                      directory.description() + "/commitlog is missing or older than the directory "
                         + retained_folder + ". Restore it, or empty the store");
   // These were written for a segment that is still here.
   return contents_->retained.remove_from(begin());

@@ -48,10 +48,9 @@ caf::expected<std::shared_ptr<const retained_file>> retained_file::open(store_di
       return std::make_shared<const retained_file>(std::move(*result));
     }
   }
-  return make_error(errc::store_corrupt,
-                    directory.description() + "/" + path
-                      + " is damaged or cut short. It holds pending messages of expired segments: "
-                        "restore it from a backup");
+  return make_error(errc::store_corrupt, directory.description() + "/" + path
+                                           + " is corrupt or truncated. It holds pending messages "
+                                             "of expired segments: restore it from a backup");
 }
 
 std::optional<retained_file> retained_file::view(std::span<const std::uint8_t> bytes) {

@@ -27,7 +27,7 @@ caf::expected<void> segmented_log::load() {
                           + ": open the store with the size it was written with");
     if (!segments_.empty() && *first != segments_.back().first + segment_bytes_)
       return make_error(errc::store_corrupt, directory_.description() + "/" + path
-                                               + " does not follow the file before it; "
+                                               + " does not follow the previous file; "
                                                + path_of(segments_.back().first + segment_bytes_)
                                                + " is missing");
     auto file = directory_.open(path);
@@ -69,7 +69,7 @@ caf::expected<void> segmented_log::write(log_position at, std::span<const std::u
   auto& target = segments_[static_cast<std::size_t>((at - begin()) / segment_bytes_)];
   if (at.value - target.first + std::ssize(bytes) > segment_bytes_)
     return make_error(errc::io_error, "a write at log position " + std::to_string(at.value)
-                                        + " would leave its segment");
+                                        + " would cross the end of its segment");
   return target.file->write(at.value - target.first, bytes);
 }
 

@@ -320,7 +320,7 @@ caf::expected<found_messages> store_view::view_message(log_position position) co
   if (position.value < 0 || position.value >= contents_->log_end.load(std::memory_order_acquire))
     return missing;
   const auto damaged =
-    make_error(errc::message_damaged, "the disk has damaged the message at log position "
+    make_error(errc::message_damaged, "the disk has corrupted the message at log position "
                                         + std::to_string(position.value));
   if (contents_->damage.covers(position)) return damaged;
   auto reading = read_bytes(*contents_, position);

@@ -49,8 +49,8 @@ void consumer_state::carry_out(return_failed& failed) {
       [this, queue = failed.queue, offsets = failed.offsets](const caf::error& why) {
         if (!is_turned_away(queue.broker, why))
           log::warn("retry-refused", "broker ", queue.broker,
-                    " did not take failed messages back, so they wait here: ", sentence(why),
-                    log::about(log::as{"group", parts.config.consumer_group}));
+                    " did not accept failed messages for retry, so they wait in the client: ",
+                    sentence(why), log::about(log::as{"group", parts.config.consumer_group}));
         machine->returned(queue, offsets, false, now());
         pump();
       });

@@ -43,13 +43,12 @@ caf::error consumer_machine::commit_position(const message_queue& queue, queue_o
   if (!found) return std::move(found.error());
   if (to < queue_offset{0})
     return make_error(errc::invalid_parameter,
-                      "an offset to commit is 0 or above, and not " + std::to_string(to.value));
+                      "an offset to commit must be 0 or above, not " + std::to_string(to.value));
   auto& consumer = **found;
   if (!consumer.is_confirmed() && !context_.broadcasting())
-    return make_error(errc::broker_not_exist, "the offset is not committed: broker "
-                                                + queue.broker.value
-                                                + " cannot be reached, or has not assigned the "
-                                                  "queue anew; commit again later");
+    return make_error(errc::broker_not_exist,
+                      "the offset is not committed: broker " + queue.broker.value
+                        + " is unreachable, or has not reassigned the queue; commit again later");
   // It has not begun yet, and begins where the group is.
   if (!consumer.committable()) consumer.seek(to, now, effects_);
   consumer.commits().hold(to, consumer.committable().value_or(to));
@@ -85,7 +84,7 @@ caf::error consumer_machine::commit_all(time_point now) {
   return make_error(errc::broker_not_exist,
                     "the offsets of " + std::to_string(left_out)
                       + " queues are not committed: broker " + broker.value
-                      + " cannot be reached, or has not assigned them anew; commit again later");
+                      + " is unreachable, or has not reassigned them; commit again later");
 }
 
 void consumer_machine::keep_start(time_point now) {

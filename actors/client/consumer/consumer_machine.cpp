@@ -19,7 +19,7 @@ constexpr auto wait_for_lock = 500ms;
 
 caf::expected<std::unique_ptr<consumer_machine>> consumer_machine::make(consumer_setup setup) {
   if (setup.config.consumer_group.empty())
-    return make_error(errc::invalid_parameter, "a consumer needs the name of its group");
+    return make_error(errc::invalid_parameter, "a consumer needs a group name");
   std::unique_ptr<consumer_machine> machine{new consumer_machine(std::move(setup))};
   for (auto& wanted : machine->setup_.subscriptions) {
     auto expression = subscription_expression::parse(wanted.expression, wanted.type);
@@ -181,9 +181,9 @@ caf::expected<queue_consumer*> consumer_machine::owned(const message_queue& queu
   if (closing_) return make_error(errc::client_closed, "the consumer is being closed");
   auto* found = find(queue);
   if (found && !found->is_leaving()) return found;
-  return make_error(errc::invalid_parameter, "queue " + std::to_string(queue.id.value)
-                                               + " of topic " + queue.topic.value + " on broker "
-                                               + queue.broker.value + " is not this consumer's");
+  return make_error(errc::invalid_parameter,
+                    "queue " + std::to_string(queue.id.value) + " of topic " + queue.topic.value
+                      + " on broker " + queue.broker.value + " is not assigned to this consumer");
 }
 
 caf::error consumer_machine::seek(const message_queue& queue, queue_offset to, time_point now) {

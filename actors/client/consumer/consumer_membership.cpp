@@ -119,8 +119,9 @@ void consumer_machine::joined(const broker_name& broker, const group_joined& ans
   link->missed = answer.assignment_revision > link->revision ? link->missed + 1 : 0;
   if (link->missed < missed_assignments_max) return;
   link->missed = 0;
-  effects_.push_back(log::line_of(log::level::warn, "assignment-missed", "broker ", broker,
-                                  " has assigned queues, but the message got lost; joining again"));
+  effects_.push_back(
+    log::line_of(log::level::warn, "assignment-missed", "broker ", broker,
+                 " has assigned queues, but the assignment was lost; joining again"));
   effects_.push_back(
     tell_group{broker, leave_consumer_group{{setup_.config.consumer_group}, setup_.client}});
   join(broker, *link, now);
@@ -132,7 +133,7 @@ void consumer_machine::join_failed(const broker_name& broker, const caf::error& 
   if (!link || closing_) return;
   if (code_of(reason) == errc::is_slave) return turned_away(broker, now);
   const auto known = std::exchange(link->problem, {});
-  link->problem = "broker " + broker.value + " refuses this member of group "
+  link->problem = "broker " + broker.value + " refuses this consumer of group "
                   + setup_.config.consumer_group + ": " + sentence(reason);
   if (link->problem != known)
     effects_.push_back(
@@ -147,8 +148,8 @@ void consumer_machine::replaced(const broker_name& broker, time_point now) {
   auto& problem = replaced_[broker];
   problem = "another client has joined group " + setup_.config.consumer_group + " on broker "
             + broker.value + " under the client id " + setup_.client.value
-            + " and taken this member's place, which consumes nothing there any more; give each "
-              "consumer its own instance name, and start this one again";
+            + " and replaced this consumer, which no longer consumes there; give each consumer its "
+              "own instance name, and restart this one";
   effects_.push_back(
     log::line_of(log::level::warn, "member-replaced", problem, log::about(broker)));
   std::vector<message_queue> lost;

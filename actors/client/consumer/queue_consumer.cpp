@@ -167,7 +167,7 @@ void queue_consumer::assigned(queue_place committed, time_point now, consumer_ef
   if (!is_news) return;
   if (state_ == running && committed.offset > messages_.committable()) {
     out.push_back(log::line_of(log::level::warn, "queue-moved", queue_,
-                               " was consumed by another member up to ", committed.offset));
+                               " was consumed by another consumer up to ", committed.offset));
     restart(committed, unfinished::skip, now, out);
   } else if (state_ == locking || state_ == locating) {
     start_ = committed.offset > start_.offset ? committed : start_;
@@ -295,8 +295,8 @@ void queue_consumer::settle(time_point now, consumer_effects& out) {
 
 void queue_consumer::tick(time_point now, consumer_effects& out) {
   if (schedule_.expire(now)) {
-    out.push_back(log::line_of(log::level::warn, "pull-unanswered", queue_,
-                               ": no answer in time, asking again"));
+    out.push_back(
+      log::line_of(log::level::warn, "pull-unanswered", queue_, ": no response in time, retrying"));
     // Over a slow link the answer may still be on its way, and the next one waits behind it at the
     // broker: ask for less until answers come in time.
     pull_bytes_ = std::min(std::max(pull_bytes_ / 2, slow_pull_bytes), pull_bytes_);

@@ -52,7 +52,7 @@ void queue_consumer::pull(time_point now, consumer_effects& out) {
                       config.orderly ? 0 : config.consume_concurrently_max_span});
   if (permit == pull_permit::span_too_wide && last_permit_ != permit)
     out.push_back(log::line_of(
-      log::level::warn, "pull-paused", queue_, " stands still: the message at offset ",
+      log::level::warn, "pull-paused", queue_, " is stalled: the message at offset ",
       messages_.committable(),
       " is not consumed, and the newest one is too far ahead of it (consumeConcurrentlyMaxSpan)"));
   last_permit_ = permit;
@@ -161,11 +161,11 @@ void queue_consumer::correct(const pulled_messages& pulled, time_point now, cons
   if (is_other_life)
     out.push_back(log::line_of(log::level::warn, "queue-rewritten", queue_,
                                ": the broker has lost the end of its log, or the topic was deleted "
-                               "and made again; consuming goes on at offset ",
+                               "and created again; consuming resumes at offset ",
                                next.offset, " instead of ", messages_.next().value));
   else
     out.push_back(log::line_of(log::level::warn, "offset-corrected", queue_,
-                               ": consuming goes on at offset ", next.offset, " instead of ",
+                               ": consuming resumes at offset ", next.offset, " instead of ",
                                messages_.next().value, ", because the queue now ",
                                next.offset < messages_.next() ? "ends" : "begins", " there"));
   if (is_other_life || next.offset < messages_.next()) {
@@ -184,10 +184,10 @@ void queue_consumer::wait_for_master(const pulled_messages& pulled, time_point n
   schedule_.postpone(now + wait_for_copy);
   const bool skips = messages_.next() < pulled.min;
   if (skips && std::exchange(last_failure_, errc::message_not_found) != errc::message_not_found)
-    out.push_back(
-      log::line_of(log::level::warn, "messages-at-master", queue_,
-                   " waits for its master: the slave that stands in for it begins at offset ",
-                   pulled.min.value, ", and the next message to consume is ", messages_.next()));
+    out.push_back(log::line_of(log::level::warn, "messages-at-master", queue_,
+                               " waits for its master: the acting master begins at offset ",
+                               pulled.min.value, ", and the next message to consume is ",
+                               messages_.next()));
 }
 
 void queue_consumer::report_damaged(const std::vector<queue_offset>& damaged,
@@ -198,9 +198,9 @@ void queue_consumer::report_damaged(const std::vector<queue_offset>& damaged,
     offsets += (i == 0 ? "" : ", ") + std::to_string(damaged[i].value);
   if (damaged.size() > named_max)
     offsets += " and " + std::to_string(damaged.size() - named_max) + " more";
-  out.push_back(log::line_of(
-    log::level::warn, "messages-damaged", queue_,
-    ": the broker's disk has damaged messages, which are passed over; offsets ", offsets));
+  out.push_back(log::line_of(log::level::warn, "messages-damaged", queue_,
+                             ": skipping messages that are corrupt on the broker's disk; offsets ",
+                             offsets));
 }
 
 // -- delivered ------------------------------------------------------------------------------------
@@ -319,12 +319,12 @@ std::optional<queue_consumer::failing_message> queue_consumer::failing() const {
 std::string queue_consumer::problem(time_point now) const {
   const auto message = failing();
   if (!message) return {};
-  return name() + " is held up: its message at offset " + std::to_string(message->offset.value)
+  return name() + " is blocked: its message at offset " + std::to_string(message->offset.value)
          + " has failed " + std::to_string(message->failures) + " times in "
          + duration_text(duration_cast<std::chrono::milliseconds>(now - message->since).count())
          + (context_.config.orderly
-              ? "; the messages behind it are not consumed until it succeeds"
-              : "; the messages behind it are consumed, but not committed until it succeeds");
+              ? "; later messages are not consumed until it succeeds"
+              : "; later messages are consumed, but not committed until it succeeds");
 }
 
 /// Tells once that a message holds up the queue, and once that it is consumed.

@@ -27,10 +27,10 @@ caf::expected<record_run> read_run(const byte_block& records, queue_offset from)
     bool fits = size >= static_cast<std::int32_t>(record_fixed_bytes_v1)
                 && static_cast<std::uint32_t>(size) <= end - at;
     if (!fits || offset_at(records, at) < from)
-      return make_error(errc::store_corrupt, "byte " + std::to_string(at)
-                                               + " of a pulled block begins no record at or after "
-                                                 "queue offset "
-                                               + std::to_string(from.value));
+      return make_error(errc::store_corrupt,
+                        "byte " + std::to_string(at)
+                          + " of a pull response does not begin a record at or after queue offset "
+                          + std::to_string(from.value));
     run.last = offset_at(records, at);
     if (run.all.count == 0) run.first = run.last;
     from = run.last + 1;

@@ -28,8 +28,7 @@ caf::expected<compression> parse_compression(std::string_view name) {
   if (name == "LZ4") return compression::lz4;
   if (name == "ZSTD") return compression::zstd;
   return make_error(errc::invalid_parameter,
-                    "'" + std::string{name}
-                      + "' is not a kind of compression; use ZLIB, LZ4 or ZSTD");
+                    "'" + std::string{name} + "' is not a compression type; use ZLIB, LZ4 or ZSTD");
 }
 
 message_encoder::message_encoder(const producer_config& config, std::uint32_t address,
@@ -53,7 +52,7 @@ caf::expected<void> message_encoder::check_one(const message& m) const {
     if (!is_storable_property(name, value))
       return illegal(
         "property '" + name + "' of a message for " + m.topic.value
-        + " cannot be stored: names and values are not empty and do not hold the bytes 1 and 2");
+        + " cannot be stored: names and values must not be empty or contain the bytes 1 and 2");
     if (name != property::unique_key) properties_bytes += property_size(name, value);
   }
   if (properties_bytes > properties_bytes_max)
@@ -81,8 +80,8 @@ caf::expected<prepared_message> message_encoder::prepare(const message& m) const
 
 caf::expected<prepared_message> message_encoder::prepare_half(const message& m) const {
   if (m.is_delayed())
-    return illegal("a message of a transaction for " + m.topic.value
-                   + " cannot be delayed: it comes when the transaction is committed");
+    return illegal("a transactional message for " + m.topic.value
+                   + " cannot be delayed: it is delivered when the transaction is committed");
   return prepare(m);
 }
 
@@ -94,8 +93,8 @@ caf::expected<void> message_encoder::check(std::span<const message> batch) const
     if (m.topic != batch.front().topic || m.wait_store() != batch.front().wait_store())
       return illegal("all messages of a batch need the same topic and the same WAIT flag");
     if (is_retry_topic(m.topic) || is_dead_letter_topic(m.topic) || m.is_placed_alone())
-      return illegal("a batch may not hold messages with a delay or a priority, or go to a retry "
-                     "topic");
+      return illegal(
+        "a batch must not contain messages with a delay or a priority, or go to a retry topic");
     bytes += m.body.size();
   }
   if (bytes > static_cast<std::size_t>(config_.max_message_size))

@@ -11,8 +11,8 @@ namespace cafmq {
 caf::expected<message> answer_to(const received_message& request, std::string body) {
   const std::string cluster{request.property(property::cluster)};
   if (cluster.empty() || request.property(property::correlation_id).empty())
-    return make_error(errc::invalid_parameter,
-                      "message " + request.msg_id() + " is no request, so it cannot be answered");
+    return make_error(errc::invalid_parameter, "message " + request.msg_id()
+                                                 + " is not a request, so it cannot be replied to");
   message answer{{cluster + std::string{reply_topic_suffix}}, std::move(body)};
   for (const auto name : {property::correlation_id, property::reply_to_client,
                           property::reply_to_group, property::time_to_live})
@@ -64,7 +64,7 @@ void open_requests::expire(time_point now) {
     const auto next = std::next(one);
     if (one->second.deadline <= now)
       finish(one, make_error(errc::request_timeout, "no consumer of topic " + one->second.topic
-                                                      + " has answered the request in time"));
+                                                      + " replied to the request in time"));
     one = next;
   }
 }

@@ -14,7 +14,7 @@ void producer_state::transmit(transaction_endings::request& request) {
       },
       [=, this, number = request.number](const caf::error& why) {
         log::debug("transaction-end-repeated",
-                   "endings of transactions are repeated: ", sentence(why));
+                   "retrying transaction commits and rollbacks: ", sentence(why));
         endings->failed(number);
         pump();
       });
@@ -65,7 +65,7 @@ void producer_state::ask(transaction_question question) {
       },
       [](const caf::error& why) {
         log::warn("transaction-check-failed",
-                  "it is not known how a transaction has ended: ", sentence(why));
+                  "the outcome of a transaction is unknown: ", sentence(why));
       });
 }
 

@@ -89,9 +89,9 @@ struct producer_state {
   // -- sends ----------------------------------------------------------------------------------
   void accept(outgoing_run run) {
     if (!closers.empty())
-      sends->refuse(
-        std::move(run),
-        make_error(errc::client_closed, "the producer is being closed and takes no more messages"));
+      sends->refuse(std::move(run),
+                    make_error(errc::client_closed,
+                               "the producer is being closed and accepts no more messages"));
     else
       sends->accept(std::move(run), now());
   }
@@ -282,8 +282,8 @@ struct producer_state {
     if (!replaced.insert(news.broker).second) return;
     log::warn("member-replaced", "another client with the name ", parts->id,
               " has joined producer group ", news.group, " on broker ", news.broker,
-              ", so this one is not listed there any more; it goes on sending. Give each client an "
-              "instanceName of its own");
+              ", so this one is no longer listed there; it continues to send. Give each client its "
+              "own instanceName");
   }
 
   void answer_queues(caf::typed_response_promise<writable_queues>& promise,

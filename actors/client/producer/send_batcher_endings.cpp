@@ -317,10 +317,10 @@ void send_batcher::finish(outgoing& send, caf::error why) {
   count_end(send);
   if (!send.done) return;
   if (send.in_doubt && code_of(why) != errc::outcome_unknown)
-    why = make_error(errc::outcome_unknown,
-                     sentence(why)
-                       + "; an earlier attempt got no answer, so the message may or may "
-                         "not be stored");
+    why = make_error(
+      errc::outcome_unknown,
+      sentence(why)
+        + "; an earlier attempt got no response, so the message may or may not be stored");
   send.done(send_outcome{std::move(why)});
 }
 
@@ -362,19 +362,20 @@ caf::error late_error(const topic_name& topic, const topic_view* view, bool in_d
                       std::chrono::milliseconds timeout) {
   auto within = " within " + std::to_string(timeout.count()) + " ms (sendMsgTimeout)";
   if (in_doubt)
-    return make_error(errc::outcome_unknown, "no answer to a send to topic " + topic.value + within
-                                               + "; the message may or may not be stored");
+    return make_error(errc::outcome_unknown, "no response to a send to topic " + topic.value
+                                               + within + "; the message may or may not be stored");
   if (view != nullptr && view->problem != 0)
     return make_error(static_cast<errc>(view->problem), view->problem_sentence);
   if (view != nullptr && !view->write_queues.empty())
-    return make_error(errc::broker_not_exist, "no broker of topic " + topic.value + " took a send"
-                                                + within + "; the message is not stored");
+    return make_error(errc::broker_not_exist, "no broker of topic " + topic.value
+                                                + " accepted the send" + within
+                                                + "; the message is not stored");
   if (view != nullptr && !view->read_queues.empty())
     return make_error(errc::no_permission,
                       "topic " + topic.value
-                        + " has no queue that may be written; change its perm or writeQueueNums");
+                        + " has no writable queue; change its perm or writeQueueNums");
   return make_error(errc::no_name_server,
-                    "no name server has answered where topic " + topic.value + " is served");
+                    "no name server has returned a route for topic " + topic.value);
 }
 
 } // namespace cafmq

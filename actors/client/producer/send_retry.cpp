@@ -43,10 +43,10 @@ caf::expected<message_queue> selected_queue(const queue_selector& selector,
     return selector(view.write_queues);
   } catch (const std::exception& thrown) {
     return make_error(errc::invalid_parameter, "the queue selector for topic " + view.topic.value
-                                                 + " has thrown: " + thrown.what());
+                                                 + " threw an exception: " + thrown.what());
   } catch (...) {
     return make_error(errc::invalid_parameter,
-                      "the queue selector for topic " + view.topic.value + " has thrown");
+                      "the queue selector for topic " + view.topic.value + " threw an exception");
   }
 }
 

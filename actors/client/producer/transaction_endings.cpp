@@ -113,8 +113,8 @@ void transaction_endings::finish(transaction_ending& ending,
 
 void transaction_endings::tick(time_point now) {
   const caf::expected<transaction_end> late{
-    make_error(errc::request_timeout,
-               "the broker has not confirmed in time how the transaction has ended; it will ask")};
+    make_error(errc::request_timeout, "the broker did not confirm the transaction's outcome in "
+                                      "time; it will send a transaction check")};
   for (auto& [broker, lane] : lanes_) {
     append(lane.waiting, lane.again);
     std::erase_if(lane.waiting, [&](auto& one) {
@@ -132,10 +132,9 @@ void transaction_endings::tick(time_point now) {
 }
 
 void transaction_endings::abandon() {
-  const caf::expected<transaction_end> closed{
-    make_error(errc::client_closed,
-               "the producer was closed before the broker had confirmed how the transaction has "
-               "ended; it will ask another one of the group")};
+  const caf::expected<transaction_end> closed{make_error(
+    errc::client_closed, "the producer was closed before the broker confirmed the transaction's "
+                         "outcome; the broker will check with another producer of the group")};
   for (auto& [broker, lane] : std::exchange(lanes_, {}))
     for (auto* part : {&lane.waiting, &lane.again, &lane.under_way})
       for (auto& one : *part)

@@ -92,7 +92,7 @@ std::string registered_address(const cluster_info& cluster, const broker_name& n
 caf::error name_taken(const register_broker& broker, const std::string& holder) {
   return make_error(errc::broker_name_taken,
                     "broker " + broker.broker.value + " at " + broker.address
-                      + " cannot have its name: id " + std::to_string(broker.broker_id)
+                      + " cannot register: id " + std::to_string(broker.broker_id)
                       + " is registered from " + holder
                       + " already; give one of them another brokerName, or stop it");
 }
@@ -117,7 +117,7 @@ void confirm_registration(apache_pointer self, const register_broker& broker,
     if (holder == broker.address)
       promise.deliver(broker_registered{registered_address(*cluster, broker.broker, 0)});
     else if (holder.empty())
-      promise.deliver(make_error(errc::system_error, "it has not kept the registration"));
+      promise.deliver(make_error(errc::system_error, "it did not keep the registration"));
     else
       promise.deliver(name_taken(broker, holder));
   });
@@ -258,8 +258,8 @@ caf::behavior apache_broker(caf::stateful_actor<apache_broker_state>* self,
   make_safe(self);
   own_line(self, line);
   const auto why = "the broker at " + address
-                   + " is Apache RocketMQ's, which CafMQ does not replicate with; give CafMQ's "
-                     "brokers their own brokerName";
+                   + " is an Apache RocketMQ broker, which CafMQ does not replicate with; give "
+                     "CafMQ's brokers their own brokerName";
   self->set_default_handler(
     [=](caf::scheduled_actor* who, caf::message_view&) -> caf::result<caf::message> {
       if (who->current_message_id().is_request()) return make_error(errc::not_supported, why);

@@ -70,7 +70,7 @@ caf::result<send_receipt> store(remote_pointer self, const send_batch& batch) {
   if (batch.count > 1
       && delay_class_of(check_record(batch.drafts.span()).record.properties, 0) != not_delayed)
     return make_error(errc::not_supported,
-                      "the remoting protocol takes delayed messages only one at a time");
+                      "the remoting protocol accepts delayed messages only one at a time");
   const bool is_half = batch.half;
   return ask_for<send_receipt>(self, call_of(batch), [=](const command& answer) {
     auto receipt = receipt_in(answer);
@@ -280,7 +280,7 @@ template <class Request>
 constexpr auto for_brokers_only =
   [](const Request&) -> caf::result<reply_to<broker_handle, Request>> {
   return make_error(errc::not_supported,
-                    "replication needs the native link (client.protocol=CAFMQ)");
+                    "replication needs the native protocol (client.protocol=CAFMQ)");
 };
 
 broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {

@@ -53,8 +53,8 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
   const auto sender = caf::actor_cast<group_member_handle>(self->current_sender());
   if (member.handle && member.handle != sender)
     return make_error(errc::already_member,
-                      "this program has a member of group " + letter.group.value
-                        + " already, and RocketMQ's protocol knows one in each program");
+                      "this process already has a consumer of group " + letter.group.value
+                        + ", and the remoting protocol allows only one per process");
   member.letter = letter;
   member.handle = sender;
   member.is_assigned = false; // a consumer that returns to this link waits for an assignment

@@ -166,7 +166,7 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
   self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
   return {
     [](const register_broker&) -> caf::result<broker_registered> {
-      return make_error(errc::not_supported, "brokers use the native link");
+      return make_error(errc::not_supported, "brokers use the native protocol");
     },
     [=](const unregister_broker& broker) { forget_broker(self, broker); },
     [=](const get_topic_route& query) { return find_route(self, query); },

@@ -123,7 +123,7 @@ struct client_state {
 
   caf::error why_no_server(const char* advice) const {
     if (server_refusal) return server_refusal;
-    return make_error(errc::no_name_server, "no name server answers at " + server_list() + advice);
+    return make_error(errc::no_name_server, "no name server responds at " + server_list() + advice);
   }
 
   /// Asks the name server, with a deadline of our own: a dead remote never answers.
@@ -287,7 +287,7 @@ struct client_state {
     lost_at.try_emplace(master->second, now());
     const bool broke = why == caf::exit_reason::remote_link_unreachable;
     tell(broker_lost{master->second.value, address,
-                     broke ? "the connection broke" : "the broker has stopped"});
+                     broke ? "the connection was lost" : "the broker has stopped"});
   }
 
   void down(const caf::actor_addr& who, const caf::error& why) {
@@ -383,7 +383,7 @@ struct client_state {
     add_links(view, last);
     if (view.write_queues.empty() && view.read_queues.empty()
         && (nobody_answers() || server_refusal)) {
-      const auto why = why_no_server("; start one, or name another");
+      const auto why = why_no_server("; start one, or specify another");
       view.problem = static_cast<std::uint8_t>(code_of(why));
       view.problem_sentence = sentence(why);
     }
@@ -412,7 +412,7 @@ struct client_state {
     auto promise = self->make_response_promise<Reply>();
     auto ask = [=, this](const name_server_handle& target) mutable {
       if (!target)
-        promise.deliver(why_no_server("; start one, or name another with -n"));
+        promise.deliver(why_no_server("; start one, or specify another with -n"));
       else
         ask_server<Reply>(
           request, [=](const Reply& reply) mutable { promise.deliver(reply); },

@@ -114,7 +114,7 @@ topic_view route_cache::view(const topic_name& topic) const {
     if (!answered) return result;
     result.problem = static_cast<std::uint8_t>(errc::topic_not_exist);
     result.problem_sentence =
-      "topic " + topic.value + " is served by no live broker; create it, or start its broker";
+      "topic " + topic.value + " is not served by any live broker; create it, or start its broker";
     return result;
   }
   bool created_by_sending =

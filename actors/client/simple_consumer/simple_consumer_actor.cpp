@@ -265,9 +265,9 @@ void go_on(pointer self) {
     if (is_linked)
       settle(self, *i);
     else
-      i->promise.deliver(
-        make_error(errc::broker_not_exist, "broker " + i->what.broker.value
-                                             + " cannot be reached; its messages come again"));
+      i->promise.deliver(make_error(errc::broker_not_exist,
+                                    "broker " + i->what.broker.value
+                                      + " cannot be reached; its messages will be redelivered"));
     i = state.settlings.erase(i);
   }
   if (!state.calls.empty() || !state.settlings.empty()) look_soon(self);

@@ -144,8 +144,8 @@ caf::expected<void> raft_disk::replay(std::string_view journal) {
   if (rest.size() < journal.size() && !has_whole_block(rest)) return caf::unit;
   return make_error(errc::store_corrupt,
                     "the file " + path_ + " in " + directory_.description()
-                      + " is damaged; delete it, and this controller gets everything from the "
-                        "others when it has reached all of them");
+                      + " is corrupt; delete it, and this controller restores its state from the "
+                        "others once it reaches all of them");
 }
 
 caf::expected<void> raft_disk::save_vote(std::uint64_t term, std::uint64_t candidate) {

@@ -44,7 +44,7 @@ void raft_door::open(milliseconds now) {
   enter([this] {
     if (raft_start(&raft_) != 0)
       fail(
-        make_error(errc::store_corrupt, std::string{"the controller cannot go on from its disk: "}
+        make_error(errc::store_corrupt, std::string{"the controller cannot recover from its disk: "}
                                           + raft_errmsg(&raft_)));
   });
 }
@@ -114,11 +114,11 @@ void raft_door::enter(const std::function<void()>& call) {
     while (!failure_ && work()) {
     }
     if (!failure_ && raft_.state == RAFT_UNAVAILABLE)
-      fail(make_error(errc::store_corrupt,
-                      std::string{"the log of this controller contradicts what the others have "
-                                  "agreed on ("}
-                        + raft_errmsg(&raft_)
-                        + "); delete its controllerStorePath, and it gets everything from them"));
+      fail(make_error(
+        errc::store_corrupt,
+        std::string{"the log of this controller contradicts what the others have committed ("}
+          + raft_errmsg(&raft_)
+          + "); delete its controllerStorePath, and it restores its state from them"));
   }
   if (failure_) close();
   if (!is_open_)
@@ -156,7 +156,7 @@ void raft_door::begin_to_lead() {
   if (refused == 0)
     static_cast<void>(wish.release());
   else
-    fail(make_error(errc::system_error, "the controller cannot begin to lead"));
+    fail(make_error(errc::system_error, "the controller cannot become the leader"));
 }
 
 /// One command at a time: the library takes nothing for agreed before its whole log is.

@@ -168,13 +168,13 @@ std::string raft_node::problem() const {
     for (std::uint64_t id = 1; id <= settings_.members; ++id)
       if (!roll_->answered.contains(id))
         missing += (missing.empty() ? "" : ", ") + std::to_string(id);
-    return own + " starts with an empty disk, so it has to ask all other controllers first; no "
-           + "answer yet from controller " + missing;
+    return own + " starts with an empty disk, so it must contact all other controllers first; no "
+           + "response yet from controller " + missing;
   }
   if (disk_.memory().silent_until > 0)
-    return own + " has lost its disk; it takes part again when the others have elected a leading "
-           + "controller without it. If most controllers have lost their disks, stop all of them, "
-             "delete every controllerStorePath, and start them again";
+    return own + " has lost its disk; it rejoins when the others have elected a "
+           + "leader without it. If a majority of the controllers have lost their disks, stop all "
+             "of them, delete every controllerStorePath, and start them again";
   return {};
 }
 

@@ -283,7 +283,7 @@ std::uint8_t* http2_transport::add_message(stream_id id, std::size_t size) {
   auto* call = find_open(id);
   if (call == nullptr || !problem_.empty()) return nullptr;
   if (unsent_bytes_ + size > unsent_bytes_max) {
-    give_up("it does not read: " + std::to_string(unsent_bytes_) + " bytes wait for it");
+    give_up("it is not reading: " + std::to_string(unsent_bytes_) + " bytes are waiting for it");
     return nullptr;
   }
   const auto start = call->output.size();

@@ -241,7 +241,8 @@ verdict read_send(pb::SendMessageRequest& request, std::string_view peer, checke
   if (auto found = check_topic(first.topic()); !found.is_ok()) return found;
   result.topic.value = first.topic().name();
   if (is_retry_topic(result.topic))
-    return {pb::ILLEGAL_TOPIC, "topic " + result.topic.value + " takes only retries of its group"};
+    return {pb::ILLEGAL_TOPIC,
+            "topic " + result.topic.value + " accepts only retries of its group"};
   result.message_group = order_key_of(first.system_properties());
   result.born = time_of(first.system_properties().born_timestamp());
   for (auto& message : *request.mutable_messages()) {

@@ -106,8 +106,8 @@ void take_decision(pointer self, const call& to, pb::EndTransactionRequest& requ
     return respond(self, to, found);
   const auto place = decode_half(request.transaction_id());
   if (!place)
-    return respond(self, to,
-                   {pb::INVALID_TRANSACTION_ID, "the transaction id is not one of this server"});
+    return respond(
+      self, to, {pb::INVALID_TRANSACTION_ID, "the transaction id was not issued by this server"});
   if (request.resolution() != pb::COMMIT && request.resolution() != pb::ROLLBACK)
     return respond(self, to, {pb::BAD_REQUEST, "the resolution must be COMMIT or ROLLBACK"});
   const topic_name topic{request.topic().name()};

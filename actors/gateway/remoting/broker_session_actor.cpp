@@ -132,7 +132,7 @@ void take_query(session_pointer self, const command& request, const request_cont
     result.fields = {{"indexLastUpdateTimestamp", now}, {"indexLastUpdatePhyoffset", "0"}};
     if (found.count == 0) {
       result.code = response_code::query_not_found;
-      result.remark = "no message has this key in this time";
+      result.remark = "no message has this key in this time range";
     }
     deliver(self, to, result, found.records.view());
   });
@@ -185,7 +185,7 @@ void pass_to_keeper(session_pointer self, const command& request, const request_
   if (!self->state.parts->access)
     return answer(self, to,
                   {response_code::request_code_not_supported,
-                   "this broker has no users; they need broker.aclEnable"});
+                   "authentication is off on this broker; turn it on with broker.aclEnable"});
   ask_broker(self, to, access_request_of(request), [=](const access_answer& done) {
     answer(self, to, {static_cast<response_code>(done.code), done.remark}, done.body);
   });

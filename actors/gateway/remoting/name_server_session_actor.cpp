@@ -130,14 +130,15 @@ void ask_for_verdict(pointer self, const broker_handle& broker, const access_req
         else if (said.code == static_cast<std::int32_t>(response_code::no_permission))
           verdicts->refusal = make_error(errc::no_permission, said.remark);
         else
-          verdicts->refusal = make_error(
-            errc::no_permission, "the broker's version cannot check users for a name server");
+          verdicts->refusal =
+            make_error(errc::no_permission,
+                       "the broker's version cannot authenticate users for a name server");
         open.finish();
       },
       [=](const caf::error& why) {
         if (code_of(why) != errc::no_permission && !verdicts->refusal) // else it has no users
           verdicts->refusal = make_error(errc::service_not_available,
-                                         "no broker has checked the user: " + sentence(why));
+                                         "no broker could authenticate the user: " + sentence(why));
         open.finish();
       });
 }
@@ -360,10 +361,10 @@ void take_native(pointer self, const command& request, const answer_slip& to) {
   if (type == native_type<describe_topics>) return serve_native<describe_topics>(self, request, to);
   if (type == native_type<unregister_broker>)
     return serve_native<unregister_broker>(self, request, to);
-  reply(
-    self, to,
-    remoting::native_failure(make_error(
-      errc::not_supported, "this name server serves that operation only over the native link")));
+  reply(self, to,
+        remoting::native_failure(
+          make_error(errc::not_supported,
+                     "this name server serves that operation only over the native protocol")));
 }
 
 void serve(pointer self, const command& request, const answer_slip& to) {

@@ -67,7 +67,7 @@ caf::expected<pop_messages> read_pop(const remoting::command& request) {
   if (fields.problem()) return fields.problem();
   if (pop.count_max > pop_max)
     return make_error(errc::invalid_parameter, "a client may pop " + std::to_string(pop_max)
-                                                 + " messages at once, and not "
+                                                 + " messages at once, not "
                                                  + std::to_string(pop.count_max));
   const auto expression = fields.text_or("exp", {});
   if (expression.empty()) return pop;

@@ -115,7 +115,8 @@ void open_at(pointer self, const proxy_table::opening& wanted, const tunnel_brok
 void probe(pointer self, const proxy_table::opening& wanted, const tunnel_broker_handle& broker) {
   const auto too_old = [=] {
     fail_opening(self, wanted.tunnel,
-                 unreachable(wanted.address, "its version serves no proxy; upgrade it"), true);
+                 unreachable(wanted.address, "its version does not support the proxy; upgrade it"),
+                 true);
   };
   make_request(self, broker, opening_limit, access_request{tunnel_probe_code})
     .then(

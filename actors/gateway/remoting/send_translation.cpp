@@ -32,16 +32,16 @@ caf::error illegal_batch(const char* why) {
 caf::error read_batch(std::string_view body, std::vector<decoded_message>& result) {
   constexpr std::size_t fixed = 20;
   while (!body.empty()) {
-    if (body.size() < fixed) return illegal_batch("it ends within a message");
+    if (body.size() < fixed) return illegal_batch("it ends in the middle of a message");
     const auto* bytes = reinterpret_cast<const std::uint8_t*>(body.data());
     const auto size = load_big_endian<std::uint32_t>(bytes);
     const auto flag = load_big_endian<std::int32_t>(bytes + 12);
     const std::size_t body_size = load_big_endian<std::uint32_t>(bytes + 16);
     if (size > body.size() || fixed + body_size + 2 > size)
-      return illegal_batch("the lengths in it contradict each other");
+      return illegal_batch("its length fields are inconsistent");
     const std::size_t properties_size = load_big_endian<std::uint16_t>(bytes + fixed + body_size);
     if (fixed + body_size + 2 + properties_size != size)
-      return illegal_batch("the lengths in it contradict each other");
+      return illegal_batch("its length fields are inconsistent");
     const auto content = body.substr(fixed, body_size);
     const auto own = body.substr(fixed + body_size + 2, properties_size);
     result.push_back({content, own, flag});

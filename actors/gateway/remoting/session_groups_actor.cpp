@@ -166,7 +166,7 @@ void find_committed(session_pointer self, const command& request, const request_
   const auto found = [=](queue_offset offset) {
     if (offset.value < 0)
       return answer(self, to,
-                    {response_code::query_not_found, "the group has committed nothing here"});
+                    {response_code::query_not_found, "the group has no committed offset here"});
     self->state.queues.offset_fetched(group, {queue, offset});
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   };

@@ -20,7 +20,7 @@ void show_series(session_pointer self, const request_context& to, const std::str
                  const message_counts& counts, const message_counts& messages) {
   if (messages.total == 0)
     return answer(self, to,
-                  {remoting::response_code::system_error, "nothing was counted for " + series});
+                  {remoting::response_code::system_error, "there are no statistics for " + series});
   answer(self, to, {}, remoting::counts_body(counts, messages));
 }
 

@@ -60,9 +60,10 @@ void take_native(session_pointer self, const command& request, const request_con
   const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
   const auto* found = std::ranges::find(all, type, &native_handler::type);
   if (found != all.end()) return found->serve(self, request, to);
-  answer(self, to,
-         remoting::native_failure(make_error(
-           errc::not_supported, "this broker serves that operation only over the native link")));
+  answer(
+    self, to,
+    remoting::native_failure(make_error(
+      errc::not_supported, "this broker serves that operation only over the native protocol")));
 }
 
 } // namespace cafmq::gateway

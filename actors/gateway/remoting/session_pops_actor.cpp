@@ -71,7 +71,7 @@ void choose_for_client(session_pointer self, const command& request, const reque
     return refuse(self, to,
                   make_error(errc::group_not_exist, "this client is not in group "
                                                       + query->group.value
-                                                      + "; its next heartbeat says so"));
+                                                      + "; its next heartbeat registers it"));
   const auto choose = [=, actor = group->second](const group_settings& settings) {
     choose_queues wanted{query->client, query->topic};
     if (const auto own = settings.request_modes.find(query->topic);

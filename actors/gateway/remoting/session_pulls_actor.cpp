@@ -29,9 +29,9 @@ caf::expected<message_filter> filter_of(const broker_session_state& session,
     if (const auto wanted = member->second.filters.find(topic);
         wanted != member->second.filters.end())
       return wanted->second;
-  return make_error(errc::subscription_not_exist, "group " + group.value
-                                                    + " of this client does not subscribe to topic "
-                                                    + topic.value + "; its next heartbeat says so");
+  return make_error(errc::subscription_not_exist,
+                    "group " + group.value + " of this client does not subscribe to topic "
+                      + topic.value + "; its next heartbeat registers it");
 }
 
 /// After a switchover, a Java client's first pull at the new master can overtake the heartbeat that

@@ -66,9 +66,9 @@ void ask_other_client(session_pointer self, const command& request, const reques
   if (!other)
     return answer(
       self, to,
-      {response_code::system_error, "client " + client.value
-                                      + " cannot be asked: it is not online here, or it is "
-                                        "not one of RocketMQ's clients"});
+      {response_code::system_error,
+       "client " + client.value
+         + " cannot be queried: it is not online here, or it is not a RocketMQ client"});
   const auto session = caf::actor_cast<other_session>(other);
   client_question question{request.code, {}, std::string{request.body}};
   for (const auto& [name, value] : request.fields)
@@ -123,7 +123,7 @@ void end_client_question(session_pointer self, std::int32_t opaque) {
   auto question = self->state.asked.extract(opaque);
   if (!question.empty())
     question.mapped().deliver(make_error(errc::request_timeout, "client " + self->state.client.value
-                                                                  + " has not answered in time"));
+                                                                  + " did not respond in time"));
 }
 
 namespace {
@@ -149,7 +149,7 @@ void show_producers(session_pointer self, const command& request, const request_
   if (found.empty())
     return answer(self, to,
                   {response_code::system_error,
-                   "producer group " + group.value + " has no clients of RocketMQ here"});
+                   "producer group " + group.value + " has no RocketMQ clients here"});
   answer(self, to, {}, remoting::producers_body(found));
 }
 

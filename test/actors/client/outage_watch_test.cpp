@@ -109,7 +109,7 @@ TEST_CASE("outage_watch: a topic that nobody serves is news for consumers, and n
   outage_watch producer{client_role::producer, "shop"}; // each send says so
   producer.show(missing, start);
   CHECK(producer.tick(start + 1s).empty());
-  producer.show(unserved("ordrs", errc::no_name_server, "no name server answers"), start);
+  producer.show(unserved("ordrs", errc::no_name_server, "no name server responds"), start);
   CHECK(producer.tick(start + 1s).size() == 1);
 }
 

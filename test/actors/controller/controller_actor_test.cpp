@@ -183,7 +183,7 @@ TEST_CASE("controller: without a majority nothing is decided, and the status say
   REQUIRE(status);
   CHECK(status->leader == 0);
   REQUIRE(status->problems.size() == 1);
-  CHECK(status->problems[0].find("Most controllers have to run") != std::string::npos);
+  CHECK(status->problems[0].find("A majority of the controllers must run") != std::string::npos);
 }
 
 } // namespace controller_actor_test

@@ -91,7 +91,7 @@ TEST_CASE("plan_generation: a repeated id and a controller of another set are re
     return plan_generation(present(), 1, {"a:1", "d:1"}, {member(1), second}, next);
   };
   for (const auto& twin : {waiting(1), member(1)})
-    CHECK(refusal(twin).starts_with("controller 1 at d:1 has the id of another one"));
+    CHECK(refusal(twin).starts_with("controller 1 at d:1 has the same id as another controller"));
   for (const auto& stranger :
        {controller_set{3, {{2, "d:1"}}, 2}, controller_set{2, present().members, 2}, member(4)})
     CHECK(refusal(stranger).find("at d:1 belongs to another set") != std::string::npos);

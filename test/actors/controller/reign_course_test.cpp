@@ -227,7 +227,7 @@ TEST_CASE(
   stage.hear(cut);
   CHECK(stage.settle() == 0);
   REQUIRE(stage.course.problems(stage.now).size() == 1);
-  CHECK(stage.course.problems(stage.now)[0].find("Start member 2 with") != std::string::npos);
+  CHECK(stage.course.problems(stage.now)[0].find("Start replica 2 with") != std::string::npos);
   stage.hear(stage.member(2, 200, 1));
   CHECK(stage.settle() == 2);
   CHECK(stage.agreed.find(name)->reign.in_sync == std::vector<std::int64_t>{2});

@@ -313,7 +313,7 @@ TEST_CASE("push_consumer: knows why nothing comes, until something can come") {
   });
   CHECK(consumer.problem().empty()); // it does not run
   REQUIRE(consumer.start());
-  CHECK(await_problem(consumer).starts_with("topic ordrs is served by no live broker"));
+  CHECK(await_problem(consumer).starts_with("topic ordrs is not served by any live broker"));
   REQUIRE(f.sender.send(message{{"ordrs"}, "at last", {}, 0}));
   CHECK(got.await(1));
   CHECK(consumer.problem().empty());
@@ -334,7 +334,7 @@ TEST_CASE("push_consumer: names the message that always fails and so holds up it
     [&](auto) { return fails ? consume_status::reconsume_later : consume_status::success; });
   REQUIRE(consumer.start());
   const auto problem = await_problem(consumer);
-  CHECK(problem.find("on broker broker-a is held up: its message at offset 0 has failed")
+  CHECK(problem.find("on broker broker-a is blocked: its message at offset 0 has failed")
         != std::string::npos);
   fails = false;
   const auto deadline = std::chrono::steady_clock::now() + 20s;
@@ -350,7 +350,7 @@ TEST_CASE("push_consumer: without a name server it says where it looked for one"
   REQUIRE(consumer.subscribe("orders"));
   consumer.on_message([](auto) { return consume_status::success; });
   REQUIRE(consumer.start());
-  CHECK(await_problem(consumer).starts_with("no name server answers at 127.0.0.1:1"));
+  CHECK(await_problem(consumer).starts_with("no name server responds at 127.0.0.1:1"));
 }
 
 TEST_CASE("push_consumer: close waits for a listener, but not for ever") {

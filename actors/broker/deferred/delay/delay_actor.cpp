@@ -163,7 +163,7 @@ void begin(pointer self) {
       },
       [=](caf::error& why) {
         log::error("delay-progress-unknown",
-                   "it is not known which delayed messages were delivered: ", sentence(why));
+                   "the delivery progress of delayed messages is unavailable: ", sentence(why));
         self->quit(std::move(why)); // the broker starts another one
       });
 }

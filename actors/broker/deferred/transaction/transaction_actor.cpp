@@ -109,7 +109,7 @@ transaction_end follow(pointer self, decisions& all, const record_view& half,
     }
     log::warn("transaction-without-topic",
               log::one_message{wanted.unique_key, trace_id_in(half.properties)},
-              " is committed, but its topic was deleted; it is gone with it");
+              " is committed, but its topic was deleted; the message is dropped");
   } else if (state.parts.count_rollback) {
     const topic_name topic{own_topic_of(half.properties)};
     if (!state.parts.deletions().covers(topic.value, half.position))
@@ -209,7 +209,7 @@ void decide(pointer self, const std::shared_ptr<decisions>& all) {
 
 caf::error too_early() {
   return make_error(errc::system_busy,
-                    "the broker is still reading which transactions are open; ask again");
+                    "the broker is still loading its open transactions; try again");
 }
 
 caf::result<transactions_ended> take(pointer self, end_transactions& request) {

@@ -120,7 +120,7 @@ void store_copies(pointer self, const questions_ptr& all) {
         if (all->is_asked) ask(self, *all);
       },
       [=](const caf::error& why) {
-        log::debug("half-not-copied", "transactions are asked for later: ", sentence(why));
+        log::debug("half-not-copied", "transaction checks are postponed: ", sentence(why));
         for (const auto& half : all->copied)
           self->state.table.put_off(half, self->state.parts.clock());
         decide_waiting(self);
@@ -169,28 +169,28 @@ void ask_group(pointer self, const questions_ptr& all) {
 void park(pointer self, const open_transaction& open) {
   const auto at = self->state.table.find(open.half).at;
   const auto parked = std::make_shared<bool>(false);
-  read(self, {half_topic,
-              {at},
-              [=](const record_view& half) {
-                *parked = true;
-                const bool may_be_there = open.half < self->state.parts.former_end;
-                due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
-                encode_copy(one.drafts, half, parked_topic, half.properties);
-                log::warn("transaction-parked", "nobody knows how the transaction of ",
-                          log::one_message{open.unique_key, trace_id_in(half.properties)},
-                          " for topic ", open.queue.topic, " of producer group ",
-                          open.producer_group, " has ended; decide with cafmq transaction resolve ",
-                          open.unique_key, " commit|rollback");
-                delivering::deliver(self,
-                                    caf::actor_cast<delay_host_handle>(self->state.parts.broker),
-                                    message_type::transaction, {std::move(one)}, [=] {
-                                      self->state.table.end(at, open.half, transaction_end::parked);
-                                      note_soon(self);
-                                    });
-              },
-              [=](bool) {
-                if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
-              }});
+  read(self,
+       {half_topic,
+        {at},
+        [=](const record_view& half) {
+          *parked = true;
+          const bool may_be_there = open.half < self->state.parts.former_end;
+          due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
+          encode_copy(one.drafts, half, parked_topic, half.properties);
+          log::warn("transaction-parked", "the outcome of the transaction of ",
+                    log::one_message{open.unique_key, trace_id_in(half.properties)}, " for topic ",
+                    open.queue.topic, " of producer group ", open.producer_group,
+                    " is unknown; decide with cafmq transaction resolve ", open.unique_key,
+                    " commit|rollback");
+          delivering::deliver(self, caf::actor_cast<delay_host_handle>(self->state.parts.broker),
+                              message_type::transaction, {std::move(one)}, [=] {
+                                self->state.table.end(at, open.half, transaction_end::parked);
+                                note_soon(self);
+                              });
+        },
+        [=](bool) {
+          if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
+        }});
 }
 
 void ask_due(pointer self) {
@@ -240,7 +240,7 @@ void look(pointer self, const look_at_open& reminder) {
   if (!state.has_begun) return; // it looks when it has
   for (const auto lost : state.table.take_lost(state.parts.clock()))
     log::error("transaction-lost", "the half message at offset ", lost,
-               " is damaged, and no slave has it; its transaction cannot end");
+               " is corrupt, and no slave has it; its transaction cannot be resolved");
   learn_open(self, false, [=] { ask_due(self); });
   look_later(self); // nobody tells of the next one
 }

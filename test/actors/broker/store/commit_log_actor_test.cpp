@@ -428,7 +428,7 @@ TEST_CASE("commit_log: a slow disk is told of, once in five seconds, with the se
   CHECK(has("copiesMs", std::int64_t{0}));
   s.system.advance(5s);
   CHECK(s.send(batch_of("orders", 3, {"c"})));
-  CHECK(heard.lines.back().sentence.ends_with("; 1 more since the last such line"));
+  CHECK(heard.lines.back().sentence.ends_with("; 1 more since the last report"));
 }
 
 TEST_CASE("commit_log: a send that waits for slaves says that it were they") {
@@ -442,7 +442,7 @@ TEST_CASE("commit_log: a send that waits for slaves says that it were they") {
   s.system.advance(4s);
   CHECK(answer.succeeded());
   REQUIRE(heard.count("send-slow") == 1);
-  CHECK(heard.lines.back().sentence.find("storing it took 0 ms, waiting for other members 3000 ms")
+  CHECK(heard.lines.back().sentence.find("storing it took 0 ms, waiting for other replicas 3000 ms")
         != std::string::npos);
 }
 

@@ -414,7 +414,7 @@ TEST_CASE("queue_consumer: it says which message keeps failing, and the program 
     }
     CHECK(reports == 1);
     CHECK(s.consumer->problem(s.now).starts_with(
-      "queue 0 of topic orders on broker broker-a is held up: its message at offset 0 has failed 5 "
+      "queue 0 of topic orders on broker broker-a is blocked: its message at offset 0 has failed 5 "
       "times in 1 min"));
     s.out.clear();
     s.answer(batch);

@@ -69,7 +69,7 @@ struct batching_fixture {
     topic_view view;
     view.topic = {"orders"};
     view.problem = static_cast<std::uint8_t>(errc::topic_not_exist);
-    view.problem_sentence = "topic orders is served by no live broker";
+    view.problem_sentence = "topic orders is not served by any live broker";
     return view;
   }
 

@@ -144,7 +144,7 @@ TEST_CASE_FIXTURE(fixture, "client: the program hears of connections that come a
   REQUIRE(events.size() == 3);
   CHECK(std::get<broker_connected>(events[2]).away >= 10s);
   system.kill(restarted, caf::exit_reason::remote_link_unreachable);
-  CHECK(std::get<broker_lost>(events.at(3)).reason == "the connection broke");
+  CHECK(std::get<broker_lost>(events.at(3)).reason == "the connection was lost");
 }
 
 TEST_CASE_FIXTURE(fixture,

@@ -68,7 +68,7 @@ TEST_CASE("raft_node: a controller that has lost its disk forgets no agreement, 
   stage.heal();
   stage.run(5s);
   CHECK(stage.leader() == 0); // x would be gone
-  CHECK(stage.node(lost).problem().find("no answer yet from controller " + std::to_string(leader))
+  CHECK(stage.node(lost).problem().find("no response yet from controller " + std::to_string(leader))
         != std::string::npos);
   stage.start(leader);
   stage.await_leader();

@@ -134,7 +134,7 @@ TEST_CASE("http2_transport: a client that does not read is disconnected") {
   while (c.server.add_message(id, message_bytes_max / 2) != nullptr)
     c.exchange();
   CHECK(c.server.unsent_bytes() <= unsent_bytes_max);
-  CHECK(c.server.problem().starts_with("it does not read"));
+  CHECK(c.server.problem().starts_with("it is not reading"));
 }
 
 TEST_CASE("http2_transport: HTTP/1 ends the connection") {
