@@ -23,7 +23,7 @@ SENDERS = (64, 1)
 def parse_produce_rate(lines: list[str]) -> int:
     """Messages per second of a `cafmq produce` that stored them all."""
     for line in lines:
-        if found := re.fullmatch(r"stored [\d,]+, failed 0, ([\d,]+) a second", line):
+        if found := re.fullmatch(r"stored [\d,]+, failed 0, ([\d,]+) (?:a|per) second", line):
             return int(found[1].replace(",", ""))
     raise BenchError(f"cafmq produce did not store all messages: {' | '.join(lines[:3])}")
 

@@ -212,7 +212,7 @@ class Manual:
                    [(f"cafmq-{command.name}", 1) for command in commands] + [("cafmq.json", 5)])
 
     def _ends(self) -> list[str]:
-        """`Ends with 0: done; 1: failed; ...` as a list."""
+        """`Exit code 0: success; 1: failure; ...` as a list."""
         line = next(line for line in self._top.closing if " 0: " in line)
         lines = []
         for code, meaning in re.findall(r"(\d): ([^;.]*)", line):

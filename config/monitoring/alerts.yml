@@ -7,28 +7,28 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          way_out: "Look whether its process and its machine run. Clients go on at the other brokers."
+          summary: "{{ $labels.instance }} does not respond"
+          way_out: "Check that its process and its machine are running. Clients use the other brokers."
       - alert: CafmqRefusesMessages
         expr: cafmq_accepts_messages == 0 and cafmq_broker_is_master == 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node_id }} takes no messages"
-          way_out: "cafmq doctor says why: mostly the disk is full or fails."
+          summary: "{{ $labels.node_id }} is not accepting messages"
+          way_out: "cafmq doctor says why: usually the disk is full or failing."
       - alert: CafmqBrokerHangs
         expr: cafmq_figures_age_seconds > 10
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node_id }} has not answered its own node for {{ $value }} s"
-          way_out: "Mostly its disk hangs: look at the kernel's log and at other users of the disk."
+          summary: "{{ $labels.node_id }} has not responded to its own node for {{ $value }} s"
+          way_out: "Usually its disk is hung: check the kernel log and other users of the disk."
       - alert: CafmqBrokerMissing
         expr: cafmq_missing_brokers > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} brokers left without saying goodbye"
+          summary: "{{ $value }} brokers disappeared without unregistering"
           way_out: "cafmq cluster show names them. Start them again, or forget them: cafmq cluster forget NAME."
       - alert: CafmqSlaveBehind
         expr: cafmq_slave_in_sync == 0
@@ -36,13 +36,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "slave {{ $labels.slave }} of {{ $labels.node_id }} lacks messages"
-          way_out: "Until it has caught up, it cannot take over. Look at its log and its network."
+          way_out: "Until it has caught up, it cannot take over. Check its log and its network."
       - alert: CafmqStoreDamaged
         expr: cafmq_store_problems > 0
         labels: {severity: critical}
         annotations:
-          summary: "the disk of {{ $labels.node_id }} has damaged stored messages"
-          way_out: "cafmq cluster show says which. A slave heals them by itself. Replace the disk."
+          summary: "the disk of {{ $labels.node_id }} has corrupted stored messages"
+          way_out: "cafmq cluster show says which. They are repaired automatically from a slave. Replace the disk."
       - alert: CafmqMessagesStalled
         expr: cafmq_stalled > 0
         labels: {severity: warning}
@@ -53,7 +53,7 @@ groups:
         expr: increase(cafmq_dropped_messages_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node_id }} has deleted messages that nobody consumed: {{ $labels.reason }}"
+          summary: "{{ $labels.node_id }} has deleted unconsumed messages: {{ $labels.reason }}"
           way_out: "cafmq doctor and the log event messages-dropped name the topic and the group."
       - alert: CafmqDiskFilling
         expr: cafmq_disk_used_percent > 75
@@ -67,22 +67,22 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "one of 100 sends to {{ $labels.node_id }} takes longer than a second"
-          way_out: "Look at its disk and, with SYNC_MASTER or controllers, at its slaves."
+          summary: "the p99 send latency of {{ $labels.node_id }} is above one second"
+          way_out: "Check its disk and, with SYNC_MASTER or controllers, its slaves."
       - alert: CafmqFilesRunOut
         expr: process_open_fds{node_type="broker"} / process_max_fds > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node_id }} has most of its files open"
-          way_out: "Each connection takes one. Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -n."
+          summary: "{{ $labels.node_id }} is near its limit of open files"
+          way_out: "Each connection uses one. Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -n."
       - alert: CafmqGroupStuck
         expr: cafmq_consumer_stuck_queues > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "group {{ $labels.consumer_group }} stands still in {{ $value }} queues"
-          way_out: "The console shows at which message. Look at the log of the member that has the queue."
+          summary: "group {{ $labels.consumer_group }} is stuck in {{ $value }} queues"
+          way_out: "The console shows at which message. Check the log of the member that has the queue."
       - alert: CafmqGroupLate
         expr: rocketmq_consumer_lag_latency_milliseconds > 300000
         for: 5m
@@ -110,5 +110,5 @@ groups:
         expr: increase(rocketmq_send_to_dlq_messages_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "group {{ $labels.consumer_group }} has given up messages"
-          way_out: "Look why, then send them again: cafmq dead-letter show NAME."
+          summary: "group {{ $labels.consumer_group }} has new dead letters"
+          way_out: "Find the cause, then resend them: cafmq dead-letter show NAME."

@@ -32,7 +32,7 @@ template <class Operation>
 auto result_of(Operation operation) -> result<decltype(operation())> {
   if (client_scope::is_in(client_scope::kind::selector))
     return failure{errc::invalid_parameter, "admin functions cannot be called in a queue selector; "
-                                            "call them before, or in another thread"};
+                                            "call them beforehand, or in another thread"};
   visit here;
   try {
     return operation();

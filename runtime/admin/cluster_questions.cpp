@@ -43,7 +43,7 @@ public:
   }
 
   caf::expected<caf::message> receive(caf::message_id id) {
-    caf::expected<caf::message> result{make_error(errc::request_timeout, "no answer came in time")};
+    caf::expected<caf::message> result{make_error(errc::request_timeout, "the request timed out")};
     caf::blocking_actor::accept_one_cond once;
     self_->varargs_receive(
       once, id, [&](caf::error& why) { result = std::move(why); },
@@ -175,7 +175,7 @@ caf::expected<broker_info> master_of(const topic_route& route, const broker_name
         broker.broker == name && master != broker.addresses.end())
       return broker_info{broker.cluster, broker.broker, 0, master->second};
   return make_error(errc::broker_not_exist,
-                    "broker " + name.value + " has no master now; start its master again");
+                    "broker " + name.value + " has no master; restart its master");
 }
 
 } // namespace cafmq

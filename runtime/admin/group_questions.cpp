@@ -36,7 +36,7 @@ poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request
     else if (code != errc::group_not_exist)
       result.unreachable.push_back(
         {broker.name, "broker " + broker.name.value + " at " + broker.address
-                        + " does not answer: " + sentence(answers[i].error())});
+                        + " does not respond: " + sentence(answers[i].error())});
   }
   return result;
 }
@@ -88,7 +88,7 @@ void add(const group_description& from, const broker_name& broker, consumer_grou
                                  const std::vector<unreachable_broker>& unreachable) {
   if (unreachable.empty())
     refuse(errc::group_not_exist, "there is no consumer group " + group.value);
-  refuse(errc::broker_not_exist, "no broker that answers has a consumer group " + group.value
+  refuse(errc::broker_not_exist, "no reachable broker has a consumer group " + group.value
                                    + ", and " + unreachable.front().problem);
 }
 
@@ -160,7 +160,7 @@ deleted_group delete_group(const cluster_questions& cluster, const group_name& g
   const auto known = describe_group(cluster, group);
   if (!known.summary.consumers)
     refuse(errc::group_not_exist,
-           "group " + group.value + " is a group of producers, which ends with its last member");
+           "group " + group.value + " is a producer group, which disappears with its last member");
   if (known.summary.members > 0)
     refuse(errc::no_permission, "group " + group.value + " has "
                                   + std::to_string(known.summary.members) + " members, such as "

@@ -167,7 +167,7 @@ received_message view_message(const cluster_questions& cluster, const std::strin
     rest = rest.subspan(some.size());
   }
   if (const auto missing = cluster.info().missing; !missing.empty())
-    refuse(errc::broker_not_exist, "no broker that answers has a message with the id " + id
+    refuse(errc::broker_not_exist, "no reachable broker has a message with the id " + id
                                      + "; broker " + missing.front().broker.value + " is missing");
   refuse(errc::message_not_found, "there is no message with the id " + id);
 }
@@ -180,7 +180,7 @@ message_recalled recall_message(const cluster_questions& cluster, const std::str
     if (code_of(answer.error()) != errc::message_not_found) refuse(broker, answer.error());
   }
   refuse(errc::message_not_found,
-         "no message with the id " + id + " waits for a delivery time of its own");
+         "no message with the id " + id + " is waiting for a scheduled delivery time");
 }
 
 std::vector<received_message> query_messages(const cluster_questions& cluster,

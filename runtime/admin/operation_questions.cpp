@@ -24,7 +24,7 @@ broker_name choose_target(const cluster_questions& cluster, const broker_info& d
         && operate<drain_status>(cluster, other, get_drain_status{}).accepts_sends)
       return other.name;
   refuse(errc::broker_not_exist, "cluster " + drained.cluster.value
-                                   + " has no other broker that takes sends; add one first");
+                                   + " has no other broker that accepts sends; add one first");
 }
 
 } // namespace
@@ -65,7 +65,7 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
       done_on += (done_on.empty() ? "" : ", ") + one.broker.address;
     } catch (refused& end) {
       if (!done_on.empty())
-        end.why.sentence += "; the change is in force at " + done_on + " only, so repeat it";
+        end.why.sentence += "; the change is in effect at " + done_on + " only, so repeat it";
       throw;
     }
   return result;
@@ -82,7 +82,7 @@ broker_name begin_drain(const cluster_questions& cluster, const broker_name& bro
   if (chosen != broker && !operate<drain_status>(cluster, other, get_drain_status{}).accepts_sends)
     refuse(errc::invalid_parameter,
            "broker " + chosen.value
-             + " takes no sends, or is being drained too; name another target");
+             + " is not accepting sends, or is also being drained; choose another target");
   change_settings_on(cluster, {{"broker.drainTo=" + chosen.value}}, {.broker = broker.value});
   return chosen;
 }
@@ -97,10 +97,9 @@ done cancel_drain(const cluster_questions& cluster, const broker_name& broker) {
                                        {.broker = broker.value})
                       .missing;
   if (!away.empty())
-    refuse(
-      errc::broker_not_exist,
-      "the replica at " + away.front().address
-        + " is away, and would go on draining as a master; repeat the command when it is back");
+    refuse(errc::broker_not_exist, "the replica at " + away.front().address
+                                     + " is offline, and would continue draining as a master; "
+                                       "repeat the command when it is back");
   return {};
 }
 

@@ -29,9 +29,9 @@ std::vector<member_report> members_of(const cluster_questions& cluster, const br
   auto known = cluster.brokers();
   std::erase_if(known, [&](const broker_info& broker) { return broker.name != name; });
   if (known.empty())
-    refuse(errc::broker_not_exist, "no broker is named " + name.value
-                                     + " or all its members are missing; cafmq cluster show lists "
-                                       "the brokers");
+    refuse(errc::broker_not_exist,
+           "no broker is named " + name.value
+             + " or all its replicas are missing; cafmq cluster show lists the brokers");
   auto answers = cluster.ask_all<broker_status>(known, get_broker_status{});
   std::vector<member_report> found;
   for (std::size_t i = 0; i < known.size(); ++i)
@@ -73,9 +73,9 @@ leading_controller leader_of(const cluster_questions& cluster,
     if (status && status->leader == status->id) return {link->handle, std::move(*status)};
   }
   refuse(errc::request_timeout,
-         "no controller leads, so nobody can change the master; more than half of the "
+         "the controllers have no leader, so the master cannot be changed; a majority of the "
            + std::to_string(addresses.size())
-           + " controllers must run. cafmq cluster show says which one does not");
+           + " controllers must run. cafmq cluster show lists those that are down");
 }
 
 /// Follows a change of the master from outside.
@@ -98,8 +98,8 @@ public:
     const auto deadline = steady_clock::now() + promotion_limit;
     while (!leads(cluster_, successor)) {
       if (steady_clock::now() > deadline)
-        refuse(errc::request_timeout, "the controllers have chosen the new master, but it does not "
-                                      "take messages yet; cafmq cluster show says why");
+        refuse(errc::request_timeout, "the controllers have elected the new master, but it is not "
+                                      "accepting messages yet; cafmq cluster show says why");
       std::this_thread::sleep_for(look_interval);
     }
     return std::chrono::ceil<std::chrono::milliseconds>(steady_clock::now() - led_until_);
@@ -121,7 +121,7 @@ broker_handle link_to(const cluster_questions& cluster, const broker_info& broke
 template <class Handle, class Request>
 reign change_master(const cluster_questions& cluster, const Handle& controller,
                     const Request& wanted, change_watch& watch) {
-  caf::expected<reign> answer{make_error(errc::request_timeout, "no answer came in time")};
+  caf::expected<reign> answer{make_error(errc::request_timeout, "the request timed out")};
   caf::scoped_actor self{cluster.core().system()};
   auto question = self->request(controller, promotion_limit, wanted);
   while (!self->has_next_message()) {
@@ -140,9 +140,9 @@ std::vector<member_report>::const_iterator find_member(const std::vector<member_
   const auto found = std::ranges::find(
     members, member, [](const auto& one) { return one.status.replication.member; });
   if (found == members.end())
-    refuse(errc::broker_not_exist, "broker " + name.value + " has no member "
+    refuse(errc::broker_not_exist, "broker " + name.value + " has no replica "
                                      + std::to_string(member)
-                                     + " that answers; cafmq cluster show lists the members");
+                                     + " that responds; cafmq cluster show lists the replicas");
   return found;
 }
 
@@ -181,8 +181,8 @@ void await_controllers(const cluster_questions& cluster, const std::vector<std::
          || !is_led()) {
     if (steady_clock::now() > deadline)
       refuse(errc::request_timeout,
-             "the controllers have agreed on the change, but the new set has no "
-             "leader yet, or a broker does not know it; see cafmq cluster show");
+             "the controllers have committed the change, but the new set has no leader yet, or a "
+             "broker does not know it; see cafmq cluster show");
     std::this_thread::sleep_for(between_looks);
   }
 }
@@ -262,9 +262,9 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
   if (addresses.empty())
     refuse(errc::invalid_parameter,
            "broker " + name.value
-             + " has no controllers, so the member with brokerId 0 is always its master. To change "
-               "masters, give all members broker.controllerAddr; config/defaults/auto-failover "
-               "shows how");
+             + " has no controllers, so the replica with brokerId 0 is always its master. To "
+               "change masters, set broker.controllerAddr on all replicas; "
+               "config/defaults/auto-failover shows how");
   const auto successor = find_member(members, name, member);
   const auto controller = leader_of(cluster, addresses);
   const auto former = std::ranges::find(
@@ -311,7 +311,8 @@ done send_again(const cluster_questions& cluster, send_batch message, const brok
   message.queue.value %= std::max(queues->write_queues, 1);
   const auto receipt = cluster.ask_broker<send_receipt>(*master, message);
   if (receipt.status != send_status::send_ok)
-    refuse(errc::service_not_available, "the master stored it without a confirmed second copy");
+    refuse(errc::service_not_available,
+           "the master stored it without confirmation from a second replica");
   return {};
 }
 

@@ -144,9 +144,9 @@ void change_on(const cluster_questions& cluster, const broker_info& broker,
   if (loses_queues && unread == unread_policy::keep) {
     if (wanted.write_queues > wanted.read_queues)
       refuse(errc::invalid_parameter,
-             "topic " + known.topic.value + " would take messages in "
-               + std::to_string(wanted.write_queues) + " queues and give them from "
-               + std::to_string(wanted.read_queues) + " only; lower the write queues, too");
+             "topic " + known.topic.value + " would have " + std::to_string(wanted.write_queues)
+               + " write queues, but only " + std::to_string(wanted.read_queues)
+               + " read queues; lower the write queues, too");
     first.read_queues = known.read_queues;
     shrinking.push_back({broker, first, wanted, known.write_queues > wanted.read_queues});
   }

@@ -79,8 +79,8 @@ transaction_end end(const cluster_questions& cluster, const found_half& half,
       return answer->ends.front();
     if (std::chrono::steady_clock::now() > deadline)
       refuse(errc::request_timeout, "broker " + half.broker.name.value
-                                      + " has not ended the transaction of message "
-                                      + facts.unique_key + " in time; look with cafmq transaction "
+                                      + " did not resolve the transaction of message "
+                                      + facts.unique_key + " in time; check with cafmq transaction "
                                       + "show, and try again");
     std::this_thread::sleep_for(between_questions);
   }

@@ -90,7 +90,7 @@ caf::expected<named_backup> load_backup(backup_location& location, const std::st
   if (!index)
     return make_error(errc::store_corrupt, "backup " + name + " cannot be used: its index "
                                              + location.description() + "/" + index_object(name)
-                                             + " is damaged, or is from a later release");
+                                             + " is corrupt, or is from a later release");
   return named_backup{name, std::move(*index)};
 }
 

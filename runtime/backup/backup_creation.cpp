@@ -138,10 +138,10 @@ caf::expected<std::vector<indexed_file>> former_files(backup_location& location,
     if (!former && code_of(former.error()) == errc::store_corrupt) continue;
     if (!former) return former.error();
     if (former->index.store_id == store_id) return std::move(former->index.files);
-    return make_error(errc::invalid_parameter, location.description()
-                                                 + " holds backups of another store (id "
-                                                 + former->index.store_id + ", not " + store_id
-                                                 + "); give each store its own folder or prefix");
+    return make_error(errc::invalid_parameter,
+                      location.description() + " holds backups of another store (id "
+                        + former->index.store_id + ", not " + store_id
+                        + "); give each store its own directory or prefix");
   }
   return std::vector<indexed_file>{};
 }

@@ -60,12 +60,13 @@ caf::expected<void> check_restorable(const file_directory& store, const named_ba
   const auto manifest = read_manifest(text->value_or("")).value_or(store_manifest{});
   if (manifest == unfinished_manifest(backup)) return caf::unit;
   if (!manifest.fingerprint.starts_with(unfinished_mark))
-    return make_error(errc::invalid_parameter,
-                      root + " is not empty: it holds " + *found
-                        + ". A restore never overwrites; move the folder aside, or name another");
+    return make_error(
+      errc::invalid_parameter,
+      root + " is not empty: it holds " + *found
+        + ". A restore never overwrites; move the directory aside, or specify another");
   return make_error(errc::invalid_parameter,
                     root + " holds an " + manifest.fingerprint
-                      + "; continue that with --backup, or empty the folder");
+                      + "; continue that with --backup, or empty the directory");
 }
 
 std::string place_of(const std::string& root, const indexed_file& file) {

@@ -100,7 +100,8 @@ bool is_temporary(int status, const std::string& code) {
 }
 
 std::string refusal_text(int status, const std::string& code, const std::string& response) {
-  auto text = "the server answered " + std::to_string(status) + (code.empty() ? "" : " " + code);
+  auto text =
+    "the server responded with " + std::to_string(status) + (code.empty() ? "" : " " + code);
   if (const auto message = element_text(response, "Message"); !message.empty())
     text += " (" + message + ")";
   if (code == "NoSuchBucket") return text + "; create the bucket first";

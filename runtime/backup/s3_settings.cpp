@@ -118,7 +118,7 @@ caf::expected<s3_settings> resolve_s3(std::string_view url, const s3_options& op
   if (!credentials) return credentials.error();
   if (std::ranges::any_of(credentials->access_key + credentials->session_token,
                           [](unsigned char c) { return c <= ' '; })) // these go into headers
-    return invalid_s3("the S3 access key or session token holds a space or a line end");
+    return invalid_s3("the S3 access key or session token contains a space or a line break");
   settings.credentials = std::move(*credentials);
   return settings;
 }

@@ -210,7 +210,7 @@ private:
     std::string text;
     if (auto done = file->read(0, file->size(), text); !done) return done;
     auto identity = read_identity_json(text);
-    if (!identity) return incomplete(path, "is damaged");
+    if (!identity) return incomplete(path, "is corrupt");
     result_.store_id = identity->id;
     identity->lacks_messages = identity->is_replaced = true;
     ++identity->lost_ends;

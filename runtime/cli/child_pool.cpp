@@ -59,9 +59,9 @@ std::string last_line(std::string_view text) {
 
 std::string death_text(int status, const std::string& said) {
   const auto last = last_line(said);
-  if (!WIFSIGNALED(status)) return last.empty() ? "ended without a result" : last;
+  if (!WIFSIGNALED(status)) return last.empty() ? "exited without a result" : last;
   const auto* name = ::sigabbrev_np(WTERMSIG(status));
-  return std::string{"ended with SIG"} + (name ? name : "?") + (last.empty() ? "" : ": " + last);
+  return std::string{"was killed by SIG"} + (name ? name : "?") + (last.empty() ? "" : ": " + last);
 }
 
 /// The processor time that a child has had.
@@ -144,7 +144,7 @@ child_pool::outcome child_pool::finish(std::size_t index, bool is_late) {
   const int status = reap(done.process);
   ::close(done.output);
   const auto mark = done.said.find(result_mark);
-  if (is_late) return {done.ticket, {}, "did not end in time", true};
+  if (is_late) return {done.ticket, {}, "did not exit in time", true};
   if (mark == std::string::npos || status != 0)
     return {done.ticket, {}, death_text(status, done.said.substr(0, mark))};
   return {done.ticket, done.said.substr(mark + 1), {}};

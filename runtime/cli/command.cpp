@@ -54,7 +54,7 @@ std::string above_zero(const std::string& text) {
 
 std::string zero_or_more(const std::string& text) {
   if (number_in(text).value_or(-1) >= 0) return {};
-  return "'" + text + "' is not a number from 0 on";
+  return "'" + text + "' is not a number of 0 or above";
 }
 
 void add_client_options(CLI::App& command, client_options& options) {
@@ -62,16 +62,16 @@ void add_client_options(CLI::App& command, client_options& options) {
   if (const char* named = std::getenv("CAFMQ_CONFIG")) options.config_file = named;
   command
     .add_option("-n,--name-server", options.name_servers,
-                "Name servers; else the variable NAMESRV_ADDR, else 127.0.0.1:9876")
+                "Name servers; default: the variable NAMESRV_ADDR, then 127.0.0.1:9876")
     ->type_name("HOST:PORT[;HOST:PORT]");
   command.add_flag("--json", options.json, "JSON for scripts: one object per line");
   command
     .add_option("--config", options.config_file,
-                "Take the section client of this file; else the variable CAFMQ_CONFIG")
+                "Use the client section of this file; default: the variable CAFMQ_CONFIG")
     ->type_name("FILE");
   command
     .add_option("--set", options.overrides,
-                "Override a key of the section client, such as sendMsgTimeout=5000")
+                "Override a key of the client section, such as sendMsgTimeout=5000")
     ->type_name("KEY=VALUE")
     ->take_all()
     ->allow_extra_args(false);

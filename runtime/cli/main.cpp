@@ -21,11 +21,12 @@ constexpr const char* about =
   "  cafmq topic create orders                   a topic with four queues\n"
   "  echo hello | cafmq produce orders           each line is a message\n"
   "  cafmq consume orders --group billing --from first\n"
-  "  cafmq group show billing                    who consumes what, and how far";
+  "  cafmq group show billing                    queue assignment, offsets and lag";
 
 constexpr const char* closing =
-  "Ends with 0: done; 1: failed; 2: wrong use or configuration; 3: nothing found or time ran out.\n"
-  "Client commands find the name server by -n, else NAMESRV_ADDR, else 127.0.0.1:9876.";
+  "Exit code 0: success; 1: failure; 2: invalid usage or configuration; 3: nothing found, or a "
+  "timeout.\n"
+  "Client commands take the name server from -n, then NAMESRV_ADDR, then 127.0.0.1:9876.";
 
 /// Throws command_failed for a word that stands where a command should and is none.
 void check_commands(CLI::App& app, int argc, char** argv) {

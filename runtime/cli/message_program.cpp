@@ -158,8 +158,8 @@ consume_outcome run_for(const std::string& command, const received_message& mess
   const bool is_hopeless = WIFEXITED(status) && WEXITSTATUS(status) == bad_data;
   say("message " + message.msg_id() + " failed at delivery "
       + std::to_string(message.reconsume_times() + 1) + ": the command "
-      + (WIFEXITED(status) ? "ended with " + std::to_string(WEXITSTATUS(status))
-                           : "was ended by signal " + std::to_string(WTERMSIG(status)))
+      + (WIFEXITED(status) ? "exited with code " + std::to_string(WEXITSTATUS(status))
+                           : "was killed by signal " + std::to_string(WTERMSIG(status)))
       + (is_hopeless ? "; it is a dead letter now" : ""));
   return {consume_status::reconsume_later, is_hopeless ? -1 : 0};
 }

@@ -52,17 +52,17 @@ std::map<std::string, std::string> process_variables() {
 } // namespace
 
 void add_rocketmq_options(CLI::App& command, rocketmq_options& options, const char* needed) {
-  auto* role = command
-                 .add_option("--role", options.role,
-                             "The program that RocketMQ's file is for; needed if its keys and its "
-                             "name leave a doubt")
-                 ->check(CLI::IsMember({"broker", "namesrv", "controller"}));
-  auto* name_servers =
+  auto* role =
     command
-      .add_option("-n,--name-server", options.name_servers,
-                  "Name servers of a broker, as with mqbroker -n; else those of RocketMQ's file, "
-                  "else the variable NAMESRV_ADDR")
-      ->type_name("HOST:PORT[;HOST:PORT]");
+      .add_option(
+        "--role", options.role,
+        "The role that the RocketMQ file is for; needed if its keys and its name are ambiguous")
+      ->check(CLI::IsMember({"broker", "namesrv", "controller"}));
+  auto* name_servers = command
+                         .add_option("-n,--name-server", options.name_servers,
+                                     "Name servers of a broker, as with mqbroker -n; default: "
+                                     "those in the RocketMQ file, then the variable NAMESRV_ADDR")
+                         ->type_name("HOST:PORT[;HOST:PORT]");
   if (needed == nullptr) return;
   role->needs(needed);
   name_servers->needs(needed);

@@ -67,16 +67,15 @@ changed_topic update_until_complete(stop_signal& stop,
       progress.reset();
       throw command_failed(
         exit_code::not_found,
-        "nobody consumes the messages in the removed queues: " + by_group(changed.unread)
-          + ". Start consumers and repeat the command, or give the messages up "
-            "with --drop-unread. Until then these queues can be read, but take no "
-            "new messages.");
+        "no group is consuming the messages in the removed queues: " + by_group(changed.unread)
+          + ". Start consumers and repeat the command, or discard the messages with --drop-unread. "
+            "Until then these queues can be read, but accept no new messages.");
     }
     if (stop.wait_until(clock::now() + update_interval)) {
       progress.reset();
-      throw command_failed(exit_code::not_found,
-                           "stopped; the removed queues can still be read. Repeat the command to "
-                           "go on.");
+      throw command_failed(
+        exit_code::not_found,
+        "stopped; the removed queues can still be read. Repeat the command to continue.");
     }
   }
 }

@@ -17,8 +17,8 @@ consumer_link::~consumer_link() { close(); }
 result<done> consumer_link::subscribe(const std::string& topic, const std::string& expression,
                                       expression_type type) {
   if (actor_)
-    return failure{errc::invalid_parameter, "a running consumer takes no new subscriptions; "
-                                            "subscribe before it starts"};
+    return failure{errc::invalid_parameter,
+                   "a running consumer accepts no new subscriptions; subscribe before it starts"};
   if (config_.sharing.strategy == "NONE")
     return failure{
       errc::invalid_parameter,

@@ -17,13 +17,13 @@ using work_clock = std::chrono::steady_clock;
 void report_exception(const char* text, std::span<const received_message> messages) {
   const auto& first = messages.front();
   const auto others = messages.size() - 1;
-  log::error("listener-threw", "the listener has thrown: ", text, "; ",
+  log::error("listener-threw", "the listener threw an exception: ", text, "; ",
              log::one_message{first.msg_id(), first.trace_id()}, " at offset ",
              log::as{"offset", first.queue_offset()}, " of queue ",
              log::as{"queue", first.queue_id()}, " of topic ",
              log::as{"topic", first.queue_topic()}, " on broker ",
              log::as{"broker", first.broker()},
-             others == 0 ? "" : " and " + std::to_string(others) + " behind it",
+             others == 0 ? "" : " and " + std::to_string(others) + " after it",
              others == 0 ? " counts as failed" : " count as failed");
 }
 
@@ -89,7 +89,7 @@ private:
   /// In another thread, while this one is in a call that does not end.
   void give_up() {
     const auto& first = scratch_.front();
-    log::warn("listener-slow", "a listener is at work for too long (consumeTimeout); ",
+    log::warn("listener-slow", "a listener timed out (consumeTimeout); ",
               log::one_message{first.msg_id(), first.trace_id()}, " at offset ",
               log::as{"offset", first.queue_offset()}, " of queue ",
               log::as{"queue", first.queue_id()}, " of topic ",
@@ -185,8 +185,8 @@ void consume_in_order(shared_batch& shared, const listener_pool::listener& work,
 } // namespace
 
 void report_damage(const message_queue& queue) {
-  log::error("messages-damaged", "a pulled block of queue ", queue.id, " of topic ", queue.topic,
-             " on broker ", queue.broker, " holds a damaged record, which is passed over");
+  log::error("messages-damaged", "a pull response for queue ", queue.id, " of topic ", queue.topic,
+             " on broker ", queue.broker, " contains a corrupt record, which is skipped");
 }
 
 void consume(shared_batch& batch, const listener_pool::listener& work, std::int32_t calls_of,

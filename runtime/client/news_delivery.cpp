@@ -30,9 +30,9 @@ void call(const std::function<void(const What&)>& function, const What& what) {
   try {
     function(what);
   } catch (const std::exception& thrown) {
-    std::fprintf(stderr, "cafmq: a callback of a client has thrown: %s\n", thrown.what());
+    std::fprintf(stderr, "cafmq: a client callback threw an exception: %s\n", thrown.what());
   } catch (...) {
-    std::fputs("cafmq: a callback of a client has thrown\n", stderr);
+    std::fputs("cafmq: a client callback threw an exception\n", stderr);
   }
 }
 

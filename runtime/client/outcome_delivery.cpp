@@ -72,9 +72,9 @@ void outcome_delivery::run(const callback<T>& what, result<T> outcome) {
   try {
     what(std::move(outcome));
   } catch (const std::exception& thrown) {
-    log::error("send-callback-threw", "the callback of a send has thrown: ", thrown.what());
+    log::error("send-callback-threw", "a send callback threw an exception: ", thrown.what());
   } catch (...) {
-    log::error("send-callback-threw", "the callback of a send has thrown");
+    log::error("send-callback-threw", "a send callback threw an exception");
   }
 }
 

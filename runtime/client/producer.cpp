@@ -50,7 +50,7 @@ std::span<const send_result> results_in(const result<std::vector<send_result>>& 
 failure would_wait_for_itself(const char* function) {
   return {errc::invalid_parameter,
           std::string{function}
-            + " cannot be called in a queue selector; call it before, or in another thread"};
+            + " cannot be called in a queue selector; call it beforehand, or in another thread"};
 }
 
 bool is_in_selector() { return client_scope::is_in(client_scope::kind::selector); }
@@ -203,7 +203,7 @@ public:
 
   result<received_message> request(const message& m, std::chrono::milliseconds timeout) {
     if (is_in_selector()) return would_wait_for_itself("request");
-    result<received_message> answer = failure{errc::request_timeout, "the producer has ended"};
+    result<received_message> answer = failure{errc::request_timeout, "the producer has stopped"};
     visit here;
     caf::scoped_actor self{core_->system()};
     self->request(actor_, timeout + answer_grace, send_request{m, timeout, {}})
@@ -215,8 +215,8 @@ public:
   result<transaction_result> send_in_transaction(const message& m, const local_transaction& local) {
     if (!transactions_->has_check())
       return failure{errc::invalid_parameter,
-                     "a transaction needs answer_checks first: the broker asks how it has ended "
-                     "when this program cannot say so"};
+                     "a transaction needs answer_checks first: the broker sends a transaction "
+                     "check if this program does not report the outcome"};
     const auto sent =
       send<send_result>(single_content::check_half(encoder_, m), {}, message_kind::half);
     if (!sent) return sent.error();
@@ -254,7 +254,7 @@ public:
     if (is_in_selector()) return would_wait_for_itself("message_queues");
     if (auto named = check_name(topic_name{topic}); !named) return failure_of(named.error());
     result<std::vector<message_queue>> answer =
-      failure{errc::request_timeout, "nobody has answered where topic " + topic + " is served"};
+      failure{errc::request_timeout, "no name server has returned a route for topic " + topic};
     visit here;
     caf::scoped_actor self{core_->system()};
     self->request(actor_, core_->config().mq_client_api_timeout, get_writable_queues{{topic}})
@@ -314,11 +314,11 @@ private:
       case outbox::put_result::left: return {};
       case outbox::put_result::full:
         return make_error(errc::system_busy,
-                          "too many sends wait for an answer (backPressureForAsyncSendNum or "
-                          "-Size); try again later, or let send_async wait with blockWhenFull");
+                          "too many sends are in flight (backPressureForAsyncSendNum or -Size); "
+                          "try again later, or let send_async wait with blockWhenFull");
       case outbox::put_result::shut: break;
     }
-    return make_error(errc::client_closed, "the producer is closed and takes no more messages");
+    return make_error(errc::client_closed, "the producer is closed and accepts no more messages");
   }
 
   std::shared_ptr<client_core> core_;

@@ -70,7 +70,7 @@ result<done> push_consumer::subscribe(const std::string& topic, const std::strin
 void push_consumer::on_message(listener consume) {
   if (inside_->link.started())
     throw std::logic_error("push_consumer: on_message was called after the start, when the "
-                           "listener cannot be changed any more; call it before start()");
+                           "listener can no longer be changed; call it before start()");
   inside_->listen = std::move(consume);
 }
 

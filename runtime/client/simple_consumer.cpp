@@ -29,8 +29,9 @@ public:
                          expression_type type) {
     std::lock_guard lock{mutex_};
     if (actor_)
-      return failure{errc::invalid_parameter, "a running consumer takes no new subscriptions; "
-                                              "subscribe before the first receive"};
+      return failure{
+        errc::invalid_parameter,
+        "a running consumer accepts no new subscriptions; subscribe before the first receive"};
     if (auto named = check_name(topic_name{topic}); !named) return failure_of(named.error());
     if (auto parsed = subscription_expression::parse(expression, type); !parsed)
       return failure_of(parsed.error());
@@ -82,10 +83,11 @@ public:
       settle_received{broker, {{}, std::move(receipts), outcome, after}}, limit);
     if (!answer) return answer.error();
     if (answer->late.empty()) return done{};
-    const auto which = count == 1 ? std::string{"this came too late: the message is"}
-                                  : std::to_string(answer->late.size()) + " of "
-                                      + std::to_string(count) + " came too late: they are";
-    return failure{errc::message_not_found, which + " done, or somebody else works on it by now"};
+    const auto which = count == 1
+                         ? std::string{"the receipt handle expired: the message was"}
+                         : std::to_string(answer->late.size()) + " of " + std::to_string(count)
+                             + " receipt handles expired: the messages were";
+    return failure{errc::message_not_found, which + " redelivered or acknowledged"};
   }
 
   void close() {

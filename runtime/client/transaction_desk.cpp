@@ -65,10 +65,11 @@ transaction_state transaction_desk::guarded(const std::string& what,
   try {
     return say();
   } catch (const std::exception& thrown) {
-    log::error("transaction-listener-threw", what, " has thrown: ", thrown.what(),
-               "; the broker asks again");
+    log::error("transaction-listener-threw", what, " threw an exception: ", thrown.what(),
+               "; the broker will check again");
   } catch (...) {
-    log::error("transaction-listener-threw", what, " has thrown; the broker asks again");
+    log::error("transaction-listener-threw", what,
+               " threw an exception; the broker will check again");
   }
   return transaction_state::unknown;
 }

@@ -40,7 +40,7 @@ std::string run(page_ground& ground, const page_request& request) {
   for (const auto& word : command)
     line += " " + word;
   log::info("console-change", request.who, ": ", shortened(line, shown_columns),
-            end.code == 0 ? "" : "; it ended with " + std::to_string(end.code));
+            end.code == 0 ? "" : "; it exited with code " + std::to_string(end.code));
   return json_line{}
     .number("code", end.code)
     .text("output", end.output)
@@ -75,7 +75,7 @@ std::string change_access(page_ground& ground, const page_request& request) {
     missing.push_back(one.broker.value + " at " + one.address);
   const auto whom = text_at(fields, fields.contains("subject") ? "subject" : "username");
   log::info("console-change", request.who, ": request ", wanted.code, " about ",
-            shortened(whom, shown_columns), problems.empty() ? "" : "; not all brokers took it");
+            shortened(whom, shown_columns), problems.empty() ? "" : "; not all brokers applied it");
   return json_line{}.texts("problems", problems).texts("missing", missing).str();
 }
 

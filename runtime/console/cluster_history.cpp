@@ -82,7 +82,8 @@ void cluster_history::compare(const cluster_report& report, const brokers& now_s
                            || std::ranges::find(report.missing, address, &missing_broker::address)
                                 != report.missing.end();
     tell(now, is_missed,
-         broker.name.value + " at " + address + (was_master ? ", the master," : "") + " is gone");
+         broker.name.value + " at " + address + (was_master ? ", the master," : "")
+           + " disappeared");
   }
   for (const auto& [address, broker] : now_seen) {
     const auto who = broker.name.value + " at " + address;
@@ -94,7 +95,7 @@ void cluster_history::compare(const cluster_report& report, const brokers& now_s
     }
     const auto& before = known->second;
     if (before.answers != broker.answers)
-      tell(now, !broker.answers, who + (broker.answers ? " answers again" : " does not answer"));
+      tell(now, !broker.answers, who + (broker.answers ? " responds again" : " does not respond"));
     if (!broker.answers) continue;
     if (before.answers && before.started_at != broker.started_at)
       tell(now, false, who + " was restarted");
@@ -104,7 +105,7 @@ void cluster_history::compare(const cluster_report& report, const brokers& now_s
       tell(now, false, who + " follows another master");
     if (broker.duty == broker_duty::leading && before.accepts != broker.accepts)
       tell(now, !broker.accepts,
-           who + (broker.accepts ? " takes messages again" : " takes no messages"));
+           who + (broker.accepts ? " is accepting messages again" : " is not accepting messages"));
   }
 }
 

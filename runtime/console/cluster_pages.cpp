@@ -35,8 +35,7 @@ std::int64_t page_request::number_or(const std::string& name, std::int64_t other
   std::int64_t number = 0;
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (failed != std::errc{} || end != text.data() + text.size())
-    throw page_refused(status::bad_request,
-                       name + " is \"" + text + "\", but must be a whole number");
+    throw page_refused(status::bad_request, name + " is \"" + text + "\", but must be an integer");
   return number;
 }
 
@@ -101,7 +100,7 @@ std::vector<symptom> findings_of(const cluster_look& seen) {
   for (const auto& [address, answers] : seen.name_servers)
     if (!answers)
       all.push_back({symptom::weight::risk, "name server " + address + " cannot be reached",
-                     "Start it again. Clients and brokers use the others until then."});
+                     "Restart it. Clients and brokers use the others until then."});
   std::ranges::stable_sort(all, {}, &symptom::how_bad);
   return all;
 }
@@ -364,7 +363,7 @@ std::string show_access(page_ground& ground, const page_request&) {
         line.text("problem", users ? policies.sentence() : users.sentence());
     } else {
       line.text("problem",
-                one.broker.name.value + " at " + one.broker.address + " does not answer");
+                one.broker.name.value + " at " + one.broker.address + " does not respond");
     }
     brokers.push_back(line.str());
   }

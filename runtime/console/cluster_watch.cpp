@@ -107,7 +107,7 @@ std::shared_ptr<const cluster_look> cluster_watch::latest() {
   changed_.wait_for(lock, first_look_limit, [this] { return latest_ != nullptr || ends_; });
   if (latest_) return latest_;
   auto nothing = std::make_shared<cluster_look>();
-  nothing->problem = "the cluster has not answered yet";
+  nothing->problem = "the cluster has not responded yet";
   return nothing;
 }
 

@@ -63,7 +63,7 @@ struct pipe_ends {
 pipe_ends make_pipe() {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0)
-    throw std::runtime_error(std::string{"no pipe could be made: "} + std::strerror(errno));
+    throw std::runtime_error(std::string{"no pipe could be opened: "} + std::strerror(errno));
   return {owned_file{ends[0]}, owned_file{ends[1]}};
 }
 
@@ -153,12 +153,12 @@ std::string refusal_of(const std::vector<std::string>& command) {
   const auto is_allowed = std::ranges::any_of(allowed, [&](const auto& one) {
     return one.first == noun && (one.second.empty() || one.second == verb);
   });
-  if (!is_allowed) return "the pages cannot run this command; use a terminal";
+  if (!is_allowed) return "the console cannot run this command; use a terminal";
   for (const auto& argument : command)
     for (const auto option : refused_options)
       if (argument == option || (argument.starts_with(option) && argument[option.size()] == '=')
           || (option == "-n" && argument.starts_with("-n")))
-        return "the pages cannot use the option " + std::string{option} + "; use a terminal";
+        return "the console cannot use the option " + std::string{option} + "; use a terminal";
   return {};
 }
 
@@ -188,7 +188,7 @@ command_end run_command(const std::vector<std::string>& command, const client_co
     if (left.count() <= 0 || ::poll(files, std::size(files), static_cast<int>(left.count())) == 0) {
       child.kill();
       child.end();
-      end.errors += "the command took too long and was ended; look what it has done";
+      end.errors += "the command timed out and was stopped; check what it has changed";
       return end;
     }
     if (files[0].revents != 0) read_some(out.out, end.output);

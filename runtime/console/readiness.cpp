@@ -5,14 +5,14 @@
 namespace cafmq::web {
 
 std::string readiness::obstacle(const node_figures& figures) {
-  if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not answer";
+  if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not respond";
   if (!figures.broker || !figures.broker->status) return {};
   const auto& broker = *figures.broker;
   const auto& store = broker.status->store;
   switch (broker.status->replication.duty) {
-    case broker_duty::joining: return "the broker starts";
+    case broker_duty::joining: return "the broker is starting";
     case broker_duty::leading:
-      return store.accepts_messages ? "" : "the broker takes no messages: " + store.refusal;
+      return store.accepts_messages ? "" : "the broker is not accepting messages: " + store.refusal;
     case broker_duty::pausing: return {};
     case broker_duty::following: return obstacle_of_slave(broker);
     case broker_duty::acting:

@@ -62,7 +62,7 @@ std::vector<std::string> user_list::read(const std::string& text) {
     if (what == role::none || first == 0 || line.size() < second + 2 || line[second + 1] != '$')
       problems.push_back("line " + std::to_string(number)
                          + " is not name:viewer:hash or name:operator:hash, with a hash from "
-                           "`openssl passwd -6`; it is left out");
+                           "`openssl passwd -6`; it is ignored");
     else
       users[line.substr(0, first)] = {what, line.substr(second + 1)};
   }

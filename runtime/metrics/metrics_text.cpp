@@ -129,10 +129,10 @@ void add_traffic(family_list& to, const broker_traffic& traffic, const name_labe
         to.count("rocketmq_commit_messages_total", "Transactions that were committed", count,
                  names.of(topic));
     } else {
-      to.count("rocketmq_messages_out_total", "Messages that were given to consumers", count,
+      to.count("rocketmq_messages_out_total", "Messages that were delivered to consumers", count,
                names.of(topic, group));
-      to.count("rocketmq_throughput_out_total", "Bytes of messages that were given to consumers",
-               size, names.of(topic, group));
+      to.count("rocketmq_throughput_out_total",
+               "Bytes of messages that were delivered to consumers", size, names.of(topic, group));
     }
   }
   for (const auto& [topic, count] : traffic.rolled_back)
@@ -149,8 +149,9 @@ void add_dead_letters(family_list& to, const broker_figures& broker) {
     if (one.group.value.empty() && is_dead_letter_topic(one.topic))
       given_up[one.topic.value.substr(dead_letter_topic_prefix.size())] += one.messages;
   for (const auto& [group, count] : given_up)
-    to.count("rocketmq_send_to_dlq_messages_total", "Messages that a group has given up",
-             static_cast<double>(count), group_labels(group));
+    to.count("rocketmq_send_to_dlq_messages_total",
+             "Messages that were moved to a dead-letter topic", static_cast<double>(count),
+             group_labels(group));
 }
 
 void add_lag(family_list& to, const topic_lag& lag, const labels& whose, wall_time_ms now) {
@@ -160,12 +161,12 @@ void add_lag(family_list& to, const topic_lag& lag, const labels& whose, wall_ti
            "Age of the oldest message that a group has not consumed yet",
            age_of(lag.waiting_since, now), whose);
   to.gauge("rocketmq_consumer_inflight_messages",
-           "Messages that were read for members, and are not committed yet",
+           "Messages that were delivered to consumers, and are not committed yet",
            static_cast<double>(lag.messages - lag.ready), whose);
-  to.gauge("rocketmq_consumer_ready_messages", "Messages that were not read for a member yet",
+  to.gauge("rocketmq_consumer_ready_messages", "Messages that were not delivered to a consumer yet",
            static_cast<double>(lag.ready), whose);
   to.gauge("rocketmq_consumer_queueing_latency_milliseconds",
-           "Age of the oldest message that was not read for a member yet",
+           "Age of the oldest message that was not delivered to a consumer yet",
            age_of(lag.ready_since, now), whose);
 }
 
@@ -181,7 +182,7 @@ void add_groups(family_list& to, const std::vector<group_summary>& groups, const
     to.gauge("rocketmq_consumer_connections", "Members of a consumer group", group.members,
              group_labels(group.group.value));
     to.gauge("cafmq_consumer_stuck_queues",
-             "Queues in which messages wait and nothing was consumed for a minute",
+             "Queues with waiting messages of which none was consumed for a minute",
              group.stuck_queues, name);
     to.gauge("cafmq_consumer_subscription_sets",
              "Above 1: members of the group subscribe to different messages, and some are lost",
@@ -193,28 +194,28 @@ void add_groups(family_list& to, const std::vector<group_summary>& groups, const
 }
 
 void add_replication(family_list& to, const replication_status& how) {
-  to.gauge("cafmq_broker_is_master", "1: it takes messages",
+  to.gauge("cafmq_broker_is_master", "1: the broker is accepting messages",
            how.duty == broker_duty::leading || how.duty == broker_duty::pausing);
   if (how.behind_bytes > 0 || !how.master.empty())
     to.gauge("cafmq_replication_behind_bytes",
-             "What a slave has not copied yet of its master's log",
+             "Bytes of its master's log that a slave has not replicated yet",
              static_cast<double>(how.behind_bytes));
   for (const auto& copy : how.copies) {
     const labels slave{{"slave", std::to_string(copy.member)}, {"address", copy.address}};
-    to.gauge("cafmq_slave_behind_bytes", "What a slave lacks, as its master sees it",
+    to.gauge("cafmq_slave_behind_bytes", "Replication lag of a slave, as its master sees it",
              static_cast<double>(copy.behind_bytes), slave);
-    to.gauge("cafmq_slave_in_sync", "1: it has every acknowledged message", copy.is_in_sync, slave);
+    to.gauge("cafmq_slave_in_sync", "1: the slave has every acknowledged message", copy.is_in_sync,
+             slave);
   }
 }
 
 void add_status(family_list& to, const broker_status& status, wall_time_ms now) {
   to.gauge("rocketmq_topic_number", "Topics", status.topics);
   to.gauge("rocketmq_consumer_group_number", "Groups", status.groups);
-  to.gauge("rocketmq_half_messages", "Transactions that wait for a decision",
-           static_cast<double>(status.transactions));
-  to.gauge("rocketmq_timing_messages", "Messages that wait for their delivery time",
+  to.gauge("rocketmq_half_messages", "Open transactions", static_cast<double>(status.transactions));
+  to.gauge("rocketmq_timing_messages", "Messages that are waiting for their delivery time",
            static_cast<double>(status.delayed), store_labels());
-  to.gauge("cafmq_uptime_seconds", "Since the broker started",
+  to.gauge("cafmq_uptime_seconds", "Time since the broker started",
            static_cast<double>(now - status.started_at) / ms_a_second);
   add_replication(to, status.replication);
 }
@@ -247,7 +248,7 @@ void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) 
     std::ranges::count_if(store.alerts, [](const auto& one) { return !one.sentence.empty(); });
   to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
   to.gauge("cafmq_disk_used_percent", "Used share of the store's disk", store.disk_used_percent);
-  to.gauge("cafmq_store_problems", "Damaged places and others that need an operator",
+  to.gauge("cafmq_store_problems", "Corrupt log ranges and other problems that need an operator",
            static_cast<double>(std::ssize(store.problems) - alert_sentences));
   to.gauge("rocketmq_storage_size_bytes", "Bytes of the log",
            static_cast<double>(store.log_max - store.log_min), store_labels());
@@ -265,12 +266,12 @@ void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now)
   to.count("cafmq_messages_out_total", "All messages that were read",
            static_cast<double>(broker.messages_out));
   const auto& sends = broker.work.sends;
-  to.histogram(
-    "cafmq_send_seconds",
-    "From taking a batch of messages until it was acknowledged, disk and slaves included",
-    {duration_counts::limits_us, sends.counts, sends.total_us, us_a_second});
+  to.histogram("cafmq_send_seconds",
+               "Time from receiving a batch of messages to its acknowledgement, including flush "
+               "and replication",
+               {duration_counts::limits_us, sends.counts, sends.total_us, us_a_second});
   to.gauge("cafmq_figures_age_seconds",
-           "How old the figures of groups, replication and disk are; above 10, the broker hangs",
+           "Age of the group, replication and disk metrics; above 10, the broker is hung",
            static_cast<double>(broker.age.count()) / ms_a_second);
   name_labels names;
   if (broker.status) names = {broker.status->cluster, broker.status->broker};
@@ -297,20 +298,21 @@ std::string metrics_text(const node_figures& figures, wall_time_ms now) {
   if (figures.cluster) {
     all.gauge("cafmq_registered_brokers", "Brokers that the name server knows",
               static_cast<double>(figures.cluster->brokers.size()));
-    all.gauge("cafmq_missing_brokers", "Brokers that left without saying goodbye",
+    all.gauge("cafmq_missing_brokers", "Brokers that disappeared without unregistering",
               static_cast<double>(figures.cluster->missing.size()));
   }
   if (figures.controller) {
-    all.gauge("cafmq_controller_leads", "1: this controller leads",
+    all.gauge("cafmq_controller_leads", "1: this controller is the leader",
               figures.controller->leader == figures.controller->id);
-    all.gauge("cafmq_controller_broker_names", "Broker names whose master the controllers choose",
+    all.gauge("cafmq_controller_broker_names", "Broker names whose master the controllers elect",
               static_cast<double>(figures.controller->reigns.size()));
   }
   const auto& machine = figures.machine;
   all.gauge("process_resident_memory_bytes", "Resident memory",
             static_cast<double>(machine.memory_bytes));
   all.gauge("process_open_fds", "Open files", static_cast<double>(machine.open_files));
-  all.gauge("process_max_fds", "Most open files", static_cast<double>(machine.open_files_max));
+  all.gauge("process_max_fds", "Maximum number of open files",
+            static_cast<double>(machine.open_files_max));
   return all.text();
 }
 

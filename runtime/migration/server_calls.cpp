@@ -47,7 +47,7 @@ nlohmann::json server_calls::ask_json(const std::string& address, const remote::
   auto result = read_java_json(ask(address, what, action).body);
   if (result.is_discarded())
     throw migration_failed("the server at " + address + " was asked to " + action
-                           + ", and has answered with invalid JSON");
+                           + ", and responded with invalid JSON");
   return result;
 }
 

@@ -295,8 +295,8 @@ void take_output(connection_pointer self, client_output& output) {
     const auto unread = state.unread_bytes += output.frames.size();
     if (state.unread_bytes > unread_bytes_max) {
       log::warn("client-disconnected", "the client at ", state.peer.host, ":", state.peer.port,
-                " is disconnected, because it does not read: ", state.unread_bytes,
-                " bytes wait for it");
+                " is disconnected, because it is not reading: ", state.unread_bytes,
+                " bytes are waiting for it");
       return hang_up(self);
     }
     auto& buffer = self->wr_buf(state.socket);

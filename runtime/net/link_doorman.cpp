@@ -71,7 +71,7 @@ void bounded_accept::tell(std::int64_t limit) {
   last_line_ = now;
   log::error("connections-refused", std::exchange(refused_, 0),
              " connections were refused: this process has ", limit,
-             " files and connections open, and keeps the rest for its store. Close clients, or "
+             " files and connections open, and reserves the rest for its store. Close clients, or "
              "raise the limit of open files (ulimit -n, LimitNOFILE)");
 }
 

@@ -18,10 +18,9 @@ caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_ac
   namespace network = caf::io::network;
   auto listener = network::new_tcp_acceptor_impl(port, bind_address.c_str(), true);
   if (!listener)
-    return make_error(
-      errc::io_error,
-      "port " + std::to_string(port) + " of " + bind_address
-        + " cannot be opened: another process uses it, or the address is not of this machine");
+    return make_error(errc::io_error, "port " + std::to_string(port) + " of " + bind_address
+                                        + " cannot be opened: another process uses it, or the "
+                                          "address does not belong to this machine");
   auto& middleman = system.middleman();
   auto& backend = dynamic_cast<network::default_multiplexer&>(middleman.backend());
   caf::io::doorman_ptr doorman =

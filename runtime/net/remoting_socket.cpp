@@ -60,7 +60,7 @@ caf::error remoting_socket::await(short event, deadline until) const {
     std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
   pollfd interest{socket_, event, 0};
   if (left.count() > 0 && ::poll(&interest, 1, static_cast<int>(left.count())) != 0) return {};
-  return make_error(errc::request_timeout, "the server at " + address_ + " does not answer");
+  return make_error(errc::request_timeout, "the server at " + address_ + " does not respond");
 }
 
 caf::error remoting_socket::write(const std::vector<char>& bytes, deadline until) {
@@ -115,7 +115,7 @@ caf::expected<remoting_response> remoting_socket::ask(remote::call what,
     };
     if (!frames || !calls_.take(received, skip))
       return make_error(errc::broker_not_exist,
-                        "the server at " + address_ + " does not speak RocketMQ's protocol");
+                        "the server at " + address_ + " does not speak the remoting protocol");
   }
   return std::move(*result);
 }

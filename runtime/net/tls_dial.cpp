@@ -153,7 +153,7 @@ caf::error refused_by(const host_port& address, std::string_view refusal) {
 
 caf::error mute_server(const host_port& address, milliseconds limit) {
   return make_error(errc::broker_not_exist, server_at(address)
-                                              + " accepts connections, but does not answer within "
+                                              + " accepts connections, but does not respond within "
                                               + std::to_string(limit.count()) + " ms");
 }
 

@@ -73,9 +73,8 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
     return written;
   };
   if (const auto changed = loaded->tables.settle(past); changed > 0)
-    log::warn(
-      "offsets-set-back", changed,
-      " committed offsets pointed behind the end of the log; their groups go on at its end");
+    log::warn("offsets-set-back", changed,
+              " committed offsets pointed past the end of the log; their groups resume at its end");
   return loaded;
 }
 
@@ -335,7 +334,7 @@ bool broker_assembly::stop(const end_one& end) {
   auto finish = [&](const auto& handle, std::string_view name) {
     if (handle) ended = end(caf::actor_cast<caf::actor>(handle), name) && ended;
   };
-  finish(healer_, "log healer");
+  finish(healer_, "log repair actor");
   finish(broker_, "broker");
   for (const auto& address : std::exchange(*owned_, {}))
     finish(caf::actor_cast<caf::actor>(address), "group or delay actor");
@@ -343,7 +342,7 @@ bool broker_assembly::stop(const end_one& end) {
     for (const auto& reader : readers->all())
       finish(reader, "pull reader");
   finish(log_source_, "log source");
-  finish(settings_keeper_, "keeper of settings");
+  finish(settings_keeper_, "settings actor");
   finish(metadata_store_, "metadata store");
   finish(cold_reader_, "cold reader");
   finish(commit_log_, "commit log");

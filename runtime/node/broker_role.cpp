@@ -303,7 +303,7 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   if (config.vip_listen_port != 0 && config.vip_listen_port + distance == inside.port)
     if (const auto taken = open_more(inside.clients, config.bind_address, config.vip_listen_port))
       log::info("vip-port-taken",
-                "older clients of RocketMQ cannot use their second port: ", sentence(taken));
+                "older RocketMQ clients cannot use their second port: ", sentence(taken));
   return {};
 }
 
@@ -320,7 +320,7 @@ bool broker_role::stop(std::chrono::steady_clock::time_point deadline) {
   bool ended = end_actor(inside.system, inside.clients.acceptor, "clients' port", deadline);
   inside.clients = {};
   if (inside.access)
-    ended = end_actor(inside.system, inside.access->handle, "keeper of users", deadline) && ended;
+    ended = end_actor(inside.system, inside.access->handle, "user actor", deadline) && ended;
   inside.access.reset();
   ended = inside.broker.stop([&](const caf::actor& who, std::string_view name) {
     return end_actor(inside.system, who, name, deadline);

@@ -11,7 +11,7 @@ namespace cafmq {
 void failure_report::watch(const caf::strong_actor_ptr& role, const std::string& name) {
   auto self = shared_from_this();
   role->get()->attach_functor([self, name](const caf::error& reason) {
-    self->tell("the " + name + " ended: " + sentence(reason));
+    self->tell("the " + name + " exited: " + sentence(reason));
   });
 }
 

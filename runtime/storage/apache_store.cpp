@@ -75,10 +75,10 @@ void check_commit_log(const store_config& store, const std::string& directory,
                     + " has no commit log; mount its disk, or name its directory with "
                       "storePathCommitLog in broker.conf"});
   else if (bytes != 0 && !has_run_here(root) && bytes != store.mapped_file_size_commit_log)
-    to.push_back({finding::severity::fault, "the files in " + directory
-                                              + " have another size than configured; set "
-                                                "mappedFileSizeCommitLog="
-                                              + std::to_string(bytes)});
+    to.push_back({finding::severity::fault,
+                  "the files in " + directory
+                    + " differ in size from the configuration; set mappedFileSizeCommitLog="
+                    + std::to_string(bytes)});
 }
 
 void check_apache_users(const broker_config& broker, std::vector<finding>& to) {

@@ -62,7 +62,7 @@ public:
                          + std::to_string(first.value) + " on");
     if (beyond_ > 0)
       found_->unfinished("the key index has " + std::to_string(beyond_)
-                         + " entries that point behind the end of the log");
+                         + " entries that point past the end of the log");
   }
 
 private:
@@ -82,7 +82,7 @@ private:
     auto seconds = (current_->record.store_timestamp - header.begin_time) / 1000;
     if (std::clamp<std::int64_t>(seconds, 0, INT32_MAX) != entry.seconds)
       faults_.add(place() + " is " + std::to_string(entry.seconds)
-                  + " s after the begin of its file, where its record's store time gives "
+                  + " s after the start of its file, where its record's store time gives "
                   + std::to_string(seconds));
   }
 

@@ -56,7 +56,7 @@ std::optional<std::string> chain_fault(std::span<const std::uint8_t> file,
     auto entry = read_index_entry(file, layout, number);
     auto& slot = newest[static_cast<std::size_t>(std::max(entry.hash, 0) % layout.slots)];
     if (entry.hash < 0 || entry.before != slot)
-      return "has entry " + std::to_string(number) + " behind entry " + std::to_string(entry.before)
+      return "has entry " + std::to_string(number) + " after entry " + std::to_string(entry.before)
              + " of its slot, where " + std::to_string(slot) + " is the newest";
     if (slot == 0) ++used;
     slot = number;

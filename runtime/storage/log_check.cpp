@@ -65,11 +65,11 @@ void log_check::report_damage(const log_gap& gap) {
   const auto framed = check_record(bytes);
   const bool has_name = framed.kind == record_kind::valid && framed.size == gap.bytes();
   found_->fault("the record in " + store_->log().place(gap.begin.value)
-                + " is damaged, though whole ones follow: "
+                + " is corrupt, although intact ones follow: "
                 + (has_name ? "message " + std::to_string(framed.record.offset.value) + " of "
                                 + queue_name(framed.record.topic, framed.record.queue)
                             : std::to_string(gap.bytes()) + " bytes")
-                + "; `cafmq store repair` mends the log");
+                + "; `cafmq store repair` repairs the log");
   if (has_name && enters_queue(framed.record))
     track_of(framed.record).next = framed.record.offset + 1;
 }
@@ -77,14 +77,15 @@ void log_check::report_damage(const log_gap& gap) {
 void log_check::check_record_in_place(const record_view& record, log_position at) {
   if (record.born_timestamp == lost_born_time) {
     if (lost_.empty())
-      found_->note("the record in " + store_->log().place(at.value)
-                   + " stands for a message that was damaged and is lost; more are not reported");
+      found_->note(
+        "the record in " + store_->log().place(at.value)
+        + " is a placeholder for a message that was corrupt and is lost; more are not reported");
     lost_.push_back({at, at + record.size});
     ++damaged_;
   }
   if (record.position != at)
     found_->fault("the record in " + store_->log().place(at.value) + " states the log position "
-                  + std::to_string(record.position.value) + " and stands at "
+                  + std::to_string(record.position.value) + " but is at "
                   + std::to_string(at.value));
   if (record.store_timestamp < newest_ && !clock_went_back_) {
     clock_went_back_ = true;
@@ -118,8 +119,8 @@ void log_check::check_order(const record_view& record, log_position at, queue_tr
     return;
   }
   if (record.offset.value == 0) {
-    found_->note(queue_name(record.topic, record.queue) + " begins anew with the record in "
-                 + store_->log().place(at.value) + ": its topic was deleted and made again");
+    found_->note(queue_name(record.topic, record.queue) + " restarts with the record in "
+                 + store_->log().place(at.value) + ": its topic was deleted and created again");
     track.missing = 0;
   } else {
     found_->fault("the record in " + store_->log().place(at.value) + " has offset "
@@ -133,7 +134,7 @@ void log_check::check_order(const record_view& record, log_position at, queue_tr
 void log_check::check_unit(const record_view& record, queue_track& track) {
   if (track.units != nullptr && unit_at(*track.units, record.offset).written()) {
     if (track.missing > 0)
-      found_->fault(queue_name(record.topic, record.queue) + " has no units for its "
+      found_->fault(queue_name(record.topic, record.queue) + " has no entries for its "
                     + std::to_string(track.missing) + " messages from offset "
                     + std::to_string(track.missing_from.value) + " on");
     track.missing = 0;
@@ -145,7 +146,7 @@ void log_check::check_unit(const record_view& record, queue_track& track) {
 void log_check::report_missing_units() {
   for (const auto& [key, track] : tracks_)
     if (track.missing > 0 && !was_deleted(key.topic))
-      found_->unfinished(queue_name(key.topic, key.queue) + " has no units for its last "
+      found_->unfinished(queue_name(key.topic, key.queue) + " has no entries for its last "
                          + std::to_string(track.missing) + " messages, from offset "
                          + std::to_string(track.missing_from.value) + " on");
 }
@@ -170,10 +171,10 @@ void log_check::check_end(log_position end) {
   if (last == nullptr || log.is_unwritten(end.value)) return;
   if (!log.is_unwritten(last->first + log.file_bytes()))
     found_->fault("there is no valid record in " + log.place(end.value)
-                  + ", but later files have some; a start would cut the log there");
+                  + ", but later files have some; a start would truncate the log there");
   else
-    found_->note("the bytes behind the last record, in " + log.place(end.value)
-                 + ", are not a complete record: a write was cut short, or they are left over");
+    found_->note("the bytes after the last record, in " + log.place(end.value)
+                 + ", are not a complete record: a write was interrupted, or they are left over");
 }
 
 } // namespace cafmq::inspection

@@ -44,7 +44,7 @@ public:
   }
   caf::expected<void> read(std::int64_t at, std::span<std::uint8_t> out) const override {
     if (at + static_cast<std::int64_t>(out.size()) > size_)
-      return make_error(errc::io_error, "reading behind the end of a file in memory");
+      return make_error(errc::io_error, "reading past the end of a file in memory");
     if (!out.empty()) std::memcpy(out.data(), bytes_ + at, out.size());
     return caf::unit;
   }

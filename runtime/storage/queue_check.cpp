@@ -73,12 +73,12 @@ void check_queue(const stopped_store& store, const std::vector<log_gap>& lost,
     }
     if (is_lost_message(lost, unit.position)) continue;
     if (auto wrong = contradiction(store.log(), queue, offset, unit))
-      faults.add("unit " + std::to_string(offset.value) + " of " + name + ", in "
+      faults.add("entry " + std::to_string(offset.value) + " of " + name + ", in "
                  + units.place(offset.value * queue_unit::bytes) + ", " + *wrong);
   }
   if (beyond > 0)
     found.unfinished(name + " has " + std::to_string(beyond)
-                     + " units that point behind the end of the log, which is at "
+                     + " entries that point past the end of the log, which is at "
                      + std::to_string(summary.log_end.value));
 }
 

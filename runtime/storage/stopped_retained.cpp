@@ -34,7 +34,7 @@ void read_retained(const stopped_store& store, findings& found,
     const auto mapped = mapped_file::open(path);
     const auto file = mapped ? retained_file::view(mapped->bytes()) : std::nullopt;
     if (!file) {
-      found.fault((mapped ? path + " is damaged or cut short" : sentence(mapped.error()))
+      found.fault((mapped ? path + " is corrupt or truncated" : sentence(mapped.error()))
                   + "; it holds pending messages of expired segments");
       continue;
     }
@@ -46,7 +46,7 @@ void read_retained(const stopped_store& store, findings& found,
       const auto checked = check_record(one.bytes, body_check::crc);
       if (checked.kind != record_kind::valid)
         corrupt.add("the pending message of log position " + std::to_string(one.unit.position.value)
-                    + " is damaged in " + path);
+                    + " is corrupt in " + path);
       else if (!store.deletions().covers(checked.record.topic, one.unit.position))
         visit(checked.record);
     }

@@ -132,7 +132,7 @@ caf::expected<stopped_store> stopped_store::open(const std::string& directory,
                       directory + " is not a store: it has no directory commitlog");
   if (is_locked(directory + "/lock"))
     return make_error(errc::store_locked, "a running broker holds the store in " + directory
-                                            + ": stop it first, or look at a copy");
+                                            + ": stop it first, or inspect a copy");
   store.ended_in_order_ = !fs::exists(directory + "/abort");
   store.log_ = open_run(directory + "/commitlog", fault);
   store.open_queues(fault);
@@ -191,7 +191,7 @@ void stopped_store::open_queues(const on_fault& fault) {
       auto run = open_run(queue.path().string(), fault);
       if (!run.empty() && run.file_bytes() % queue_unit::bytes != 0)
         fault("the files of " + queue.path().string() + " have " + std::to_string(run.file_bytes())
-              + " bytes, which is not a multiple of 20, the size of a unit");
+              + " bytes, which is not a multiple of 20, the size of an entry");
       else
         queues_.emplace(local_queue{{topic.path().filename().string()}, {id}}, std::move(run));
     }

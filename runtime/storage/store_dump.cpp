@@ -131,8 +131,8 @@ caf::expected<std::int64_t> dump_store(const std::string& directory, const dump_
   auto step = cursor.next();
   for (; step.kind != record_kind::invalid || step.is_damage(); step = cursor.next()) {
     if (step.is_damage())
-      found.fault("the disk has damaged " + std::to_string(step.end - step.at) + " bytes of "
-                  + store->log().place(step.at.value) + "; what stood there is not shown");
+      found.fault("the disk has corrupted " + std::to_string(step.end - step.at) + " bytes of "
+                  + store->log().place(step.at.value) + "; their content is not shown");
     if (step.kind != record_kind::valid || is_deleted(*store, step.record.topic, step.at)) continue;
     if (watch.on_message) watch.on_message(step.record);
     if (++summary.records % progress_step_records == 0)

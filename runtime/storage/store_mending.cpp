@@ -74,9 +74,9 @@ std::string sentence_of(const damaged_place& place, const mended_bytes& mended,
   const auto where = log.place(place.gap.begin.value) + ": ";
   const auto bytes = std::to_string(place.gap.bytes()) + " bytes";
   switch (mended.what) {
-    case mended_as::whole: return where + mended.message + " is whole again";
-    case mended_as::lost_message: return where + mended.message + " is lost: its body is damaged";
-    case mended_as::lost_bytes: return where + bytes + " are lost, whose messages are not known";
+    case mended_as::whole: return where + mended.message + " is restored";
+    case mended_as::lost_message: return where + mended.message + " is lost: its body is corrupt";
+    case mended_as::lost_bytes: return where + bytes + " are lost; their messages are unknown";
     case mended_as::blank: return where + "the end of the file is marked again";
   }
   return where;

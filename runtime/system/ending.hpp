@@ -28,7 +28,7 @@ bool end_actor(caf::actor_system& system, const Handle& handle, std::string_view
   bool ended = false;
   self->receive([&](const caf::down_msg&) { ended = true; },
                 caf::after(std::max(left, std::chrono::milliseconds{0})) >> [] {});
-  if (!ended) log::error("stop-overdue", "the ", name, " has not ended in its time");
+  if (!ended) log::error("stop-overdue", "the ", name, " did not stop in time");
   return ended;
 }
 

@@ -343,9 +343,9 @@ class StoryTest(unittest.TestCase):
 
 class DeployedTest(unittest.TestCase):
     def test_the_rate_of_produce_is_read_from_its_summary(self):
-        self.assertEqual(parse_produce_rate(["stored 1,000,000, failed 0, 412,345 a second", "broker  queue"]), 412_345)
+        self.assertEqual(parse_produce_rate(["stored 1,000,000, failed 0, 412,345 per second", "broker  queue"]), 412_345)
         with self.assertRaises(BenchError):
-            parse_produce_rate(["stored 84,000, failed 916,000, 20,000 a second"])
+            parse_produce_rate(["stored 84,000, failed 916,000, 20,000 per second"])
 
     def test_a_run_with_failed_sends_or_a_missed_rate_is_not_a_result(self):
         result = {"messagesPerSecond": 9_990, "sendP99Ms": 2.5, "failed": 0}

@@ -83,7 +83,7 @@ TEST_CASE("real_stage: what only virtual time can do is refused before anything 
   what.steps.front().line = 7;
   const auto on = make_real_stage({.folder = folder.path(), .program = cafmq::test::program});
   CHECK(cafmq::sentence(on->open(what))
-        == "line 7: powerCut only works on virtual time; leave out --real");
+        == "line 7: powerCut only works in virtual time; omit --real");
   CHECK(std::filesystem::is_empty(folder.path()));
 }
 

@@ -36,8 +36,8 @@ public:
     for (const auto& [broker, status] : cluster_.report.brokers) {
       const auto who = "broker " + broker.name.value + " at " + broker.address;
       if (!status) {
-        add(weight::trouble, who + " does not answer: " + status.sentence(),
-            "Look whether its process runs and its machine is well.");
+        add(weight::trouble, who + " does not respond: " + status.sentence(),
+            "Check that its process is running and its machine is healthy.");
         continue;
       }
       look_at_store(who, *status);
@@ -51,9 +51,8 @@ public:
             group.group.value);
     for (const auto& [group, waiting, all] : cluster_.dead_letters)
       if (waiting > 0)
-        add(weight::risk,
-            "group " + group.value + " has given up " + grouped(waiting) + " messages",
-            "Look why, then send them again: cafmq dead-letter show " + group.value, group.value);
+        add(weight::risk, "group " + group.value + " has " + grouped(waiting) + " dead letters",
+            "Find the cause, then resend them: cafmq dead-letter show " + group.value, group.value);
     std::ranges::stable_sort(found_, {}, &symptom::how_bad);
     return std::move(found_);
   }
@@ -66,12 +65,12 @@ private:
   void look_at_store(const std::string& who, const broker_status& status) {
     const auto& store = status.store;
     if (!store.accepts_messages && status.replication.duty == broker_duty::leading)
-      add(weight::trouble, who + " takes no messages: " + store.refusal);
+      add(weight::trouble, who + " is not accepting messages: " + store.refusal);
     const store_config limits;
     const auto used =
       "the disk of " + who + " is " + std::to_string(store.disk_used_percent) + " % full";
     if (store.disk_used_percent >= limits.disk_space_clean_forcibly_ratio)
-      add(weight::trouble, used + "; messages are deleted before their time, or refused",
+      add(weight::trouble, used + "; messages are deleted before they expire, or refused",
           "Free space, give it a larger disk, or lower store.fileReservedTime.");
     else if (store.disk_used_percent >= limits.disk_max_used_space_ratio)
       add(weight::risk, used,
@@ -83,12 +82,12 @@ private:
     if (how.duty != broker_duty::leading) return;
     if (how.copies.empty())
       add(weight::note, who + " has no slave, so its messages are on one disk only",
-          "A slave keeps a second copy: docs/replication.md");
+          "A slave keeps a second replica: docs/replication.md");
     for (const auto& copy : how.copies)
       if (!copy.is_in_sync) {
         const auto slave = "slave " + std::to_string(copy.member) + " of " + who;
         if (copy.silent_ms > slave_silence_max || copy.behind_bytes < 0)
-          add(weight::risk, slave + " was not heard of for " + duration_text(copy.silent_ms),
+          add(weight::risk, slave + " has been silent for " + duration_text(copy.silent_ms),
               "Start the node at " + copy.address + " again.");
         else
           add(weight::risk, slave + " is " + readable_bytes(copy.behind_bytes) + " behind",
@@ -104,23 +103,23 @@ private:
       add(weight::risk,
           "the clock of " + who + " is " + duration_text(std::abs(ahead))
             + (ahead > 0 ? " ahead of" : " behind") + " this machine's",
-          "Delayed messages come at the wrong time, and old ones are deleted at the wrong time. "
-          "Use NTP on all machines.");
+          "Delayed messages are delivered, and old ones are deleted, at the wrong time. Use NTP on "
+          "all machines.");
     look_at_files(who, machine);
     if (machine.certificate_ends == 0) return;
     constexpr std::int64_t days_before_end = 30;
     const auto left = machine.certificate_ends - now_;
     if (left <= 0)
-      add(weight::trouble, "the certificate of " + who + " is no longer valid",
-          "Replace the files and start the node again.");
+      add(weight::trouble, "the certificate of " + who + " has expired",
+          "Replace the files and restart the node.");
     else if (left < days_before_end * day_ms)
-      add(weight::risk, "the certificate of " + who + " ends in " + duration_text(left),
-          "Replace the files and start the node again.");
+      add(weight::risk, "the certificate of " + who + " expires in " + duration_text(left),
+          "Replace the files and restart the node.");
   }
 
   void look_at_files(const std::string& who, const machine_status& machine) {
     constexpr const char* way_out =
-      "Each connection takes one. Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -n.";
+      "Each connection uses one. Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -n.";
     if (machine.open_files_max == 0) return; // there is no limit
     if (machine.open_files * 5 >= machine.open_files_max * 4)
       add(weight::trouble,
@@ -141,7 +140,7 @@ private:
     for (const auto& [version, count] : versions)
       all += (all.empty() ? "" : ", ") + std::to_string(count) + " x " + version;
     add(weight::note, "the brokers have different versions: " + all,
-        "That is fine while you upgrade them, one after the other.");
+        "This is expected during a rolling upgrade.");
   }
 
   const checked_cluster& cluster_;

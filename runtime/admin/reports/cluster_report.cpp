@@ -43,19 +43,20 @@ bool is_master(const broker_report& report) {
 }
 
 std::string distance_text(std::int64_t behind_bytes) {
-  if (behind_bytes < 0) return "connects to its master";
-  return behind_bytes == 0 ? "in step" : readable_bytes(behind_bytes) + " behind";
+  if (behind_bytes < 0) return "connecting to its master";
+  return behind_bytes == 0 ? "in sync" : readable_bytes(behind_bytes) + " behind";
 }
 
 std::string state_of(const broker_report& report, const reign* current) {
-  if (!report.status) return "does not answer";
+  if (!report.status) return "not responding";
   const auto& how = report.status->replication;
   switch (how.duty) {
-    case broker_duty::joining: return "starts";
+    case broker_duty::joining: return "starting";
     case broker_duty::leading:
-      return report.status->store.accepts_messages ? "takes messages" : "takes no messages";
-    case broker_duty::pausing: return "hands over to a slave";
-    case broker_duty::acting: return "stands in for the master: consumers go on here";
+      return report.status->store.accepts_messages ? "accepting messages"
+                                                   : "not accepting messages";
+    case broker_duty::pausing: return "switching over to a slave";
+    case broker_duty::acting: return "acting master: serves consumers only";
     case broker_duty::following: break;
   }
   const bool can_lead =
@@ -69,8 +70,8 @@ using members_by_name = std::map<broker_name, std::vector<drawn_member>>;
 void add_forgotten_slaves(const broker_report& master, std::vector<drawn_member>& to) {
   for (const auto& copy : master.status->replication.copies)
     if (std::ranges::find(to, copy.address, &drawn_member::address) == to.end())
-      to.push_back({false, copy.member, copy.address,
-                    "missing, unheard for " + duration_text(copy.silent_ms)});
+      to.push_back(
+        {false, copy.member, copy.address, "missing, silent for " + duration_text(copy.silent_ms)});
 }
 
 members_by_name members_of(const cluster_report& report, wall_time_ms now) {
@@ -120,9 +121,9 @@ void draw_controllers(const cluster_report& report, std::vector<std::vector<std:
     const bool leads = status && status->leader == status->id;
     rows.push_back({is_first ? "controllers" : "",
                     "controller" + (status ? " " + std::to_string(status->id) : ""), address,
-                    !status ? "does not answer"
-                    : leads ? "leads"
-                            : "follows"});
+                    !status ? "not responding"
+                    : leads ? "leader"
+                            : "follower"});
   }
 }
 
@@ -150,15 +151,16 @@ std::map<broker_name, bool> names_with_master(const cluster_report& report) {
 }
 
 std::string lack_of_master(const cluster_report& report, const broker_name& name) {
-  std::string text = name.value + " has no master, so it takes no messages";
+  std::string text = name.value + " has no master, so it is not accepting messages";
   for (const auto& one : report.brokers) {
     if (one.broker.name != name || !one.status) continue;
     if (!one.status->controllers.empty())
-      return text + ". The controllers choose one as soon as a member with all messages runs.";
+      return text
+             + ". The controllers elect one as soon as a replica with all messages is running.";
     if (one.status->replication.duty == broker_duty::acting)
-      text += "; consumers go on at " + one.broker.address;
+      text += "; consumers are served by " + one.broker.address;
   }
-  return text + ". Start its master again.";
+  return text + ". Restart its master.";
 }
 
 void add_controller_problems(const cluster_report& report, std::vector<std::string>& to) {
@@ -167,11 +169,11 @@ void add_controller_problems(const cluster_report& report, std::vector<std::stri
     return one.status && one.status->leader == one.status->id;
   });
   if (!all.empty() && !is_led)
-    to.push_back("No controller leads, so no master can be replaced. More than half of the "
+    to.push_back("The controllers have no leader, so no master can be replaced. A majority of the "
                  + std::to_string(all.size()) + " controllers must run.");
   for (const auto& [address, status] : all) {
     if (!status)
-      to.push_back("The controller at " + address + " does not answer. Start it again.");
+      to.push_back("The controller at " + address + " does not respond. Restart it.");
     else
       for (const auto& problem : status->problems)
         to.push_back("controller " + std::to_string(status->id) + ": " + problem);
@@ -224,7 +226,7 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now) 
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, members] : members_of(report, now)) {
     if (!members.front().is_master)
-      rows.push_back({name.value, "no master", "", "takes no messages"});
+      rows.push_back({name.value, "no master", "", "not accepting messages"});
     for (const auto& member : members) {
       const bool is_last = &member == &members.back();
       const auto id = std::to_string(member.id);

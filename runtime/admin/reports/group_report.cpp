@@ -56,9 +56,10 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   if (has_lag(summary))
     text += ", lag " + grouped(summary.lag);
   else if (summary.consumers)
-    text += ", lag unknown: each member keeps its own offsets";
+    text += ", lag unknown: each member stores its own offsets";
   if (summary.waiting_since != 0)
-    text += ", the oldest message waits for " + duration_text(age_of(summary.waiting_since, now));
+    text +=
+      ", the oldest message has waited for " + duration_text(age_of(summary.waiting_since, now));
   text += "\n";
   for (const auto& trouble : troubles_of(summary, now))
     text += "! " + trouble.sentence + "\n";
@@ -77,7 +78,7 @@ std::string member_table(const consumer_group& group) {
 
 std::string queue_table(const consumer_group& group, wall_time_ms now) {
   text_table table{
-    {"topic", "broker", "queue", "owner", "committed", "max", "lag", "oldest waits", "state"}};
+    {"topic", "broker", "queue", "owner", "committed", "max", "lag", "lag time", "state"}};
   for (const auto& [queue, known] : group.queues) {
     const bool is_stuck = known.unmoved_ms >= late_after_ms;
     table.add({queue.topic.value, queue.broker.value, std::to_string(queue.id.value),
@@ -99,20 +100,21 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
                      "members subscribe to different messages, so messages are lost; give all "
                      "members the same subscriptions"});
   if (group.silent_members > 0)
-    found.push_back({counted(group.silent_members, "member", " silent", "s silent"),
-                     counted(group.silent_members, "member", " does", "s do")
-                       + " not answer; look whether the process is frozen or its network is down"});
+    found.push_back(
+      {counted(group.silent_members, "member", " silent", "s silent"),
+       counted(group.silent_members, "member", " does", "s do")
+         + " not respond; check whether the process is frozen or its network is down"});
   if (group.members == 0 && group.lag > 0)
-    found.push_back({"no members", "messages wait, and the group has no members; start a consumer, "
-                                   "or delete the group with cafmq group delete"});
+    found.push_back({"no members", "messages are waiting, and the group has no members; start a "
+                                   "consumer, or delete the group with cafmq group delete"});
   else if (group.stuck_queues > 0)
     found.push_back({counted(group.stuck_queues, "queue", " stuck", "s stuck"),
                      counted(group.stuck_queues, "queue", " is", "s are")
-                       + " stuck: messages wait, and none was consumed for a minute; look at the "
-                         "log of the owner"});
+                       + " stuck: messages are waiting, and none was consumed for a minute; check "
+                         "the owner's log"});
   else if (group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms)
-    found.push_back({"late", "the group consumes, but messages wait for more than a minute; add "
-                             "members, or make them faster"});
+    found.push_back({"late", "the group is consuming, but messages wait for more than a minute; "
+                             "add members, or make them faster"});
   return found;
 }
 
@@ -134,7 +136,7 @@ std::string subscriptions_text(const group_summary& group) {
 }
 
 std::string group_table(const std::vector<group_summary>& groups, wall_time_ms now) {
-  text_table table{{"group", "state", "lag", "oldest waits", "members", "kind", "subscriptions"}};
+  text_table table{{"group", "state", "lag", "lag time", "members", "kind", "subscriptions"}};
   for (const auto& group : groups)
     table.add({group.group.value, state_text(group, now), has_lag(group) ? grouped(group.lag) : "-",
                waiting_text(group.lag, group.waiting_since, now), std::to_string(group.members),

@@ -22,11 +22,11 @@ std::string text_of(const trace_record& record) {
                                : "could not send it" + took(record);
     case trace_kind::begun: return "began to consume it" + retry;
     case trace_kind::consumed:
-      return (record.is_success ? "has consumed it" : "has failed") + took(record);
+      return (record.is_success ? "has consumed it" : "failed to consume it") + took(record);
     case trace_kind::transaction_ended:
       return record.state == "COMMIT_MESSAGE"     ? "committed its transaction"
              : record.state == "ROLLBACK_MESSAGE" ? "rolled its transaction back"
-                                                  : "did not know how its transaction ended";
+                                                  : "did not know the outcome of its transaction";
   }
   return {};
 }
@@ -50,9 +50,9 @@ std::string text_of(const message_mark& mark) {
       return "has consumed it"
              + (mark.failures > 0 ? ", after it had failed " + times(mark.failures) : "");
     case message_state::comes_again:
-      return "has failed " + times(mark.failures) + "; it comes again";
+      return "has failed " + times(mark.failures) + "; it will be redelivered";
     case message_state::given_up:
-      return "has given it up: cafmq dead-letter show " + mark.group.value;
+      return "moved it to the dead-letter topic: cafmq dead-letter show " + mark.group.value;
   }
   return {};
 }
@@ -60,10 +60,11 @@ std::string text_of(const message_mark& mark) {
 std::vector<moment> moments_of(const message_life& life) {
   const auto& message = life.message;
   const auto place = message.broker() + "/" + std::to_string(message.queue_id());
-  std::vector<moment> moments{{message.born_timestamp(), message.born_host(), "made the message"},
-                              {message.store_timestamp(), message.broker(),
-                               "stored it in " + std::string{message.queue_topic()} + ", queue "
-                                 + place + " at offset " + std::to_string(message.queue_offset())}};
+  std::vector<moment> moments{
+    {message.born_timestamp(), message.born_host(), "created the message"},
+    {message.store_timestamp(), message.broker(),
+     "stored it in " + std::string{message.queue_topic()} + ", queue " + place + " at offset "
+       + std::to_string(message.queue_offset())}};
   for (const auto& [record, host] : life.trace)
     moments.push_back({record.at, record.group + " at " + host, text_of(record)});
   std::ranges::stable_sort(moments, {}, &moment::at);

@@ -112,7 +112,7 @@ exit_code bench_send(bench_options options) {
     print(line.str() + "\n");
   } else {
     print("stored " + grouped(result.stored) + " messages of " + readable_bytes(options.load.size)
-          + ", " + grouped(rate_of(result.stored, seconds)) + " a second; "
+          + ", " + grouped(rate_of(result.stored, seconds)) + " per second; "
           + latency_text(*result.latencies) + "\n");
   }
   to.close();
@@ -125,7 +125,7 @@ void check_rate(const load_result& result, double rate) {
   const std::chrono::duration<double> wanted{static_cast<double>(sent) / rate};
   if (result.sending > wanted * 1.02 + std::chrono::milliseconds{50})
     say(missed_rate(rate, sent, result.sending)
-        + "; the latencies count from when each message was due");
+        + "; latencies are measured from each message's scheduled send time");
 }
 
 /// A reader takes what it can get: large calls of the listener, few threads.
@@ -175,7 +175,7 @@ exit_code bench_end_to_end(bench_options options) {
   } else {
     print("stored " + grouped(result.stored) + " and consumed " + grouped(consumed)
           + " messages of " + readable_bytes(options.load.size) + ", "
-          + grouped(rate_of(consumed, elapsed.count())) + " a second\n");
+          + grouped(rate_of(consumed, elapsed.count())) + " per second\n");
   }
   reader.close();
   to.close();
@@ -204,7 +204,7 @@ exit_code bench_consume(bench_options options) {
     print(line.str() + "\n");
   } else {
     print("consumed " + grouped(messages) + " messages, "
-          + grouped(rate_of(messages, elapsed.count())) + " a second\n");
+          + grouped(rate_of(messages, elapsed.count())) + " per second\n");
   }
   reader.close();
   if (stop.requested()) return exit_code::failed;
@@ -213,7 +213,8 @@ exit_code bench_consume(bench_options options) {
 
 exit_code bench_latency(bench_options options) {
   if (options.load.size < static_cast<std::int32_t>(sizeof(std::int64_t)))
-    throw command_failed(exit_code::wrong_use, "--size: a body holds its time, 8 bytes");
+    throw command_failed(exit_code::wrong_use,
+                         "--size: a body needs at least 8 bytes, for its timestamp");
   const auto values = client_settings(options);
   stop_signal stop;
   client shared{values.client, spoken_log()};
@@ -240,7 +241,7 @@ exit_code bench_latency(bench_options options) {
     add_latencies(line, *result.latencies, "send");
     print(line.str() + "\n");
   } else {
-    print("at " + grouped(static_cast<std::int64_t>(options.rate)) + " a second\nend to end  "
+    print("at " + grouped(static_cast<std::int64_t>(options.rate)) + " per second\nend to end  "
           + latency_text(reader.latencies()) + "\nstored      " + latency_text(*result.latencies)
           + "\n");
   }
@@ -263,14 +264,15 @@ CLI::App* add(CLI::App& bench, const char* name, const char* about,
 
 void add_amount(CLI::App& command, bench_options& options) {
   auto& load = options.load;
-  command.add_option("--size", load.size, "Bytes of a body")
+  command.add_option("--size", load.size, "Body size in bytes")
     ->check(above_zero)
     ->capture_default_str();
-  command.add_flag("--random", load.random, "Bodies of random bytes, which do not compress");
+  command.add_flag("--random", load.random, "Use random bodies, which do not compress");
   command.add_option("--seconds", load.seconds, "How long to send")
     ->check(above_zero)
     ->capture_default_str();
-  command.add_option("--count", load.count, "Stop after this many messages, not by time")
+  command
+    .add_option("--count", load.count, "Stop after this many messages instead of after a duration")
     ->check(above_zero);
   command
     .add_option("--warmup", options.warmup, "Send for this many seconds first, without measuring")
@@ -280,13 +282,13 @@ void add_amount(CLI::App& command, bench_options& options) {
 void add_style(CLI::App& command, bench_options& options) {
   auto& load = options.load;
   command
-    .add_option("--mode", options.style,
-                "sync: each sender waits for its receipt; pipelined: it does not; "
-                "batched: it does not, and sends many messages per request; "
-                "transaction: as sync, and each message is committed")
+    .add_option(
+      "--mode", options.style,
+      "sync: each sender waits for its send result; pipelined: it does not; batched: it does not, "
+      "and sends many messages per request; transaction: like sync, and each message is committed")
     ->check(CLI::IsMember({"sync", "pipelined", "batched", "transaction"}))
     ->capture_default_str();
-  command.add_option("--senders,--threads", load.senders, "Sending threads")
+  command.add_option("--senders,--threads", load.senders, "Number of sending threads")
     ->check(CLI::Range(1, 10'000))
     ->capture_default_str();
   command.add_option("--batch", load.batch, "Messages per request with --mode batched")
@@ -295,7 +297,7 @@ void add_style(CLI::App& command, bench_options& options) {
 }
 
 void add_group(CLI::App& command, bench_options& options) {
-  command.add_option("--group", options.group, "The group of the reader; without it a new one");
+  command.add_option("--group", options.group, "The consumer group; default: a new one");
 }
 
 } // namespace
@@ -307,29 +309,29 @@ void add_bench_commands(CLI::App& app, action& chosen) {
   const char* common = "--json prints one object: messages, failed, seconds, messagesPerSecond, "
                        "bytesPerSecond, ";
 
-  auto* send = add(*bench, "send", "How fast messages are stored", options, chosen, bench_send);
+  auto* send = add(*bench, "send", "Measure send throughput", options, chosen, bench_send);
   send->alias("produce");
   add_style(*send, *options);
   send->add_flag("--actors", options->by_actors,
-                 "The senders are actors and not threads; with --mode sync or transaction");
+                 "Use actors as senders instead of threads; with --mode sync or transaction");
   add_amount(*send, *options);
   send->footer(std::string{common}
-               + "and from the start of a send to its receipt (of a batch: its own) p50Ms, p99Ms, "
+               + "and the latency from the start of a send (or batch) to its result: p50Ms, p99Ms, "
                  "p999Ms, maxMs.");
 
-  auto* both = add(*bench, "end-to-end", "How fast messages are stored and consumed", options,
+  auto* both = add(*bench, "end-to-end", "Measure send and consume throughput together", options,
                    chosen, bench_end_to_end);
   both->alias("e2e");
   add_style(*both, *options);
   add_amount(*both, *options);
   add_group(*both, *options);
-  both->footer(std::string{common}
-               + "all of what was consumed by a reader in this process, until its last message; "
-                 "stored, storedPerSecond, and of the sends sendP50Ms, sendP99Ms, sendP999Ms, "
-                 "sendMaxMs.");
+  both->footer(
+    std::string{common}
+    + "all for a consumer in this process, up to its last message; stored, storedPerSecond, and "
+      "the send latencies sendP50Ms, sendP99Ms, sendP999Ms, sendMaxMs.");
 
-  auto* consume =
-    add(*bench, "consume", "How fast stored messages are consumed", options, chosen, bench_consume);
+  auto* consume = add(*bench, "consume", "Measure consume throughput of stored messages", options,
+                      chosen, bench_consume);
   consume->add_option("--count", options->load.count, "Consume this many messages")
     ->check(above_zero)
     ->required();
@@ -338,24 +340,25 @@ void add_bench_commands(CLI::App& app, action& chosen) {
     ->capture_default_str();
   consume
     ->add_option("--fails-every", options->fails_every,
-                 "The first delivery of every n-th message fails; each call gets one message then")
+                 "Fail the first delivery of every n-th message; each call then gets one message")
     ->check(above_zero);
   add_group(*consume, *options);
   consume->footer("--json prints one object: messages, seconds (from the start to the last "
-                  "message), messagesPerSecond, bytesPerSecond.\nEnds with 3 when no message came "
-                  "for ten seconds.");
+                  "message), messagesPerSecond, bytesPerSecond.\n"
+                  "Exits with 3 if no message arrives for ten seconds.");
 
-  auto* latency = add(*bench, "latency", "How long messages take at a fixed rate, in an open loop",
+  auto* latency = add(*bench, "latency", "Measure latency at a fixed rate, in an open loop",
                       options, chosen, bench_latency);
-  latency->add_option("--rate", options->rate, "Messages a second")
+  latency->add_option("--rate", options->rate, "Messages per second")
     ->check(above_zero)
     ->capture_default_str();
   add_amount(*latency, *options);
   add_group(*latency, *options);
-  latency->footer(std::string{common}
-                  + "rate; from when a message was due to its listener p50Ms, p99Ms, p999Ms, "
-                    "maxMs, and to its receipt sendP50Ms, sendP99Ms, sendP999Ms, sendMaxMs. A "
-                    "message is due at its time whether or not earlier ones are answered.");
+  latency->footer(
+    std::string{common}
+    + "rate; the latency from a message's scheduled send time to its listener: p50Ms, p99Ms, "
+      "p999Ms, maxMs, and to its send result: sendP50Ms, sendP99Ms, sendP999Ms, sendMaxMs. "
+      "Messages are sent on schedule whether or not earlier ones are acknowledged.");
 }
 
 } // namespace cafmq::program

@@ -134,7 +134,7 @@ load_result send_at_rate(producer& to, const load_options& options, double rate,
 
 std::string missed_rate(double rate, std::int64_t sent, std::chrono::duration<double> sending) {
   const auto reached = static_cast<std::int64_t>(static_cast<double>(sent) / sending.count());
-  return "only " + grouped(reached) + " messages a second were sent, not "
+  return "only " + grouped(reached) + " messages per second were sent, not "
          + grouped(static_cast<std::int64_t>(rate));
 }
 

@@ -119,7 +119,7 @@ private:
 std::string random_password() {
   std::array<char, 24> bytes{};
   if (::getentropy(bytes.data(), bytes.size()) != 0)
-    throw command_failed(exit_code::failed, "the system has no random numbers for a password");
+    throw command_failed(exit_code::failed, "the system provides no random numbers for a password");
   auto text = base64({bytes.data(), bytes.size()});
   std::erase_if(text, [](char c) { return c == '+' || c == '/'; }); // safe in shells and URLs
   return text;
@@ -191,7 +191,8 @@ exit_code update_user(const access_options& options) {
   if (options.disables || options.enables)
     body["userStatus"] = options.enables ? "enable" : "disable";
   if (body.is_null())
-    throw command_failed(exit_code::wrong_use, "name what to change; see cafmq user update --help");
+    throw command_failed(exit_code::wrong_use,
+                         "specify what to change; see cafmq user update --help");
   cluster_users users{options};
   users.require_user(options.user);
   return report(options, users.ask(request_code::update_user, options.user, body), "updated",
@@ -322,17 +323,18 @@ void add_user_commands(CLI::App& app, action& chosen) {
   auto& options = *group.options;
   group.add("list", "List the users, without their passwords", list_users);
   auto* create = group.add_for_user("create", "Create a user on all brokers", create_user);
-  create->add_flag("--super", options.is_super, "The user may do everything");
+  create->add_flag("--super", options.is_super, "Create a super user, who has all permissions");
   create->add_option("--password-file", options.password_file, password_help);
   create->footer("Without --password-file it generates a password and prints it once.");
   auto* update = group.add_for_user("update", "Change a password, type or status", update_user);
   auto* file = update->add_option("--password-file", options.password_file, password_help);
   update->add_flag("--new-password", options.wants_new_password, "Generate and print a password")
     ->excludes(file);
-  update->add_option("--type", options.type, "A super user may do everything")
+  update->add_option("--type", options.type, "A super user has all permissions")
     ->check(CLI::IsMember({"super", "normal"}, CLI::ignore_case));
   auto* disable = update->add_flag("--disable", options.disables, "Refuse the user's requests");
-  update->add_flag("--enable", options.enables, "Accept them again")->excludes(disable);
+  update->add_flag("--enable", options.enables, "Accept the user's requests again")
+    ->excludes(disable);
   group.add_for_user("delete", "Delete a user with its policies", delete_user);
 }
 

@@ -90,7 +90,7 @@ void check_outside_store(const backup_options& options, const std::string& store
   };
   if (resolved(options.location).starts_with(resolved(store)))
     throw command_failed(exit_code::wrong_use,
-                         options.location + " is inside the store; name a folder outside it");
+                         options.location + " is inside the store; specify a directory outside it");
 }
 
 /// A line on the terminal, or a JSON line each second.
@@ -211,7 +211,7 @@ exit_code verify(const backup_options& options) {
   if (!faults.empty())
     throw command_failed(exit_code::failed,
                          backup_text(one)
-                           + " is damaged. Later backups would share the damaged chunks: delete "
+                           + " is corrupt. Later backups would share the corrupt chunks: delete "
                              "them, and run cafmq backup create again");
   if (!options.json) print(backup_text(one) + " is intact\n");
   return exit_code::ok;
@@ -233,39 +233,42 @@ exit_code restore(const backup_options& options) {
 }
 
 void add_store_options(CLI::App& command, backup_options& options) {
-  command.add_option("--store", options.store, "The broker's store folder")->type_name("DIR");
-  command.add_option("--config", options.config_file, "The node's configuration, which names it")
+  command.add_option("--store", options.store, "The broker's store directory")->type_name("DIR");
+  command
+    .add_option("--config", options.config_file,
+                "The node's configuration file, which names the store")
     ->type_name("FILE");
 }
 
 void add_name_option(CLI::App& command, backup_options& options) {
-  command.add_option("--backup", options.name, "The backup to use; else the newest")
+  command.add_option("--backup", options.name, "The backup to use; default: the newest")
     ->type_name("NAME");
 }
 
 void add_create_options(CLI::App& command, backup_options& options) {
   add_store_options(command, options);
-  command.add_option("--keep", options.keep, "Then remove all but this many newest backups")
+  command.add_option("--keep", options.keep, "Afterwards, keep only this many newest backups")
     ->check(above_zero);
   command
     .add_option("--wait", options.wait_seconds,
-                "Seconds that a running broker gets to save its offsets; else "
+                "Seconds to wait for a running broker to save its offsets; default: "
                 "flushConsumerOffsetInterval plus 2")
     ->check(CLI::Range(0.0, 86'400.0));
 }
 
 void add_location_options(CLI::App& command, backup_options& options) {
-  command.add_option("LOCATION", options.location, "A folder, or s3://BUCKET/PREFIX")->required();
+  command.add_option("LOCATION", options.location, "A directory, or s3://BUCKET/PREFIX")
+    ->required();
   command
     .add_option("--endpoint", options.s3.endpoint,
-                "The S3 server; else the variable AWS_ENDPOINT_URL, else AWS")
+                "The S3 server; default: the variable AWS_ENDPOINT_URL, then AWS")
     ->type_name("URL");
   command.add_option("--region", options.s3.region,
-                     "The S3 region; else the variable AWS_REGION, else us-east-1");
+                     "The S3 region; default: the variable AWS_REGION, then us-east-1");
   command
     .add_option("--credentials", options.s3.credentials_file,
-                "An AWS credentials file; else the variables AWS_ACCESS_KEY_ID and "
-                "AWS_SECRET_ACCESS_KEY, else ~/.aws/credentials")
+                "An AWS credentials file; default: the variables AWS_ACCESS_KEY_ID and "
+                "AWS_SECRET_ACCESS_KEY, then ~/.aws/credentials")
     ->type_name("FILE");
   command.add_flag("--json", options.json, "JSON for scripts: one object per line");
 }
@@ -276,7 +279,7 @@ void add_location_options(CLI::App& command, backup_options& options) {
 void add_backup_commands(CLI::App& app, action& chosen) {
   namespace own = backup_commands;
   auto* noun =
-    app.add_subcommand("backup", "Back up a broker to a folder or to S3, and restore it");
+    app.add_subcommand("backup", "Back up a broker to a directory or to S3, and restore it");
   noun->require_subcommand(1);
   auto options = std::make_shared<own::backup_options>();
   const auto add = [&](const char* name, const char* purpose, const std::string& footer,
@@ -290,7 +293,7 @@ void add_backup_commands(CLI::App& app, action& chosen) {
   };
   const std::string keys = "backup, begun, storeId, logBegin, logEnd, bytes";
   const auto summary =
-    "--json prints lines of kind progress (doneBytes, totalBytes), and at last summary: " + keys;
+    "--json prints lines of kind progress (doneBytes, totalBytes), and finally summary: " + keys;
   own::add_create_options(
     add("create", "Back up a running or stopped broker; run it on the broker's machine",
         "It copies only what the location lacks, and can be interrupted and repeated.\n" + summary
@@ -301,16 +304,16 @@ void add_backup_commands(CLI::App& app, action& chosen) {
       "--json prints lines of kind backup (" + keys
         + ") or fault (text).\nExits with 3 if there is no backup.",
       own::list);
-  own::add_name_option(add("verify", "Read all of a backup, and compare its checksums",
+  own::add_name_option(add("verify", "Read a whole backup, and verify its checksums",
                            summary + ", faults. Each fault has a line of kind fault (text).\n"
-                             + "Exits with 1 if the backup is damaged or incomplete.",
+                             + "Exits with 1 if the backup is corrupt or incomplete.",
                            own::verify),
                        *options);
-  auto& restore = add("restore", "Make a store from a backup",
-                      "The store folder must be missing or empty. An interrupted restore can be "
-                      "repeated.\n"
-                        + summary + ", copiedBytes, store.",
-                      own::restore);
+  auto& restore =
+    add("restore", "Restore a store from a backup",
+        "The store directory must be missing or empty. An interrupted restore can be repeated.\n"
+          + summary + ", copiedBytes, store.",
+        own::restore);
   own::add_store_options(restore, *options);
   own::add_name_option(restore, *options);
 }

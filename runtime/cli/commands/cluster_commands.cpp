@@ -29,7 +29,7 @@ exit_code forget_broker(const broker_options& options) {
           + "\n");
   else
     print("forgot " + options.broker + " at " + forgotten.address
-          + "; if it starts again, it is back with all its messages\n");
+          + "; if it starts again, it rejoins with all its messages\n");
   return exit_code::ok;
 }
 
@@ -50,11 +50,11 @@ exit_code promote(const broker_options& options) {
           + "\n");
     return exit_code::ok;
   }
-  const auto who = "member " + std::to_string(done.now.master) + " at " + done.now.address;
+  const auto who = "replica " + std::to_string(done.now.master) + " at " + done.now.address;
   print(done.was_master
-          ? who + " is the master of " + options.broker + " already\n"
-          : who + " is the master of " + options.broker + " now; for "
-              + std::to_string(done.pause.count()) + " ms at most, no message was taken\n");
+          ? who + " is already the master of " + options.broker + "\n"
+          : who + " is the master of " + options.broker + " now; sends were paused for at most "
+              + std::to_string(done.pause.count()) + " ms\n");
   return exit_code::ok;
 }
 
@@ -62,36 +62,35 @@ exit_code promote(const broker_options& options) {
 
 void add_cluster_commands(CLI::App& app, action& chosen) {
   auto* cluster =
-    app.add_subcommand("cluster", "Look at a cluster, change it, or run one on this machine");
+    app.add_subcommand("cluster", "Inspect or change a cluster, or run one on this machine");
   cluster->require_subcommand(1);
   add_cluster_show_command(*cluster, chosen);
   auto options = std::make_shared<broker_options>();
 
   auto* forget =
     cluster->add_subcommand("forget", "Forget a missing or drained broker that will not come back");
-  forget->add_option("BROKER", options->broker, "Its name")->required();
+  forget->add_option("BROKER", options->broker, "The broker name")->required();
   add_client_options(*forget, *options);
   forget->callback([&chosen, options] { chosen = [options] { return forget_broker(*options); }; });
 
   auto* change =
-    cluster->add_subcommand("promote", "Make a slave the master, without losing a message");
-  change->add_option("BROKER-NAME", options->broker, "The name of master and slaves")->required();
+    cluster->add_subcommand("promote", "Promote a slave to master, without losing a message");
+  change->add_option("BROKER-NAME", options->broker, "The broker name")->required();
   change->add_option("ID", options->member, "The brokerId of the slave, as cluster show lists it")
     ->required();
   auto* force = change->add_flag(
     "--force", options->force,
-    "Choose this replica although it may lack messages; the others set aside what it lacks");
+    "Promote this replica although it may lack messages; the others set aside what it lacks");
   change
     ->add_option("--at", options->address,
                  "The replica's address, if cluster show does not list it yet")
     ->type_name("HOST:PORT")
     ->needs(force);
   add_client_options(*change, *options);
-  change->footer(
-    "Needs controllers (broker.controllerAddr), and a slave that is in sync. Producers "
-    "and consumers switch by themselves.\nUse --force only when cluster show, doctor or a log asks "
-    "for a "
-    "decision. Without controllers it lets the master (id 0) stop waiting for its slaves.");
+  change->footer("Needs controllers (broker.controllerAddr), and a slave that is in sync. "
+                 "Producers and consumers switch automatically.\n"
+                 "Use --force only when cluster show, doctor or a log asks for a decision. Without "
+                 "controllers it lets the master (id 0) stop waiting for its slaves.");
   change->callback([&chosen, options] { chosen = [options] { return promote(*options); }; });
 
   add_drain_command(*cluster, chosen);

@@ -105,7 +105,7 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
       in.add(status->messages_in.total, now);
       out.add(status->messages_out.total, now);
     }
-    const std::string state = !status                          ? "does not answer"
+    const std::string state = !status                          ? "not responding"
                               : status->store.accepts_messages ? "serving"
                                                                : status->store.refusal;
     table.add({broker.name.value, broker.address, status ? grouped(in.latest()) : "-",
@@ -118,7 +118,7 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
   auto drawing = replication_drawing(report, wall_time());
   if (!drawing.empty()) drawing += "\n";
   return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render())
-         + advice_for(report) + "\nmessages a second; Ctrl-C ends\n";
+         + advice_for(report) + "\nmessages per second; Ctrl-C exits\n";
 }
 
 exit_code watch_cluster(const show_options& options) {
@@ -133,13 +133,12 @@ exit_code watch_cluster(const show_options& options) {
 void add_cluster_show_command(CLI::App& cluster, action& chosen) {
   auto options = std::make_shared<show_options>();
   auto* show = cluster.add_subcommand(
-    "show", "All brokers: where they are, who is the master, how far behind its slaves are");
+    "show", "Show all brokers with their addresses, roles and replication lag");
   add_client_options(*show, *options);
-  show
-    ->add_flag("--watch", options->watch, "Show copies and traffic, and refresh them every second")
+  show->add_flag("--watch", options->watch, "Show replication and traffic, refreshed every second")
     ->excludes("--json");
-  show->footer("Ends with 1 when there is no broker, when one is missing or does not answer, and "
-               "when a broker name has no master.");
+  show->footer("Exits with 1 if there is no broker, if a broker is missing or does not respond, or "
+               "if a broker name has no master.");
   show->callback([&chosen, options] {
     chosen = [options] {
       return options->watch ? watch_cluster(*options) : show_cluster(*options);

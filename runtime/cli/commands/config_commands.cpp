@@ -41,7 +41,7 @@ exit_code check_file(const config_options& options) {
   }
   const auto values = usable(std::move(result));
   const auto roles = roles_text(values);
-  print(options.file + " has no faults; it runs "
+  print(options.file + " is valid; it runs "
         + (roles.empty() ? "nothing, because it has no section for a role" : roles) + "\n");
   return exit_code::ok;
 }
@@ -90,18 +90,18 @@ void add_config_commands(CLI::App& app, action& chosen) {
   auto options = std::make_shared<config_options>();
 
   auto* check =
-    config->add_subcommand("check", "List all faults of a configuration file, each with its line");
+    config->add_subcommand("check", "List all errors in a configuration file, with line numbers");
   check->add_option("FILE", options->file, "The file; - is standard input")->required();
   add_set(*check, *options);
-  check->add_flag("--json", options->json, "JSON for scripts: one object per fault");
+  check->add_flag("--json", options->json, "JSON for scripts: one object per error");
   check->callback([&chosen, options] { chosen = [options] { return check_file(*options); }; });
 
   auto* show = config->add_subcommand(
     "show", "Show every key with its current value, its unit and its meaning");
   show->add_option("FILE", options->file,
-                   "The file; - is standard input; without it the defaults of all roles");
+                   "The file; - is standard input; default: the defaults of all roles");
   add_set(*show, *options);
-  show->add_flag("--json", options->json, "A complete configuration file");
+  show->add_flag("--json", options->json, "Print a complete configuration file");
   show->callback([&chosen, options] { chosen = [options] { return show_file(*options); }; });
 
   add_live_config_commands(*config, chosen);

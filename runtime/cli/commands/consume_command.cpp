@@ -177,7 +177,7 @@ private:
     if (answer.ends_with('\n')) answer.pop_back();
     const auto sent = answers_->reply(message, std::move(answer));
     if (sent) return outcome;
-    say("the answer to message " + message.msg_id() + " was not sent: " + sent.sentence());
+    say("the reply to message " + message.msg_id() + " was not sent: " + sent.sentence());
     return consume_status::reconsume_later;
   }
 
@@ -185,8 +185,8 @@ private:
     if (options_.json) return message_line(message);
     if (form_ == text_form::row) {
       if (!is_whole_in_row(message) && !std::exchange(told_shortened_, true))
-        std::fputs("cafmq: long bodies are shortened here; to see them whole, use --json, or send "
-                   "the output to a file or a program\n",
+        std::fputs("cafmq: long bodies are truncated here; to see them in full, use --json, or "
+                   "redirect the output to a file or a program\n",
                    stderr);
       return text_row(message);
     }
@@ -315,7 +315,7 @@ void pop(const client& shared, const consumer_config& config, const consume_opti
 exit_code consume(const consume_options& options) {
   if (options.pop && options.mode != "clustering")
     throw command_failed(exit_code::wrong_use,
-                         "--pop shares messages among the members: leave out --mode");
+                         "--pop shares messages among the members: omit --mode");
   const auto values = client_settings(options);
   const auto config = configure(options, values.consumer);
   stop_signal stop;
@@ -336,18 +336,19 @@ void add_work(CLI::App& command, consume_options& options) {
                              "Run this shell command for each message instead of printing it")
                  ->type_name("COMMAND");
   command
-    .add_flag("--reply", options.reply,
-              "What the command prints is the answer to who sent the message with cafmq request")
+    .add_flag("--reply", options.reply, "Send the command's output as the reply to cafmq request")
     ->needs(exec);
-  command.add_flag("--pop", options.pop,
-                   "Members share messages, not queues: each is acknowledged by itself");
+  command.add_flag(
+    "--pop", options.pop,
+    "Use pop consumption: members share messages, not queues, and acknowledge each one");
   command
     .add_option("--invisible", options.invisible_seconds,
-                "With --pop: a message that is not done comes again after this many seconds")
+                "With --pop: redeliver an unacknowledged message after this many seconds")
     ->needs("--pop")
     ->check(above_zero)
     ->capture_default_str();
-  command.add_option("--parallel", options.parallel, "So many commands at the same time")
+  command
+    .add_option("--parallel", options.parallel, "Maximum number of commands to run in parallel")
     ->needs(exec)
     ->check(CLI::Range(1, 1'000))
     ->capture_default_str();
@@ -366,13 +367,17 @@ void add_consume_command(CLI::App& app, action& chosen) {
                  "clustering: each message to one member; broadcasting: to every member")
     ->check(CLI::IsMember({"clustering", "broadcasting"}))
     ->capture_default_str();
-  command->add_flag("--orderly", options->orderly, "One message of a queue at a time, in order");
-  auto* tags = command->add_option("--tags", options->tags, "Only these: 'a || b', or * for all")
-                 ->type_name("EXPR")
-                 ->capture_default_str();
+  command->add_flag("--orderly", options->orderly,
+                    "Consume one message of a queue at a time, in order");
+  auto* tags =
+    command
+      ->add_option("--tags", options->tags, "Only messages with these tags: 'a || b', or * for all")
+      ->type_name("EXPR")
+      ->capture_default_str();
   command
-    ->add_option("--filter", options->filter,
-                 "Only messages with such properties: \"price > 10 AND region IS NOT NULL\"")
+    ->add_option(
+      "--filter", options->filter,
+      "Only messages that match this SQL92 filter: \"price > 10 AND region IS NOT NULL\"")
     ->type_name("SQL")
     ->excludes(tags);
   command
@@ -385,28 +390,27 @@ void add_consume_command(CLI::App& app, action& chosen) {
     ->check(above_zero);
   command
     ->add_option("--idle-exit", options->idle_seconds,
-                 "Stop when no message has come for this many seconds")
+                 "Stop when no message has arrived for this many seconds")
     ->check(above_zero);
   add_client_options(*command, *options);
   command->footer(
-    "On a terminal each message is a row, and long bodies are shortened. In a file or pipe there "
-    "are "
-    "only the bodies, whole, each with a line end. --json has everything.\n"
-    "A message counts as consumed when its line is written; offsets are committed every 5 s and "
-    "at the end.\nWith last, a group starts at the first message if the topic still has it, as "
-    "with RocketMQ.\nTIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or "
-    "yyyyMMddHHmmss.\n"
+    "On a terminal each message is a row, and long bodies are truncated. A file or pipe gets only "
+    "the complete bodies, each followed by a newline. --json prints all fields.\n"
+    "A message counts as consumed when its line is written; offsets are committed every 5 s and on "
+    "exit.\n"
+    "With last, a group starts at the first message if the topic still has it, as with RocketMQ.\n"
+    "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss.\n"
     "--json prints one message per line: topic, brokerName, queueId, queueOffset, msgId, "
-    "offsetMsgId, "
-    "keys, tags, properties, body (bodyBase64 when it is not UTF-8), bornTimestamp, bornHost, "
-    "storeTimestamp, reconsumeTimes.\n"
+    "offsetMsgId, keys, tags, properties, body (bodyBase64 when it is not UTF-8), bornTimestamp, "
+    "bornHost, storeTimestamp, reconsumeTimes.\n"
     "--exec: the command gets the body on standard input, and in its environment CAFMQ_TOPIC, "
     "CAFMQ_TAGS, CAFMQ_KEYS, CAFMQ_ID, CAFMQ_RETRIES, CAFMQ_BROKER, CAFMQ_QUEUE, CAFMQ_OFFSET, "
-    "CAFMQ_BORN, and each property as PROPERTY_name. Ends it with 0, the message is done; with 65, "
-    "it goes to the dead letters; else it comes again later.\nStandard error says when brokers are "
-    "lost and when they are "
-    "back, and why nothing can be consumed.\nEnds with 3 when --idle-exit ended it before --count "
-    "messages came, or before any came.");
+    "CAFMQ_BORN, and each property as PROPERTY_name. Exit code 0 acknowledges the message, 65 "
+    "makes it a dead letter, and any other retries it later.\n"
+    "Standard error reports lost and restored broker connections, and why nothing can be "
+    "consumed.\n"
+    "Exits with 3 if --idle-exit stopped it before --count messages arrived, or before any "
+    "arrived.");
   command->callback([&chosen, options] { chosen = [options] { return consume(*options); }; });
 }
 

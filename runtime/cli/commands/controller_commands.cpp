@@ -34,7 +34,7 @@ exit_code change_controller_set(const controller_options& options) {
           + "Running brokers have stored this set; write it into broker.controllerAddr for new "
             "ones.\n");
   if (now.members.size() % 2 == 0)
-    std::fputs("cafmq: an even number of controllers survives no more failures than one fewer\n",
+    std::fputs("cafmq: an even number of controllers tolerates no more failures than one fewer\n",
                stderr);
   return exit_code::ok;
 }
@@ -51,22 +51,24 @@ void add_controller_commands(CLI::App& cluster, action& chosen) {
     controller->add_subcommand("add", "Add controllers that run with controllerJoin=true");
   add->add_option("ADDRESS", options->added, "HOST:PORT of each")->required();
   auto* replace =
-    controller->add_subcommand("replace", "Replace a controller, also a dead one, in one step");
-  replace->add_option("OLD", options->removed, "Its HOST:PORT")
+    controller->add_subcommand("replace", "Replace a controller, running or failed, in one step");
+  replace->add_option("OLD", options->removed, "HOST:PORT of the controller to replace")
     ->required()
     ->expected(1)
     ->allow_extra_args(false);
-  replace->add_option("NEW", options->added, "HOST:PORT of one that runs with controllerJoin=true")
+  replace
+    ->add_option("NEW", options->added,
+                 "HOST:PORT of a controller that runs with controllerJoin=true")
     ->required()
     ->expected(1)
     ->allow_extra_args(false);
-  auto* remove = controller->add_subcommand("remove", "Remove controllers, also dead ones");
+  auto* remove = controller->add_subcommand("remove", "Remove controllers, running or failed");
   remove->add_option("ADDRESS", options->removed, "HOST:PORT of each")->required();
 
   for (auto* command : {add, replace, remove}) {
     add_client_options(*command, *options);
-    command->footer(
-      "A majority of the present controllers and all of the new set must run. It can be repeated.");
+    command->footer("A majority of the current controllers and all of the new set must be running. "
+                    "The command can be repeated.");
     command->callback(
       [&chosen, options] { chosen = [options] { return change_controller_set(*options); }; });
   }

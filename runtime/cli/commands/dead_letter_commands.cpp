@@ -21,7 +21,7 @@ struct letter_options : client_options {
 
 exit_code list_groups(const letter_options& options) {
   const auto found = value_or_fail(open_admin(options).dead_letter_counts());
-  text_table table{{"group", "dead letters", "sent again"}};
+  text_table table{{"group", "dead letters", "resent"}};
   for (const auto& count : found.groups) {
     if (options.json) print(json_of(count) + "\n");
     table.add({count.group.value, grouped(count.waiting), grouped(count.all - count.waiting)});
@@ -54,7 +54,7 @@ exit_code list_letters(const letter_options& options) {
   constexpr std::int64_t listed_max = 32;
   constexpr std::size_t body_columns = 40;
   const auto letters = letters_of(options, listed_max + 1);
-  text_table table{{"topic", "message id", "keys", "tags", "deliveries", "given up", "body"}};
+  text_table table{{"topic", "message id", "keys", "tags", "deliveries", "dead since", "body"}};
   std::int64_t listed = 0;
   for (const auto& letter : letters) {
     if (!options.count && listed == listed_max) break;
@@ -66,11 +66,11 @@ exit_code list_letters(const letter_options& options) {
   }
   if (letters.empty())
     print("group " + options.group + " has no dead letters"
-          + (options.all ? "" : " that were not sent again") + "\n");
+          + (options.all ? "" : " that were not resent") + "\n");
   else
     print(table.render());
   if (std::ssize(letters) > listed)
-    print("there are more; choose how many with --count, or have all with --json\n");
+    print("there are more; set the number with --count, or get all with --json\n");
   return exit_code::ok;
 }
 
@@ -90,8 +90,8 @@ exit_code resend_letters(const letter_options& options) {
   if (options.json)
     print(json_line{}.text("group", options.group).number("resent", sent).str() + "\n");
   else
-    print(grouped(sent) + (sent == 1 ? " message was" : " messages were") + " sent to group "
-          + options.group + " again\n");
+    print(grouped(sent) + (sent == 1 ? " message was" : " messages were") + " resent to group "
+          + options.group + "\n");
   return exit_code::ok;
 }
 
@@ -99,7 +99,7 @@ exit_code resend_letters(const letter_options& options) {
 
 void add_dead_letter_commands(CLI::App& app, action& chosen) {
   auto* letters = app.add_subcommand(
-    "dead-letter", "Messages that a group has given up: see them, send them again");
+    "dead-letter", "List, export and resend messages that exhausted their retries");
   letters->require_subcommand(1);
   auto options = std::make_shared<letter_options>();
   const auto add = [&](const char* name, const char* about,
@@ -113,27 +113,29 @@ void add_dead_letter_commands(CLI::App& app, action& chosen) {
     return command;
   };
   const auto add_all = [&](CLI::App* command) {
-    command->add_flag("--all", options->all, "Also those that were sent again");
+    command->add_flag("--all", options->all, "Include those that were already resent");
   };
   const auto add_count = [&](CLI::App* command) {
-    command->add_option("--count", options->count, "This many at most, the oldest first")
+    command->add_option("--count", options->count, "Maximum number of dead letters, oldest first")
       ->check(above_zero);
   };
   auto* list =
-    add("list", "Dead letters of a group; without a group, how many each has", list_letters);
+    add("list", "List the dead letters of a group; without a group, count them per group",
+        list_letters);
   add_all(list);
   add_count(list);
-  auto* show = add("show", "One of them, whole", show_letter);
-  show->add_option("ID", options->id, "Its message id")->required();
+  auto* show = add("show", "Show one dead letter in full", show_letter);
+  show->add_option("ID", options->id, "The message id")->required();
   add_all(show);
-  auto* all = add("export", "All of them, a JSON object each, as consume --json prints messages",
-                  export_letters);
+  auto* all =
+    add("export", "Print all dead letters, one JSON object per line, as consume --json does",
+        export_letters);
   add_all(all);
   add_count(all);
-  auto* resend = add("resend", "Give them to the group again, and to no other", resend_letters);
+  auto* resend = add("resend", "Resend dead letters to their group only", resend_letters);
   add_count(resend);
-  resend->footer("They come within seconds, and may fail as often as new messages. Those that were "
-                 "sent again are not sent once more.");
+  resend->footer("They are delivered within seconds, with a fresh retry count. A dead letter is "
+                 "resent only once.");
 }
 
 } // namespace cafmq::program

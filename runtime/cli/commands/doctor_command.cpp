@@ -74,9 +74,8 @@ void look_at_disk(const broker_config& broker, std::vector<symptom>& found) {
   if (*synced > slow)
     found.push_back({store.flush_disk == flush_disk_type::sync_flush ? weight::risk : weight::note,
                      "the disk of " + existing.string() + " takes "
-                       + std::to_string(synced->count()) + " ms to keep a message",
-                     "With SYNC_FLUSH each send waits for that. Use a disk of its own, or a faster "
-                     "one."});
+                       + std::to_string(synced->count()) + " ms to sync a message",
+                     "With SYNC_FLUSH each send waits that long. Use a dedicated or faster disk."});
   const auto space = std::filesystem::space(existing);
   const auto taken = space.capacity - space.free;
   const auto used =
@@ -84,7 +83,7 @@ void look_at_disk(const broker_config& broker, std::vector<symptom>& found) {
   if (used >= store.disk_max_used_space_ratio)
     found.push_back({used >= store.disk_space_warning_level_ratio ? weight::trouble : weight::risk,
                      "the disk of " + existing.string() + " is " + std::to_string(used) + " % full",
-                     "From store.diskMaxUsedSpaceRatio on the oldest messages are deleted."});
+                     "Above store.diskMaxUsedSpaceRatio, the oldest messages are deleted."});
 }
 
 void look_at_limits(std::vector<symptom>& found) {
@@ -93,7 +92,7 @@ void look_at_limits(std::vector<symptom>& found) {
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < files_wanted)
     found.push_back({weight::risk,
                      "a process may open " + grouped(static_cast<std::int64_t>(files.rlim_max))
-                       + " files only, and each connection takes one",
+                       + " files only, and each connection uses one",
                      "Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -Hn."});
 }
 
@@ -109,7 +108,7 @@ void look_at_port(const std::string& role, const std::string& bind_address, std:
   }
   found.push_back(
     {weight::note,
-     "the " + role + " does not run: nobody listens at " + host + ":" + std::to_string(port),
+     "the " + role + " is not running: nothing listens at " + host + ":" + std::to_string(port),
      "Start the node: cafmq node --config FILE"});
 }
 
@@ -117,10 +116,10 @@ void look_at_console(const console_config& console, std::vector<symptom>& found)
   look_at_port("console", console.bind_address, console.listen_port, found);
   if (is_loopback(console.bind_address)) return;
   if (console.users_file.empty())
-    found.push_back({weight::note, "the console has no users, so it shows its pages to nobody",
+    found.push_back({weight::note, "the console has no users, so nobody can open its pages",
                      "Set console.usersFile: docs/console.md"});
   else if (!console.use_tls)
-    found.push_back({weight::risk, "the console gets passwords over the network unencrypted",
+    found.push_back({weight::risk, "the console receives passwords over the network unencrypted",
                      "Set console.useTLS, unless a proxy encrypts."});
 }
 
@@ -135,8 +134,8 @@ void look_at_certificate(const node_config& node, wall_time_ms now, std::vector<
   if (ends != 0 && ends - now < soon_ms)
     found.push_back(
       {ends < now ? weight::trouble : weight::risk,
-       ends < now ? "the certificate of the node is no longer valid"
-                  : "the certificate of the node ends in " + duration_text(ends - now),
+       ends < now ? "the certificate of the node has expired"
+                  : "the certificate of the node expires in " + duration_text(ends - now),
        "Replace the files, for example with cafmq security renew; the node reloads them."});
 }
 
@@ -194,7 +193,7 @@ exit_code examine_all(const doctor_options& options) {
   const auto is_well =
     std::ranges::none_of(found, [](const auto& one) { return one.how_bad != weight::note; });
   if (!options.json && is_well)
-    print(found.empty() ? "all is well\n" : "all is well, apart from these notes\n");
+    print(found.empty() ? "no problems found\n" : "no problems found, apart from these notes\n");
   return is_well ? exit_code::ok : exit_code::failed;
 }
 
@@ -203,14 +202,14 @@ exit_code examine_all(const doctor_options& options) {
 void add_doctor_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<doctor_options>();
   auto* doctor = app.add_subcommand(
-    "doctor", "Say what is wrong or risky in a cluster, the worst first, and what to do");
+    "doctor", "Report problems and risks in a cluster, most severe first, with remedies");
   doctor
     ->add_option("--node", options->node_file,
-                 "Look at this machine instead, for the node of a configuration file: its disk, "
-                 "limits, ports, certificates, and what its settings leave open")
+                 "Check this machine instead, for the node of a configuration file: its disk, "
+                 "limits, ports, certificates and security settings")
     ->type_name("FILE");
   add_client_options(*doctor, *options);
-  doctor->footer("Ends with 1 when there is more than notes.");
+  doctor->footer("Exits with 1 if there is a finding more severe than a note.");
   doctor->callback([&chosen, options] { chosen = [options] { return examine_all(*options); }; });
 }
 

@@ -67,8 +67,9 @@ exit_code watch_drain(const drain_options& options, admin& cluster, stop_signal&
     if (can_stop) return exit_code::ok;
     if (options.no_wait) return exit_code::ok;
     if (stop.wait_until(clock::now() + between_looks))
-      throw command_failed(exit_code::not_found, "the broker goes on draining; repeat the command "
-                                                 "to see when it can be stopped, or add --cancel");
+      throw command_failed(exit_code::not_found,
+                           "the broker continues draining; repeat the command to see when it can "
+                           "be stopped, or add --cancel");
   }
 }
 
@@ -91,7 +92,7 @@ exit_code drain_broker(const drain_options& options) {
 void add_drain_command(CLI::App& cluster, action& chosen) {
   auto options = std::make_shared<drain_options>();
   auto* drain = cluster.add_subcommand("drain", "Retire a broker without losing a message");
-  drain->add_option("BROKER", options->broker, "Its name")->required();
+  drain->add_option("BROKER", options->broker, "The broker name")->required();
   auto* target = drain
                    ->add_option("--to", options->target,
                                 "The broker that takes over timers, retries and dead letters; by "
@@ -99,14 +100,17 @@ void add_drain_command(CLI::App& cluster, action& chosen) {
                    ->type_name("BROKER");
   drain->add_flag("--drop-unread", options->drop_unread,
                   "Do not wait for messages that consumers have not read");
-  drain->add_flag("--no-wait", options->no_wait, "Begin the drain or show its state, and end");
-  drain->add_flag("--cancel", options->cancel, "Let the broker take sends again")->excludes(target);
+  drain->add_flag("--no-wait", options->no_wait, "Start the drain or show its state, and exit");
+  drain
+    ->add_flag("--cancel", options->cancel,
+               "Cancel the drain, so that the broker accepts sends again")
+    ->excludes(target);
   add_client_options(*drain, *options);
   drain->footer(
     "The broker leaves the write routes, and refuses sends after drainGracePeriod. It then moves "
-    "what waits, and the command waits for consumers and open transactions.\nThe drain goes on if "
-    "the command is interrupted, and after a restart or failover. Without --no-wait, it exits with "
-    "0 only when the broker can be stopped.");
+    "its pending messages, and the command waits for consumers and open transactions.\n"
+    "The drain continues if the command is interrupted, and after a restart or failover. Without "
+    "--no-wait, it exits with 0 only when the broker can be stopped.");
   drain->callback([&chosen, options] { chosen = [options] { return drain_broker(*options); }; });
 }
 

@@ -55,7 +55,7 @@ exit_code explain(const std::string& event) {
   const auto meant = nearest_name(event, ids);
   throw command_failed(
     exit_code::not_found,
-    "no event is called " + event
+    "there is no event " + event
       + (meant.empty() ? "; cafmq explain lists all" : " (did you mean " + meant + "?)"));
 }
 
@@ -63,10 +63,9 @@ exit_code explain(const std::string& event) {
 
 void add_explain_command(CLI::App& app, action& chosen) {
   auto event = std::make_shared<std::string>();
-  auto* command = app.add_subcommand("explain", "Say what an event in a log means, and what to do");
-  command->add_option(
-    "EVENT", *event,
-    "The event id of a log line, such as store-refuses; without it all are listed");
+  auto* command = app.add_subcommand("explain", "Explain a log event, and what to do about it");
+  command->add_option("EVENT", *event,
+                      "The event id of a log line, such as store-refuses; default: list all");
   command->callback([&chosen, event] { chosen = [event] { return explain(*event); }; });
 }
 

@@ -62,7 +62,7 @@ exit_code watch_group(const group_options& options) {
     const auto group = value_or_fail(cluster.describe_group({options.group}));
     rates.add(group, std::chrono::steady_clock::now());
     return gaps_text(group.unreachable, not_shown) + rates.render() + "\n"
-           + group_report(group, wall_now()) + "\nCtrl-C ends\n";
+           + group_report(group, wall_now()) + "\nCtrl-C exits\n";
   });
 }
 
@@ -86,7 +86,8 @@ group_target target_of(const group_options& options) {
     return target;
   }
   if (options.to.empty())
-    throw command_failed(exit_code::wrong_use, "say where the group shall go on: --to, or --like");
+    throw command_failed(exit_code::wrong_use,
+                         "specify where the group should resume: --to or --like");
   constexpr std::int64_t offsets_below = 100'000'000'000; // in ms since 1970 that was in 1973
   if (options.to == "first") {
     target.place = group_target::to::first;
@@ -107,7 +108,7 @@ group_target target_of(const group_options& options) {
 std::string change_text(const group_move::queue& queue) {
   const auto distance = queue.after.value - std::max<std::int64_t>(queue.before.value, 0);
   if (distance == 0) return "-";
-  return grouped(std::abs(distance)) + (distance > 0 ? " skipped" : " come again");
+  return grouped(std::abs(distance)) + (distance > 0 ? " skipped" : " redelivered");
 }
 
 exit_code reset_group(const group_options& options) {
@@ -132,7 +133,8 @@ exit_code reset_group(const group_options& options) {
     if (options.dry_run) print("nothing was changed\n");
   }
   if (!moved.is_complete)
-    say("some members are still at work; the group moves when they are done. See: cafmq group show "
+    say("some members are still processing messages; the reset takes effect when they finish. See: "
+        "cafmq group show "
         + options.group + " --watch");
   return exit_code::ok;
 }
@@ -156,9 +158,9 @@ exit_code set_group(const group_options& options) {
   line.text("group", options.group)
     .number("retries", now.retry_times_max)
     .flag("consuming", now.consume_enable);
-  auto text = "group " + options.group + ": a failed message comes again "
+  auto text = "group " + options.group + ": a failed message is retried "
               + grouped(now.retry_times_max) + " times"
-              + (now.consume_enable ? "" : "; it gets no messages now");
+              + (now.consume_enable ? "" : "; consumption is paused");
   if (change.is_fifo) {
     line.flag("fifo", *change.is_fifo);
     text += "; FIFO consumption is " + options.fifo;
@@ -195,9 +197,9 @@ void add_set_options(CLI::App& set, group_options& options) {
   set.add_option("GROUP", options.group, "The group")->required();
   set
     .add_option("--retries", options.retries,
-                "How often a failed message comes again before it is a dead letter; 16 at first")
+                "Number of retries before a failed message becomes a dead letter; initially 16")
     ->check(zero_or_more);
-  set.add_option("--consuming", options.consuming, "off: its members get no messages")
+  set.add_option("--consuming", options.consuming, "off: pause delivery to the group's members")
     ->check(CLI::IsMember({"on", "off"}));
   set
     .add_option("--fifo", options.fifo,
@@ -205,14 +207,14 @@ void add_set_options(CLI::App& set, group_options& options) {
     ->check(CLI::IsMember({"on", "off"}));
   auto* parent = set
                    .add_option("--lite-parent", options.lite_parent,
-                               "The group takes only lite consumers of this topic")
+                               "The group accepts only lite consumers of this topic")
                    ->type_name("TOPIC")
                    ->check([](const std::string& name) -> std::string {
                      return name.empty() ? "it needs a topic; --no-lite-parent removes it" : "";
                    });
   set
     .add_flag("--no-lite-parent", options.no_lite_parent,
-              "The group takes ordinary consumers again")
+              "The group accepts ordinary consumers again")
     ->excludes(parent);
   set
     .add_option("--lite-model", options.lite_model,
@@ -224,31 +226,30 @@ void add_set_options(CLI::App& set, group_options& options) {
 
 void add_group_commands(CLI::App& app, action& chosen) {
   auto* group =
-    app.add_subcommand("group", "Find the group in trouble, look at it, move it, or delete it");
+    app.add_subcommand("group", "List, inspect, reset, configure and delete consumer groups");
   group->require_subcommand(1);
   auto options = std::make_shared<group_options>();
 
-  auto* list = group->add_subcommand("list", "All groups, those in trouble first");
+  auto* list = group->add_subcommand("list", "List all groups, those with problems first");
   add_client_options(*list, *options);
-  list->footer("Ends with 1 when a broker does not answer.");
+  list->footer("Exits with 1 if a broker does not respond.");
   list->callback([&chosen, options] { chosen = [options] { return show_groups(*options); }; });
 
   auto* show = group->add_subcommand(
-    "show", "A consumer group: what is wrong, who consumes which queue, offsets and lag");
+    "show", "Show a consumer group's problems, queue assignment, offsets and lag");
   show->add_option("GROUP", options->group, "The group")->required();
   add_client_options(*show, *options);
-  show->add_flag("--watch", options->watch, "Show it again every second, with rates")
-    ->excludes("--json");
-  show->footer("Ends with 1 when a broker does not answer.");
+  show->add_flag("--watch", options->watch, "Refresh every second, with rates")->excludes("--json");
+  show->footer("Exits with 1 if a broker does not respond.");
   show->callback([&chosen, options] { chosen = [options] { return show_group(*options); }; });
 
   auto* reset = group->add_subcommand(
-    "reset", "Move a group in a topic: have messages again, or skip what waits");
-  reset->add_option("GROUP", options->group, "The group; its members may go on")->required();
+    "reset", "Reset a group's offsets in a topic, to replay or skip messages");
+  reset->add_option("GROUP", options->group, "The group; its members can keep running")->required();
   reset->add_option("--topic", options->topic, "The topic")->required();
   auto* to = reset->add_option("--to", options->to, "first, last, an offset, or a time")
                ->type_name("first|last|OFFSET|TIME");
-  reset->add_option("--like", options->like, "Where this other group is")
+  reset->add_option("--like", options->like, "Use the offsets of this other group")
     ->type_name("GROUP")
     ->excludes(to);
   reset->add_option("--queue", options->queue, "Only in the queues with this id")
@@ -256,11 +257,11 @@ void add_group_commands(CLI::App& app, action& chosen) {
   reset->add_option("-b,--broker", options->broker, "Only in the queues of this broker");
   reset->add_flag("--dry-run", options->dry_run, "Only show what would change");
   add_client_options(*reset, *options);
-  reset->footer(
-    "Members finish the messages that they are at, and go on there; no commit of theirs "
-    "undoes it.\nTIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or "
-    "yyyyMMddHHmmss: the first message of each queue is the first one stored then or "
-    "later.\n--like may begin a new group.");
+  reset->footer("Members finish their current messages and resume at the new offsets; their "
+                "commits cannot undo the reset.\n"
+                "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss: each "
+                "queue resumes at the first message stored at that time or later.\n"
+                "--like can create a new group.");
   reset->callback([&chosen, options] { chosen = [options] { return reset_group(*options); }; });
 
   auto* set = group->add_subcommand("set", "Create a consumer group, or change its settings");
@@ -272,7 +273,8 @@ void add_group_commands(CLI::App& app, action& chosen) {
     group->add_subcommand("delete", "Delete a consumer group without members, with its offsets");
   remove->add_option("GROUP", options->group, "The group")->required();
   add_client_options(*remove, *options);
-  remove->footer("Can be repeated. A group of this name that comes later begins as a new one.");
+  remove->footer(
+    "The command can be repeated. A later group with this name starts as a new group.");
   remove->callback([&chosen, options] { chosen = [options] { return remove_group(*options); }; });
 }
 

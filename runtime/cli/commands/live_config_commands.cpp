@@ -46,7 +46,7 @@ exit_code change_live(const live_options& options, const change_settings& wanted
   if (!options.json) print(table.render());
   std::vector<unreachable_broker> missing(done.missing.size());
   std::ranges::transform(done.missing, missing.begin(), [](const missing_broker& one) {
-    return unreachable_broker{one.broker, "its replica at " + one.address + " is away"};
+    return unreachable_broker{one.broker, "its replica at " + one.address + " is offline"};
   });
   return end_with(missing, "repeat the command when it is back");
 }
@@ -75,7 +75,7 @@ exit_code show_live(const live_options& options) {
   if (table.empty())
     throw command_failed(
       exit_code::not_found,
-      "no running broker of this choice has such a key; cafmq config show lists the keys");
+      "no selected running broker has such a key; cafmq config show lists the keys");
   if (!options.json) print(table.render());
   return exit_code::ok;
 }
@@ -97,16 +97,16 @@ void add_live_config_commands(CLI::App& config, action& chosen) {
   auto options = std::make_shared<live_options>();
 
   auto* get =
-    add_live_command(config, "get", "Show the settings in force on running brokers", *options);
+    add_live_command(config, "get", "Show the effective settings of running brokers", *options);
   get->add_option("KEY", options->keys, "Only these keys");
   get->callback([&chosen, options] { chosen = [options] { return show_live(*options); }; });
 
   auto* set = add_live_command(config, "set", "Change settings of running brokers", *options);
   set->add_option("KEY=VALUE", options->keys, "Such as fileReservedTime=168")->required();
-  set->footer(
-    "Each broker checks the change before any makes it. It is kept in the broker's store, and "
-    "holds until config reset, or until the key is edited in the configuration file.\nExits with 1 "
-    "when a key needs a restart, or a replica is away.");
+  set->footer("Every broker validates the change before any applies it. It is saved in the "
+              "broker's store, and stays in effect until config reset, or until the key is edited "
+              "in the configuration file.\n"
+              "Exits with 1 if a key needs a restart, or a replica is offline.");
   set->callback([&chosen, options] {
     chosen = [options] { return change_live(*options, {options->keys, {}, options->only_checks}); };
   });

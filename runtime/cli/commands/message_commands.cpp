@@ -84,8 +84,9 @@ exit_code find_messages(const message_options& options) {
   const bool by_offset = options.queue >= 0 && options.offset >= 0;
   const bool by_time = !options.begin.empty() || !options.end.empty();
   if (by_offset == (by_key || by_time) || by_offset != (options.queue >= 0 || options.offset >= 0))
-    throw command_failed(exit_code::wrong_use,
-                         "say which messages: --begin TIME, --key KEY, or --queue and --offset");
+    throw command_failed(
+      exit_code::wrong_use,
+      "specify which messages: --begin TIME, --key KEY, or --queue and --offset");
   if (by_offset) return find_by_offset(options);
   const auto begin = time_or(options.begin, 0, "--begin");
   const auto end = time_or(options.end, INT64_MAX, "--end");
@@ -94,7 +95,7 @@ exit_code find_messages(const message_options& options) {
   if (!by_key)
     return print_found(
       options, value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count)),
-      "topic " + options.topic + " has no message of this time");
+      "topic " + options.topic + " has no message in this time range");
   const auto& key = options.key.empty() ? options.unique_key : options.key;
   return print_found(
     options, value_or_fail(cluster.query_messages({options.topic}, key, options.count, begin, end)),
@@ -111,7 +112,7 @@ exit_code recall(const message_options& options) {
             .str()
           + "\n");
   else
-    print("message " + options.id + " is recalled; it would have come to topic "
+    print("message " + options.id + " is recalled; it would have been delivered to topic "
           + recalled.topic.value + " at " + readable_time(recalled.due) + "\n");
   return exit_code::ok;
 }
@@ -123,27 +124,27 @@ void add_message_commands(CLI::App& app, action& chosen) {
   message->require_subcommand(1);
   auto options = std::make_shared<message_options>();
 
-  auto* show = message->add_subcommand("show", "Everything about one message");
+  auto* show = message->add_subcommand("show", "Show all fields of one message");
   show->add_option("ID", options->id, "Its offset message id or unique key")->required();
   show->add_option("--topic", options->topic,
-                   "Where to look for a unique key; without it in all topics");
+                   "The topic to search for a unique key; default: all topics");
   add_client_options(*show, *options);
-  show->footer("Ends with 3 when there is no such message.");
+  show->footer("Exits with 3 if there is no such message.");
   show->callback([&chosen, options] { chosen = [options] { return show_message(*options); }; });
 
-  auto* recall_command = message->add_subcommand(
-    "recall", "Keep a message from being delivered that waits for its time");
+  auto* recall_command =
+    message->add_subcommand("recall", "Cancel the delivery of a scheduled message");
   recall_command
     ->add_option("ID", options->id,
-                 "Its message id, as its receipt says; sent with --delay or --at")
+                 "The id of a message sent with --delay or --at, from its send result")
     ->required();
   add_client_options(*recall_command, *options);
-  recall_command->footer("Ends with 3 when no such message waits.");
+  recall_command->footer("Exits with 3 if no such message is scheduled.");
   recall_command->callback([&chosen, options] { chosen = [options] { return recall(*options); }; });
 
   add_trace_command(*message, chosen);
 
-  auto* find = message->add_subcommand("find", "Messages of a topic by time, key or offset");
+  auto* find = message->add_subcommand("find", "Find messages of a topic by time, key or offset");
   find->add_option("TOPIC", options->topic, "The topic")->required();
   find->add_option("--key", options->key, "A key of the message");
   find->add_option("--unique-key", options->unique_key, "Its unique key (msgId)");
@@ -153,11 +154,12 @@ void add_message_commands(CLI::App& app, action& chosen) {
   find->add_option("--offset", options->offset, "Queue offset of the first message")
     ->check(zero_or_more);
   find->add_option("-b,--broker", options->broker, "Only on this broker, with --queue");
-  find->add_option("--count", options->count, "Most messages to show")->check(above_zero);
+  find->add_option("--count", options->count, "Maximum number of messages to show")
+    ->check(above_zero);
   add_client_options(*find, *options);
   find->footer("The oldest messages come first; --begin alone finds the first ones since then.\n"
                "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss.\n"
-               "Ends with 3 when nothing was found.");
+               "Exits with 3 if nothing was found.");
   find->callback([&chosen, options] { chosen = [options] { return find_messages(*options); }; });
 }
 

@@ -132,16 +132,16 @@ void add_migrate_check_command(CLI::App& migrate, action& chosen) {
                     "controller, or a store's directory; without it, the live cluster at -n");
   if (const char* named = std::getenv("CAFMQ_CONFIG")) options->live.client.config_file = named;
   check
-    ->add_option("--config", options->live.client.config_file,
-                 "For a live cluster: take the section client of this file; else the variable "
-                 "CAFMQ_CONFIG")
+    ->add_option(
+      "--config", options->live.client.config_file,
+      "For a live cluster: use the client section of this file; default: the variable CAFMQ_CONFIG")
     ->type_name("FILE");
   add_live_migration_options(*check, options->live);
   add_rocketmq_options(*check, options->apache, nullptr);
   check
     ->add_option(
       "--set", options->overrides,
-      "Override a key, as with cafmq node; for a live cluster, one of the section client")
+      "Override a key, as with cafmq node; for a live cluster, a key of the client section")
     ->type_name("KEY=VALUE")
     ->take_all()
     ->allow_extra_args(false);

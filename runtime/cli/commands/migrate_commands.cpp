@@ -261,7 +261,7 @@ void add_rolling_migration(CLI::App& migrate, action& chosen) {
   migrate.description("Move a live cluster from Apache RocketMQ's brokers to CafMQ's");
   add_client_options(migrate, options->client);
   add_live_migration_options(migrate, *options);
-  migrate.add_flag("--no-wait", *is_once, "Do the steps that are due now, and exit");
+  migrate.add_flag("--no-wait", *is_once, "Run the steps that are due now, and exit");
   migrate.footer("Copies users, groups and topics, moves the producers, and waits until the old "
                  "brokers can be stopped. It can be interrupted and repeated. Exit code 3: they "
                  "are still needed.");

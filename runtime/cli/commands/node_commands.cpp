@@ -158,7 +158,7 @@ void reconfigure(node& running, const settings& at_start, const settings_source&
     problem = why.what();
   }
   if (problem.empty())
-    log::info("settings-reloaded", "the configuration file is in force");
+    log::info("settings-reloaded", "the configuration file is in effect");
   else
     log::error("settings-not-reloaded", "no setting has changed: ", problem);
 }
@@ -196,13 +196,13 @@ exit_code serve(settings values, bool as_json, const settings_source& read_again
   if (console) console->show(*running);
   announce(*running, values, console ? console->address() : "", as_json);
   if (!notify_supervisor("READY=1"))
-    log::warn("supervisor-unreachable", "NOTIFY_SOCKET names a socket that does not answer");
+    log::warn("supervisor-unreachable", "NOTIFY_SOCKET names a socket that does not respond");
   const int received = await_stop(awaited, [&] {
     running->reload();
     if (read_again) reconfigure(*running, values, read_again);
   });
   notify_supervisor("STOPPING=1");
-  log::info("node-stopping", role_failed ? "a role ended" : strsignal(received));
+  log::info("node-stopping", role_failed ? "a role exited" : strsignal(received));
   // The alarm signal is not blocked and ends the process; a second SIGTERM or SIGINT does, too.
   ::alarm(stop_limit_seconds);
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
@@ -211,7 +211,7 @@ exit_code serve(settings values, bool as_json, const settings_source& read_again
   ::alarm(0);
   if (!ended) throw command_failed(exit_code::failed, "the node did not stop in time");
   const auto code = role_failed ? exit_code::failed : exit_code::ok;
-  log::info("node-stopped", "all roles have ended");
+  log::info("node-stopped", "all roles have stopped");
   end_within_limit(code);
   running.reset();
   console.reset();
@@ -257,12 +257,12 @@ void add_standalone_command(CLI::App& app, action& chosen) {
     "standalone", "Run a name server and a broker in this process, until SIGTERM or SIGINT");
   standalone
     ->add_option("--data", options->directory,
-                 "The store's directory; without it messages are kept in memory only, and beyond "
-                 "half of the RAM the oldest are deleted")
+                 "The store's directory; without it messages are kept in memory only, and the "
+                 "oldest are deleted above half of the RAM")
     ->type_name("DIR");
   add_shared_options(*standalone, *options);
   standalone->footer("Prints a line when it is ready. --set namesrv.listenPort=0 and --set "
-                     "broker.listenPort=0 take free ports.");
+                     "broker.listenPort=0 pick free ports.");
   standalone->callback([&chosen, options] {
     chosen = [options] {
       auto defaults = standalone_settings();
@@ -287,21 +287,20 @@ void add_node_command(CLI::App& app, action& chosen) {
     app.add_subcommand("node", "Run the roles of a configuration file, until SIGTERM or SIGINT");
   node
     ->add_option("--config", options->config_file,
-                 "The file; its sections namesrv, broker and controller each start one; - is "
-                 "standard input")
+                 "The file; each of its sections namesrv, broker and controller starts that role; "
+                 "- is standard input")
     ->type_name("FILE");
   node
-    ->add_option(
-      "--rocketmq-conf", options->rocketmq_file,
-      "RocketMQ's own file of a broker, name server or controller instead: the node listens on "
-      "all addresses, as RocketMQ does")
+    ->add_option("--rocketmq-conf", options->rocketmq_file,
+                 "Use a RocketMQ broker, name server or controller file instead; the node listens "
+                 "on all addresses, as RocketMQ does")
     ->type_name("FILE")
     ->excludes("--config");
   add_rocketmq_options(*node, options->apache, "--rocketmq-conf");
   add_shared_options(*node, *options);
-  node->footer("Prints a line when it is ready. Ready files are in config/defaults; cafmq config "
-               "check FILE lists all faults. SIGHUP reopens the log file, and reloads certificates "
-               "and the file.");
+  node->footer(
+    "Prints a line when it is ready. Example files are in config/defaults; cafmq config check FILE "
+    "lists all errors. SIGHUP reopens the log file, and reloads certificates and the file.");
   node->callback([&chosen, options] {
     chosen = [options] {
       if (!options->rocketmq_file.empty()) return serve_rocketmq_file(*options);

@@ -105,7 +105,7 @@ public:
                        .str());
     // One sentence a kind of failure: a broker that is away fails thousands of sends alike.
     if (told_.insert(why.code).second)
-      say((may_be_stored ? "perhaps stored: " : "not stored: ") + why.sentence);
+      say((may_be_stored ? "possibly stored: " : "not stored: ") + why.sentence);
   }
 
   std::int64_t finished() const {
@@ -124,13 +124,13 @@ public:
              + grouped(transactions_[2]) + ", open " + grouped(transactions_[0]) + ", failed "
              + grouped(failed_ + unknown_) + ", "
              + grouped(static_cast<std::int64_t>(static_cast<double>(all) / seconds))
-             + " a second\n"
+             + " per second\n"
              + (transactions_[0] > 0 ? "cafmq transaction list shows those that are open\n" : "");
     std::string text = "stored " + grouped(stored_) + ", failed " + grouped(failed_);
-    if (unknown_ > 0) text += ", perhaps stored " + grouped(unknown_);
+    if (unknown_ > 0) text += ", possibly stored " + grouped(unknown_);
     if (unsafe_ > 0) text += ", not confirmed by disk in time " + grouped(unsafe_);
     text += ", " + grouped(static_cast<std::int64_t>(static_cast<double>(stored_) / seconds))
-            + " a second\n";
+            + " per second\n";
     text_table table{{"broker", "queue", "messages", "first offset", "last offset"}};
     for (const auto& [queue, span] : queues_)
       table.add({queue.broker.value, std::to_string(queue.id.value), grouped(span.count),
@@ -250,9 +250,8 @@ public:
     const std::chrono::duration<double> wanted{static_cast<double>(sent) / rate_};
     if (sending - wanted < patience) return;
     told_ = true;
-    say(
-      missed_rate(rate_, sent, sending)
-      + (mode_ == "sync" ? "; each send waits for its receipt, which --mode async does not" : ""));
+    say(missed_rate(rate_, sent, sending)
+        + (mode_ == "sync" ? "; each send waits for its result, which --mode async does not" : ""));
   }
 
 private:
@@ -290,18 +289,19 @@ std::optional<std::pair<std::string_view, std::string>> delay_of(const produce_o
 
 exit_code produce(const produce_options& options) {
   if (options.batch > 1 && options.mode == "oneway")
-    throw command_failed(exit_code::wrong_use, "a batch is acknowledged: --mode sync or async");
+    throw command_failed(exit_code::wrong_use,
+                         "a batch needs an acknowledgement: use --mode sync or async");
   const auto delay = delay_of(options);
   if (options.batch > 1 && options.priority >= 0)
     throw command_failed(exit_code::wrong_use,
-                         "messages with a priority are sent one by one: leave out --batch");
+                         "messages with a priority are sent one at a time: omit --batch");
   if (options.batch > 1 && delay)
     throw command_failed(exit_code::wrong_use,
-                         "delayed messages are sent one by one: leave out --batch");
+                         "delayed messages are sent one at a time: omit --batch");
   if (!options.transaction.empty() && (options.batch > 1 || options.mode != "sync" || delay))
     throw command_failed(exit_code::wrong_use,
-                         "messages of transactions are sent one by one, and not delayed: leave out "
-                         "--batch, --mode, --delay, --delay-level and --at");
+                         "transactional messages are sent one at a time, and cannot be delayed: "
+                         "omit --batch, --mode, --delay, --delay-level and --at");
   const auto values = client_settings(options);
   message_source source{options.source};
   stop_signal stop;
@@ -343,31 +343,29 @@ exit_code produce(const produce_options& options) {
   const std::chrono::duration<double> seconds = steady_clock::now() - started;
   if (source.skipped() > 0)
     std::fprintf(stderr,
-                 "cafmq: %s empty lines were left out, because a message needs a body; "
-                 "--keep-line-ends sends them as line ends\n",
+                 "cafmq: %s empty lines were skipped, because a message needs a body; "
+                 "--keep-line-ends sends them as newlines\n",
                  grouped(source.skipped()).c_str());
   if (!options.json)
     print(options.mode == "oneway"
-            ? "handed over " + grouped(out.oneway()) + " without waiting for receipts\n"
+            ? "sent " + grouped(out.oneway()) + " without waiting for results\n"
             : outcome.summary(seconds.count()));
-  if (stop.requested()) throw command_failed(exit_code::failed, "stopped before all was sent");
+  if (stop.requested())
+    throw command_failed(exit_code::failed, "stopped before all messages were sent");
   return outcome.failures() == 0 ? exit_code::ok : exit_code::failed;
 }
 
 /// When, and whether, consumers get the messages.
 void add_delivery(CLI::App& command, produce_options& options) {
-  auto* level =
-    command
-      .add_option(
-        "--delay-level", options.delay_level,
-        "Consumers get the messages later: 1 s with level 1, 5 s with 2, 10 s with 3, up to "
-        "2 h with 18, or as messageDelayLevel of the broker says")
-      ->check(CLI::Range(1, 100));
-  auto* delay =
-    command.add_option("--delay", options.delay, "Consumers get the messages so much later")
-      ->type_name("90s|10m|2h|1d")
-      ->excludes(level);
-  command.add_option("--at", options.at, "Consumers get the messages at this time")
+  auto* level = command
+                  .add_option("--delay-level", options.delay_level,
+                              "Delay delivery: 1 s with level 1, 5 s with 2, 10 s with 3, up to 2 "
+                              "h with 18, or as set by the broker's messageDelayLevel")
+                  ->check(CLI::Range(1, 100));
+  auto* delay = command.add_option("--delay", options.delay, "Delay delivery by this duration")
+                  ->type_name("90s|10m|2h|1d")
+                  ->excludes(level);
+  command.add_option("--at", options.at, "Deliver the messages at this time")
     ->type_name("TIME")
     ->excludes(level)
     ->excludes(delay);
@@ -375,12 +373,12 @@ void add_delivery(CLI::App& command, produce_options& options) {
                      "Messages of one group stay in one queue, in order");
   command
     .add_option("--priority", options.priority,
-                "Messages with a higher one are popped first, where the topic's type is priority")
+                "Messages with a higher priority are popped first, if the topic's type is priority")
     ->check(CLI::Range(0, 65'535));
   command
     .add_option("--transaction", options.transaction,
-                "Each message has a transaction, which ends like this; an unknown end leaves it "
-                "open for cafmq transaction resolve")
+                "Send each message in a transaction with this outcome; unknown leaves it open for "
+                "cafmq transaction resolve")
     ->check(CLI::IsMember({"commit", "rollback", "unknown"}));
 }
 
@@ -389,7 +387,7 @@ void add_delivery(CLI::App& command, produce_options& options) {
 void add_produce_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<produce_options>();
   auto& source = options->source;
-  auto* command = app.add_subcommand("produce", "Send messages: the lines of a file, or generated");
+  auto* command = app.add_subcommand("produce", "Send the lines of a file, or generated messages");
   command->add_option("TOPIC", source.topic, "The topic")->required();
   command
     ->add_option("--file", source.file,
@@ -398,47 +396,47 @@ void add_produce_command(CLI::App& app, action& chosen) {
   command
     ->add_option(
       "--mode", options->mode,
-      "sync waits for each receipt before the next send, async does not, oneway gets none")
+      "sync waits for each send result before the next send, async does not, oneway gets none")
     ->check(CLI::IsMember({"sync", "async", "oneway"}))
     ->capture_default_str();
   command->add_option("--tag", source.tag, "The tag of every message");
   command
     ->add_option("--tag-if", source.tag_rules,
-                 "The tag of lines in which REGEX is found; the first that is found decides")
+                 "The tag of lines that match REGEX; the first match wins")
     ->type_name("TAG=REGEX")
     ->take_all()
     ->allow_extra_args(false);
   command->add_option("--key", source.key, "The keys of every message, separated by spaces");
-  command->add_flag("--key-line-numbers", source.key_line_numbers, "The key is the line's number");
+  command->add_flag("--key-line-numbers", source.key_line_numbers,
+                    "Use the line number as the key");
   command->add_option("--property", source.properties, "A property of every message")
     ->type_name("NAME=VALUE")
     ->take_all()
     ->allow_extra_args(false);
   command->add_flag(
     "--keep-line-ends", source.keep_line_ends,
-    "Send the line ends, too, so that empty lines are sent and the file can be rebuilt");
+    "Send the newlines, too, so that empty lines are sent and the file can be rebuilt");
   command
     ->add_option("--count", source.count, "How many messages to generate, or to read from --file")
     ->check(above_zero);
-  command->add_option("--size", source.size, "Bytes of a generated body")
+  command->add_option("--size", source.size, "Size of a generated body in bytes")
     ->check(above_zero)
     ->capture_default_str();
-  command->add_option("--rate", options->rate, "Messages a second; without it as fast as possible")
+  command->add_option("--rate", options->rate, "Messages per second; default: as fast as possible")
     ->check(above_zero);
   command
     ->add_option("--batch", options->batch,
-                 "How many messages one request takes, all to one queue; not with --mode oneway")
+                 "Messages per request, all to one queue; not with --mode oneway")
     ->check(CLI::Range(1, 100'000));
   command->add_option("--group", options->group, "The producer group");
   add_delivery(*command, *options);
   add_client_options(*command, *options);
   command->footer(
-    "--json prints one receipt per line: status, msgId, offsetMsgId, topic, brokerName, queueId, "
-    "queueOffset; or status FAILED (not stored) or UNKNOWN (no answer: perhaps stored) with code, "
-    "error, messages.\n"
-    "Standard error says when brokers are lost and when they are back, and when the messages are "
-    "sent more slowly than --rate asks for.\n"
-    "Ends with 1 when a message has no receipt.");
+    "--json prints one send result per line: status, msgId, offsetMsgId, topic, brokerName, "
+    "queueId, queueOffset; or status FAILED (not stored) or UNKNOWN (no response: possibly stored) "
+    "with code, error, messages.\n"
+    "Standard error reports lost and restored broker connections, and a send rate below --rate.\n"
+    "Exits with 1 if a message was not acknowledged.");
   command->callback([&chosen, options] { chosen = [options] { return produce(*options); }; });
 }
 

@@ -52,7 +52,7 @@ exit_code request(const request_options& options) {
   }
   if (!has_asked)
     throw command_failed(exit_code::wrong_use,
-                         "there is no question: write it behind the topic, or to standard input");
+                         "there is no request body: pass it after the topic, or on standard input");
   return exit_code::ok;
 }
 
@@ -60,18 +60,18 @@ exit_code request(const request_options& options) {
 
 void add_request_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<request_options>();
-  auto* command =
-    app.add_subcommand("request", "Send a question, and print the answer of its consumer");
+  auto* command = app.add_subcommand("request", "Send a request, and print its consumer's reply");
   command->add_option("TOPIC", options->topic, "The topic")->required();
   command->add_option("BODY", options->body,
-                      "The question; without it each line of standard input is one");
-  command->add_option("--tag", options->tag, "The tag of the question");
-  command->add_option("--timeout", options->timeout_seconds, "Seconds to wait for each answer")
+                      "The request body; default: each line of standard input is one request");
+  command->add_option("--tag", options->tag, "The tag of the request");
+  command->add_option("--timeout", options->timeout_seconds, "Seconds to wait for each reply")
     ->check(above_zero)
     ->capture_default_str();
   add_client_options(*command, *options);
-  command->footer("cafmq consume TOPIC --group GROUP --exec COMMAND --reply answers with what a "
-                  "command prints.\nEnds with 3 when nobody has answered in time.");
+  command->footer(
+    "cafmq consume TOPIC --group GROUP --exec COMMAND --reply replies with a command's output.\n"
+    "Exits with 3 if no reply arrives in time.");
   command->callback([&chosen, options] { chosen = [options] { return request(*options); }; });
 }
 

@@ -45,11 +45,11 @@ std::string summary_text(const std::string& directory, const store_summary& summ
   table.add({"log bytes", grouped(summary.log_end - summary.log_begin)});
   table.add({"log files", grouped(summary.segments)});
   table.add({"queues", grouped(summary.queues)});
-  table.add({"queue units", grouped(summary.units)});
+  table.add({"queue entries", grouped(summary.units)});
   table.add({"index files", grouped(summary.index_files)});
   table.add({"index entries", grouped(summary.index_entries)});
   return table.render() + directory
-         + (summary.faults == 0 ? " is sound" : " has " + grouped(summary.faults) + " faults")
+         + (summary.faults == 0 ? " is intact" : " has " + grouped(summary.faults) + " faults")
          + (summary.ended_in_order ? "\n" : "; its last broker did not stop cleanly\n");
 }
 
@@ -122,14 +122,14 @@ exit_code repair(const store_options& options) {
     return exit_code::ok;
   }
   if (summary->copies_directory.empty()) {
-    print("the log is sound, nothing was changed\n");
+    print("the log is intact, nothing was changed\n");
     return exit_code::ok;
   }
-  print(grouped(summary->restored) + " messages are whole again, " + grouped(summary->lost)
+  print(grouped(summary->restored) + " messages were restored, " + grouped(summary->lost)
         + " places with " + readable_bytes(summary->lost_bytes) + " are lost\n"
-        + (options.dry_run ? "this was a dry run: nothing was changed. The damaged bytes would be "
-                             "copied to "
-                           : "the damaged bytes are kept in ")
+        + (options.dry_run
+             ? "this was a dry run: nothing was changed. The corrupt bytes would be copied to "
+             : "the corrupt bytes are kept in ")
         + summary->copies_directory + "\n");
   return exit_code::ok;
 }
@@ -138,7 +138,7 @@ exit_code repair(const store_options& options) {
 
 void add_store_commands(CLI::App& app, action& chosen) {
   auto* store = app.add_subcommand(
-    "store", "Check, show and repair the store of a stopped broker, ours or Apache's");
+    "store", "Check, show and repair the store of a stopped CafMQ or Apache broker");
   store->require_subcommand(1);
   auto options = std::make_shared<store_options>();
   const auto add = [&](const char* name, const char* about, const char* closing,
@@ -151,25 +151,26 @@ void add_store_commands(CLI::App& app, action& chosen) {
       [&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return command;
   };
-  add("verify", "Check every record, queue unit and index entry, and that they agree",
-      "Notes are what the next start repairs; faults may be lost messages.\n"
-      "--json prints lines of kind note, fault, and at last summary: directory, endedInOrder, "
-      "logBegin, logEnd, segments, records, queues, units, indexFiles, indexEntries, notes, "
-      "faults.\nEnds with 1 when there is a fault.",
-      verify);
+  add(
+    "verify", "Check every record, consume queue entry and index entry, and their consistency",
+    "The next start repairs notes; faults may mean lost messages.\n"
+    "--json prints lines of kind note, fault, and finally summary: directory, endedInOrder, "
+    "logBegin, logEnd, segments, records, queues, units, indexFiles, indexEntries, notes, faults.\n"
+    "Exits with 1 if there is a fault.",
+    verify);
   add("dump", "Show the queues, and every message in the order of the log",
       "--json prints lines of kind queue (topic, queueId, minOffset, maxOffset), then of kind "
       "message: topic, queueId, queueOffset, commitLogOffset, storeSize, bodyCrc, sysFlag, flag, "
       "bornTimestamp, storeTimestamp, bornHost, offsetMsgId, reconsumeTimes, "
       "preparedTransactionOffset, bodyLength, bodySha256, properties.",
       dump);
-  add("repair", "Repair a log that the disk has damaged",
-      "The damaged bytes are copied to the folder `damaged` in the store first. Lost messages keep "
-      "their offsets, and consumers are told of them. Can be run again.\n"
-      "--json prints lines of kind place (text), and at last summary: dryRun, restored, lost, "
+  add("repair", "Repair a corrupt commit log",
+      "The corrupt bytes are first copied to the directory `damaged` in the store. Lost messages "
+      "keep their offsets, and consumers are notified of them. The command can be repeated.\n"
+      "--json prints lines of kind place (text), and finally summary: dryRun, restored, lost, "
       "lostBytes, copies.",
       repair)
-    ->add_flag("--dry-run", options->dry_run, "Say what would be done, and change nothing");
+    ->add_flag("--dry-run", options->dry_run, "Show what would be done, and change nothing");
   add_truncated_command(*store, chosen);
 }
 

@@ -52,14 +52,14 @@ exit_code resend_truncated(const truncated_options& options, store_directory& st
     if (const auto removed = store.remove(path); !removed)
       throw command_failed(exit_code::failed, sentence(removed.error()));
   print(options.json ? json_line{}.number("sent", count).str() + "\n"
-                     : grouped(count) + " messages were sent again\n");
+                     : grouped(count) + " messages were resent\n");
   return exit_code::ok;
 }
 
 exit_code run_truncated(const truncated_options& options) {
   if (!std::filesystem::is_directory(std::filesystem::path{options.directory} / "commitlog"))
     throw command_failed(exit_code::failed,
-                         options.directory + " is not a store: it has no folder commitlog");
+                         options.directory + " is not a store: it has no directory commitlog");
   file_directory store{options.directory};
   return options.resend ? resend_truncated(options, store) : list_truncated(options, store);
 }
@@ -69,7 +69,7 @@ exit_code run_truncated(const truncated_options& options) {
 void add_truncated_command(CLI::App& store, action& chosen) {
   auto options = std::make_shared<truncated_options>();
   auto* command = store.add_subcommand(
-    "truncated", "List the messages that a replica has set aside, or send them again");
+    "truncated", "List the messages that a replica has set aside, or resend them");
   command->add_option("DIR", options->directory, "The replica's store; it may be running")
     ->required();
   auto* resend = command->add_flag("--resend", options->resend,

@@ -80,11 +80,10 @@ std::string retention_shown(const topic_config& config) {
 
 void warn_of_retention(const topic_alteration& change) {
   if (change.retention && change.retention->count() > 0)
-    std::fputs(
-      "cafmq: with a retention per topic, brokers copy unexpired messages out of the segments that "
-      "they delete. Apache RocketMQ and CafMQ 1.0 cannot read those, so these stores cannot go "
-      "back to them whole.\n",
-      stderr);
+    std::fputs("cafmq: with a retention per topic, brokers copy unexpired messages out of the "
+               "segments that they delete. Apache RocketMQ and CafMQ 1.0 cannot read those, so a "
+               "return to either would lose them.\n",
+               stderr);
 }
 
 broker_choice chosen_brokers(const topic_options& options) {
@@ -114,7 +113,7 @@ void warn_of_missing(admin& cluster, const topic_options& options, const char* a
   for (const auto& topic : topics)
     for (const auto& queues : topic.missing)
       if (options.broker.empty() || options.broker == queues.broker.value)
-        std::fprintf(stderr, "cafmq: broker %s is missing and has topic %s as it was; %s\n",
+        std::fprintf(stderr, "cafmq: broker %s is missing, so its topic %s is unchanged; %s\n",
                      queues.broker.value.c_str(), options.topic.c_str(), advice);
 }
 
@@ -133,8 +132,8 @@ const char* word_for(topic_outcome outcome) {
 std::string text_of(const ensured_topic::on_broker& part) {
   switch (part.outcome) {
     case topic_outcome::created: return "created";
-    case topic_outcome::was_there: return "was there already";
-    case topic_outcome::differs: return "is there, but differs";
+    case topic_outcome::was_there: return "already exists";
+    case topic_outcome::differs: return "exists with different settings";
     case topic_outcome::failed: break;
   }
   return part.missing_ms ? "broker " + missing_text(*part.missing_ms) : part.problem;
@@ -164,7 +163,7 @@ std::string advice_for(const ensured_topic& ensured, const topic_options& option
       "To change it there: cafmq topic update " + options.topic + shape_text(options) + "\n";
   if (any(topic_outcome::failed))
     advice +=
-      "When that is solved, repeat this command; it changes nothing where the topic is there.\n";
+      "When that is solved, repeat this command; it changes nothing where the topic exists.\n";
   return advice;
 }
 
@@ -254,7 +253,7 @@ exit_code explain_empty_list(const topic_options& options, admin& cluster) {
     throw command_failed(exit_code::not_found, "no topic matches '" + options.pattern + "'");
   if (value_or_fail(cluster.brokers()).empty())
     throw command_failed(exit_code::failed, "no broker is registered; start one");
-  if (!options.json) print("no topics yet; cafmq topic create makes one\n");
+  if (!options.json) print("no topics yet; cafmq topic create creates one\n");
   return exit_code::ok;
 }
 
@@ -337,7 +336,7 @@ CLI::App* add(CLI::App& topic, const char* name, const char* about,
   auto* command = topic.add_subcommand(name, about);
   if (run == show_topics)
     command->add_option("PATTERN", options->pattern,
-                        "Only topics with such names: * is any text, ? one character");
+                        "Only topics that match this pattern: * matches any text, ? one character");
   else
     command->add_option("TOPIC", options->topic, "The topic")->required();
   add_client_options(*command, *options);
@@ -355,9 +354,8 @@ void add_shape(CLI::App& command, topic_options& options) {
   const CLI::Range count{1, queues_max};
   command.add_option("--queues", options.queues, "Queues on each broker; a new topic has 4")
     ->check(count);
-  command.add_option("--read-queues", options.read_queues, "Queues that can be consumed")
-    ->check(count);
-  command.add_option("--write-queues", options.write_queues, "Queues that can be sent to")
+  command.add_option("--read-queues", options.read_queues, "Number of read queues")->check(count);
+  command.add_option("--write-queues", options.write_queues, "Number of write queues")
     ->check(count);
   command.add_option("--perm", options.permission, "r, w or rw: what clients may do");
   command.add_option(
@@ -374,32 +372,34 @@ void add_shape(CLI::App& command, topic_options& options) {
 } // namespace
 
 void add_topic_commands(CLI::App& app, action& chosen) {
-  auto* topic = app.add_subcommand("topic", "Create, change, delete and look at topics");
+  auto* topic = app.add_subcommand("topic", "Create, update, delete and inspect topics");
   topic->require_subcommand(1);
   auto options = std::make_shared<topic_options>();
   auto* create =
     add(*topic, "create", "Create a topic on every master", options, chosen, create_topic);
-  create->footer("Can be repeated: a topic that is there stays as it is. Ends with 1 unless all "
-                 "masters have it as wanted.\nMasters that join the cluster later get the topic, "
-                 "too, unless it was created with --broker.");
+  create->footer(
+    "The command can be repeated: an existing topic is not changed. Exits with 1 unless all "
+    "masters have it as specified.\n"
+    "Masters that join the cluster later get the topic, too, unless it was created with --broker.");
   auto* update =
-    add(*topic, "update", "Change queue counts, permission or retention; the rest stays", options,
-        chosen, update_existing);
+    add(*topic, "update", "Change queue counts, permission or retention; other settings are kept",
+        options, chosen, update_existing);
   update->add_flag("--drop-unread", options->drop_unread,
-                   "Take queues away at once, with messages that are not consumed yet");
-  update->footer("Fewer queues: those that go take no more messages, and the command waits until "
-                 "every group has consumed them.\nIt can be interrupted and repeated at any time.\n"
-                 "Ends with 3 when nobody consumes them.");
+                   "Remove queues at once, including unconsumed messages");
+  update->footer("With fewer queues, the removed ones accept no more messages, and the command "
+                 "waits until every group has consumed them.\n"
+                 "It can be interrupted and repeated at any time.\n"
+                 "Exits with 3 if no group is consuming them.");
   auto* remove =
     add(*topic, "delete", "Delete a topic with all its messages", options, chosen, remove_topic);
   for (auto* command : {create, update, remove})
     add_place(*command, *options);
   for (auto* command : {create, update})
     add_shape(*command, *options);
-  add(*topic, "list", "All topics with their queues", options, chosen, show_topics)
-    ->add_flag("--all", options->all, "Topics that the system made for itself, too");
-  add(*topic, "show", "The queues of a topic with their offsets", options, chosen, show_topic)
-    ->footer("Ends with 1 when a broker of the topic is missing or does not answer.");
+  add(*topic, "list", "List all topics with their queues", options, chosen, show_topics)
+    ->add_flag("--all", options->all, "Include system topics");
+  add(*topic, "show", "Show the queues of a topic with their offsets", options, chosen, show_topic)
+    ->footer("Exits with 1 if a broker of the topic is missing or does not respond.");
 }
 
 } // namespace cafmq::program

@@ -43,7 +43,7 @@ exit_code trace(const trace_options& options) {
   print(table.render());
   if (!trace_id.empty()) print("it belongs to trace " + std::string{trace_id} + "\n");
   if (life.trace.empty())
-    print("clients with enableTrace = true also tell who sent and consumed it, and when\n");
+    print("clients with enableTrace = true also record who sent and consumed it, and when\n");
   return exit_code::ok;
 }
 
@@ -51,13 +51,13 @@ exit_code trace(const trace_options& options) {
 
 void add_trace_command(CLI::App& message, action& chosen) {
   auto options = std::make_shared<trace_options>();
-  auto* command =
-    message.add_subcommand("trace", "The life of a message, and which groups have consumed it");
+  auto* command = message.add_subcommand(
+    "trace", "Show the history of a message, and which groups have consumed it");
   command->add_option("ID", options->id, "Its offset message id or unique key")->required();
   command->add_option("--topic", options->topic,
-                      "Where to look for a unique key; without it in all topics");
+                      "The topic to search for a unique key; default: all topics");
   add_client_options(*command, *options);
-  command->footer("Ends with 3 when there is no such message.");
+  command->footer("Exits with 3 if there is no such message.");
   command->callback([&chosen, options] { chosen = [options] { return trace(*options); }; });
 }
 

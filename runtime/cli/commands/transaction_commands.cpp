@@ -24,7 +24,7 @@ exit_code list(const transaction_options& options) {
                                                   : cluster.open_transactions(options.count));
   std::vector<std::string> columns{"message id", "topic", "producer group",
                                    "broker",     "since", "asked"};
-  if (!options.parked) columns.emplace_back("asked next");
+  if (!options.parked) columns.emplace_back("next check");
   text_table table{std::move(columns)};
   for (const auto& one : found.transactions) {
     if (options.json) print(json_of(one) + "\n");
@@ -54,7 +54,7 @@ exit_code show(const transaction_options& options) {
   }
   const auto& facts = found.facts;
   print(std::string{found.is_parked ? "parked" : "open"} + " since " + readable_time(facts.since)
-        + "; a producer of group " + facts.producer_group.value + " was asked "
+        + "; a producer of group " + facts.producer_group.value + " was checked "
         + std::to_string(facts.checks) + " times\n" + message_text(found.message));
   return exit_code::ok;
 }
@@ -67,22 +67,23 @@ exit_code resolve(const transaction_options& options) {
   const auto* state = is_committed                     ? "COMMITTED"
                       : end == transaction_end::parked ? "PARKED"
                                                        : "ROLLED_BACK";
-  const auto* sentence = is_committed                     ? " is committed; consumers get it\n"
-                         : end == transaction_end::parked ? " stays parked; nobody gets it\n"
-                                                          : " is rolled back; nobody gets it\n";
+  const auto* sentence = is_committed ? " is committed and will be delivered\n"
+                         : end == transaction_end::parked
+                           ? " stays parked and is not delivered\n"
+                           : " is rolled back and will not be delivered\n";
   if (options.json)
     print(json_line{}.text("msgId", options.id).text("state", state).str() + "\n");
   else
     print("message " + options.id + sentence);
   if (is_committed == (wanted == transaction_state::commit)) return exit_code::ok;
-  throw command_failed(exit_code::failed, "it had ended before, and stays as it was");
+  throw command_failed(exit_code::failed, "it was already resolved, and is unchanged");
 }
 
 } // namespace
 
 void add_transaction_commands(CLI::App& app, action& chosen) {
-  auto* transactions = app.add_subcommand(
-    "transaction", "Messages whose transaction has not ended: see them, decide for their producer");
+  auto* transactions =
+    app.add_subcommand("transaction", "List, inspect and resolve open transactions");
   transactions->require_subcommand(1);
   auto options = std::make_shared<transaction_options>();
   const auto add = [&](const char* name, const char* about,
@@ -92,24 +93,25 @@ void add_transaction_commands(CLI::App& app, action& chosen) {
       [&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return command;
   };
-  auto* list_command = add("list", "Those that are open, the oldest first", list);
-  list_command->add_flag("--parked", options->parked, "Those for which no producer had an answer");
-  list_command->add_option("--count", options->count, "List this many at most")
+  auto* list_command = add("list", "List open transactions, oldest first", list);
+  list_command->add_flag("--parked", options->parked,
+                         "List parked transactions, which no producer could resolve");
+  list_command->add_option("--count", options->count, "Maximum number of transactions to list")
     ->check(above_zero)
     ->capture_default_str();
   add_client_options(*list_command, *options);
-  auto* show_command = add("show", "One of them, with its message", show);
+  auto* show_command = add("show", "Show one transaction with its message", show);
   show_command->add_option("ID", options->id, "The message id")->required();
   add_client_options(*show_command, *options);
-  show_command->footer("Ends with 3 when there is none.");
-  auto* resolve_command = add("resolve", "End one as you have found out", resolve);
+  show_command->footer("Exits with 3 if there is no such transaction.");
+  auto* resolve_command = add("resolve", "Commit or roll back a transaction", resolve);
   resolve_command->add_option("ID", options->id, "The message id")->required();
   resolve_command->add_option("DECISION", options->decision, "commit delivers the message")
     ->required()
     ->check(CLI::IsMember({"commit", "rollback"}));
   add_client_options(*resolve_command, *options);
-  resolve_command->footer("What has ended before stays as it was; then it ends with 1. Ends with 3 "
-                          "when there is no such transaction.");
+  resolve_command->footer("Exits with 1 if the transaction was already resolved, which leaves it "
+                          "unchanged. Exits with 3 if there is no such transaction.");
 }
 
 } // namespace cafmq::program

@@ -79,7 +79,7 @@ std::vector<fs::path> configuration_files_in(const std::string& folder) {
     if (entry.path().extension() == ".json") files.push_back(entry.path());
   if (problem)
     throw command_failed(exit_code::wrong_use,
-                         "cannot read the folder " + folder + ": " + problem.message());
+                         "cannot read the directory " + folder + ": " + problem.message());
   std::ranges::sort(files);
   return files;
 }
@@ -125,7 +125,7 @@ std::vector<local_cluster::node_result> local_cluster::start(const std::string& 
   fs::create_directories(data_, problem);
   if (problem)
     throw command_failed(exit_code::failed,
-                         "cannot create the folder " + data_ + ": " + problem.message());
+                         "cannot create the directory " + data_ + ": " + problem.message());
   std::vector<node_result> results;
   for (const auto& one : nodes)
     results.push_back(start(one));

@@ -77,7 +77,7 @@ bool add_topics(const local_options& options, const scenario::story& of,
     if (options.json)
       print(json_line{}.text("topic", topic).number("queues", queues).text("problem", problem).str()
             + "\n");
-    table.add({topic, std::to_string(queues), problem.empty() ? "is there" : problem});
+    table.add({topic, std::to_string(queues), problem.empty() ? "exists" : problem});
   }
   if (!options.json && !table.empty()) print("\n" + table.render());
   return is_well;
@@ -116,15 +116,15 @@ exit_code stop_cluster(const local_options& options) {
   const auto stopped = cluster.stop();
   if (stopped.empty())
     throw command_failed(exit_code::not_found,
-                         "no node runs that cluster start has started with " + cluster.data());
+                         "no running node was started by cluster start with " + cluster.data());
   return print_nodes(options, stopped) ? exit_code::ok : exit_code::failed;
 }
 
 exit_code restart_cluster(const local_options& options) {
   if (options.is_scenario())
     throw command_failed(exit_code::wrong_use,
-                         "cluster restart needs a folder of configuration files; stop and start a "
-                         "scenario's cluster instead");
+                         "cluster restart needs a directory of configuration files; stop and start "
+                         "a scenario's cluster instead");
   auto cluster = options.cluster();
   if (!print_nodes(options, restart_in_turn(cluster, options.place))) return exit_code::failed;
   await_failover_ready(cluster);
@@ -134,11 +134,11 @@ exit_code restart_cluster(const local_options& options) {
 void add_local_options(CLI::App& command, local_options& options) {
   command
     .add_option("FOLDER-OR-FILE", options.place,
-                "A folder with a configuration file for each node, or a scenario file")
+                "A directory with a configuration file for each node, or a scenario file")
     ->required();
   command
     .add_option("--data", options.data,
-                "The folder for logs, and for stores with relative paths; otherwise the name of "
+                "The directory for logs, and for stores with relative paths; default: the name of "
                 "FOLDER-OR-FILE with -data")
     ->type_name("DIR");
   command.add_flag("--json", options.json, "JSON for scripts: one object per line");
@@ -149,27 +149,26 @@ void add_local_options(CLI::App& command, local_options& options) {
 void add_local_cluster_commands(CLI::App& cluster, action& chosen) {
   auto local = std::make_shared<local_options>();
   auto* start =
-    cluster.add_subcommand("start", "Start all nodes of a folder or a scenario on this machine");
+    cluster.add_subcommand("start", "Start all nodes of a directory or a scenario on this machine");
   add_local_options(*start, *local);
   start->footer(
-    "The nodes keep running when the command has ended. Repeat it to start those that have ended.\n"
-    "Ready folders are in config/defaults, such as config/defaults/multi-master.\n"
-    "Of a scenario it starts the name servers and brokers, and creates the topics. To play the "
-    "story, use cafmq scenario run.");
+    "The nodes keep running after the command exits. Repeat it to start those that have stopped.\n"
+    "Example directories are in config/defaults, such as config/defaults/multi-master.\n"
+    "For a scenario it starts the name servers and brokers, and creates the topics. To run the "
+    "scenario's steps, use cafmq scenario run.");
   start->callback([&chosen, local] { chosen = [local] { return start_cluster(*local); }; });
 
   auto* restart =
-    cluster.add_subcommand("restart", "Restart the nodes of a folder one after the other");
+    cluster.add_subcommand("restart", "Restart the nodes of a directory one at a time");
   add_local_options(*restart, *local);
   restart->footer(
-    "The cluster goes on serving: slaves are restarted before their masters, and each node only "
-    "when the one before is in step. Where controllers decide, each master first hands over to a "
-    "slave.");
+    "The cluster keeps serving: slaves are restarted before their masters, and each node only when "
+    "the previous one is in sync. With controllers, each master first switches over to a slave.");
   restart->callback([&chosen, local] { chosen = [local] { return restart_cluster(*local); }; });
 
   auto* stop = cluster.add_subcommand("stop", "Stop the nodes that cluster start has started");
   add_local_options(*stop, *local);
-  stop->footer("Ends with 3 when none runs.");
+  stop->footer("Exits with 3 if no node is running.");
   stop->callback([&chosen, local] { chosen = [local] { return stop_cluster(*local); }; });
 }
 

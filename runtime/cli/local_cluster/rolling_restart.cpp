@@ -207,18 +207,18 @@ node_result restart(const local_cluster& cluster, const trial_node& one) {
   // A mere broker may have been given fewer name servers; `await_in_step` decides for it.
   if (!await_registrations(cluster, registered) && (one.is_name_server || !one.is_broker)) {
     result.what = local_cluster::outcome::failed;
-    result.problem = "it runs, but not all brokers have registered again after 45 s, so the others "
-                     "were not restarted; cafmq cluster show says why";
+    result.problem = "it is running, but not all brokers have registered again after 45 s, so the "
+                     "others were not restarted; cafmq cluster show says why";
   }
   if (!one.is_broker && !await_controllers(cluster, controllers)) {
     result.what = local_cluster::outcome::failed;
-    result.problem = "it runs, but the controllers have not found together after 20 s, so the "
-                     "others were not restarted; cafmq cluster show says why";
+    result.problem = "it is running, but the controllers have not formed a quorum after 20 s, so "
+                     "the others were not restarted; cafmq cluster show says why";
   }
   if (one.is_broker && !await_in_step(cluster, one.address)) {
     result.what = local_cluster::outcome::failed;
-    result.problem = "it runs, but is not in step after 120 s, so the others were not restarted; "
-                     "cafmq cluster show says why";
+    result.problem = "it is running, but is not in sync after 120 s, so the others were not "
+                     "restarted; cafmq cluster show says why";
   }
   return result;
 }

@@ -35,10 +35,10 @@ exit_code play(const client_of_story& options) {
 void add_scenario_client_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<client_of_story>();
   // Not for people: a scenario that is played with real processes starts its clients with it.
-  auto* command = app.add_subcommand("scenario-client", "Play a client of a scenario")->group("");
+  auto* command = app.add_subcommand("scenario-client", "Run a client of a scenario")->group("");
   command->add_option("NAME", options->name, "Its name in the scenario")->required();
   command->add_option("--story", options->file, "The scenario")->required();
-  command->add_option("--name-server", options->name_servers, "host:port; for each one")
+  command->add_option("--name-server", options->name_servers, "host:port; repeat for each one")
     ->required();
   command->add_option("--first", options->first_number, "The number of a sender's first message");
   command->callback([&chosen, options] { chosen = [options] { return play(*options); }; });

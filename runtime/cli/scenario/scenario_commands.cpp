@@ -58,7 +58,7 @@ seed_range seeds_of(const run_options& options) {
     if (last.ec == std::errc{} && last.ptr == end && range.first <= range.last) return range;
   }
   throw command_failed(exit_code::wrong_use,
-                       "--seeds must be a range such as 1..1000, and not " + options.seeds);
+                       "--seeds must be a range such as 1..1000, not " + options.seeds);
 }
 
 story read_or_fail(const std::string& file) {
@@ -81,8 +81,7 @@ play_options options_for_play(const run_options& options) {
   how.stop_at = parse_duration(options.stop_at);
   if (!how.stop_at)
     throw command_failed(exit_code::wrong_use,
-                         "--stop-at must be a time such as 1500ms or 2s, and not "
-                           + options.stop_at);
+                         "--stop-at must be a time such as 1500ms or 2s, not " + options.stop_at);
   return how;
 }
 
@@ -122,7 +121,7 @@ exit_code play_here(const story& what, std::uint64_t seed, const run_options& op
     const auto file = options.file.substr(0, options.file.rfind(".json")) + ".smaller.json";
     write_file(file, shrunk_story_file(what, seed, broken->promise));
     if (!options.json)
-      print("a smaller story that fails: cafmq scenario run " + file + " --seed "
+      print("a smaller failing scenario: cafmq scenario run " + file + " --seed "
             + std::to_string(seed) + "\n");
   }
   return exit_code::failed;
@@ -154,46 +153,48 @@ std::optional<std::uint64_t> first_failing(const story& what, const seed_range& 
 exit_code run(const run_options& options) {
   if (options.is_real && (!options.seeds.empty() || !options.stop_at.empty() || options.shrinks))
     throw command_failed(exit_code::wrong_use,
-                         "--seeds, --stop-at and --shrink need virtual time: leave out --real");
+                         "--seeds, --stop-at and --shrink need virtual time: omit --real");
   if (!options.stop_at.empty() && (!options.report.empty() || options.shrinks || options.json))
     throw command_failed(exit_code::wrong_use,
-                         "--stop-at ends the run before it is judged, so it cannot be combined "
+                         "--stop-at ends the run before it is checked, so it cannot be combined "
                          "with --report, --shrink or --json");
   const auto what = read_or_fail(options.file);
   const auto seeds = seeds_of(options);
   if (seeds.first == seeds.last) return play_here(what, seeds.first, options);
   if (const auto failing = first_failing(what, seeds)) return play_here(what, *failing, options);
-  print("all promises were kept with "
-        + grouped(static_cast<std::int64_t>(seeds.last - seeds.first + 1)) + " seeds\n");
+  print("all checks passed with " + grouped(static_cast<std::int64_t>(seeds.last - seeds.first + 1))
+        + " seeds\n");
   return exit_code::ok;
 }
 
 } // namespace
 
 void add_scenario_commands(CLI::App& app, action& chosen) {
-  auto* scenario = app.add_subcommand(
-    "scenario", "Play a story of failures, and see whether every promise is kept");
+  auto* scenario =
+    app.add_subcommand("scenario", "Run failure scenarios, and check the delivery guarantees");
   scenario->require_subcommand(1);
   auto options = std::make_shared<run_options>();
-  auto* command = scenario->add_subcommand("run", "Play a scenario file, and judge the run");
-  command->add_option("FILE", options->file, "The story; docs/scenarios.md shows how to write one")
+  auto* command = scenario->add_subcommand("run", "Run a scenario file, and check the result");
+  command
+    ->add_option("FILE", options->file,
+                 "The scenario file; docs/scenarios.md shows how to write one")
     ->required();
   auto* seed = command->add_option("--seed", options->seed, "The same seed gives the same run")
                  ->capture_default_str();
   command
     ->add_option("--seeds", options->seeds,
-                 "Play it with each of these seeds, such as 1..1000, until one fails")
+                 "Run it with each of these seeds, such as 1..1000, until one fails")
     ->excludes(seed);
   command->add_flag("--real", options->is_real,
-                    "Use real processes on this machine, in real time; else virtual time");
+                    "Use real processes on this machine, in real time; default: virtual time");
   command->add_flag("--shrink", options->shrinks,
-                    "When it fails, write the smallest story that still fails");
-  command->add_option("--report", options->report, "Write a page with the whole run to this file");
+                    "On failure, write the smallest scenario that still fails");
+  command->add_option("--report", options->report, "Write an HTML report of the run to this file");
   command->add_option("--stop-at", options->stop_at,
-                      "Stop at this time, such as 2500ms, and show what every broker, queue, group "
-                      "and client holds");
+                      "Stop at this time, such as 2500ms, and show the state of every broker, "
+                      "queue, group and client");
   command->add_flag("--json", options->json, "One JSON object for scripts");
-  command->footer("Ends with 0 when all promises and expectations were kept, and with 1 when not.");
+  command->footer("Exits with 0 if all invariants and expectations hold, and with 1 otherwise.");
   command->callback([&chosen, options] { chosen = [options] { return run(*options); }; });
   add_explore_command(*scenario, chosen);
 }

@@ -232,10 +232,10 @@ private:
     std::snprintf(time, sizeof time, "%.1f", hours());
     print(grouped(played_) + " seeds from " + std::to_string(options_.from) + ", " + time
           + " virtual hours, " + grouped(faults_) + " faults, " + grouped(failing_seeds_)
-          + (failing_seeds_ == 1 ? " seed breaks" : " seeds break") + " a promise\n");
+          + (failing_seeds_ == 1 ? " seed violates" : " seeds violate") + " an invariant\n");
     print_coverage();
     for (const auto& one : violations_) {
-      print("\n" + one.promise + ": broken by "
+      print("\n" + one.promise + ": violated by "
             + grouped(static_cast<std::int64_t>(one.seeds.size())) + ", first by seed "
             + seeds_text(one.seeds) + "\n  " + one.detail + "\n");
       if (!one.file.empty())
@@ -311,23 +311,24 @@ exit_code explore(explore_options options) {
 
 void add_explore_command(CLI::App& scenario, action& chosen) {
   auto* command = scenario.add_subcommand(
-    "explore", "Invent stories with faults, and write small scenario files of those that fail");
+    "explore", "Generate random failure scenarios, and write minimized files of those that fail");
   auto options = std::make_shared<explore_options>();
-  auto* seeds = command->add_option("--seeds", options->seeds, "How many stories; otherwise 1000")
+  auto* seeds = command->add_option("--seeds", options->seeds, "Number of scenarios; default: 1000")
                   ->check(above_zero);
-  command->add_option("--for", options->seconds, "How long instead, such as 90s, 10m or 2h")
+  command
+    ->add_option("--for", options->seconds, "Run for this duration instead, such as 90s, 10m or 2h")
     ->transform(
       CLI::AsNumberWithUnit(std::map<std::string, std::int64_t>{{"s", 1}, {"m", 60}, {"h", 3600}}))
     ->excludes(seeds);
-  command->add_option("--from", options->from, "The first seed; otherwise each run takes new ones");
+  command->add_option("--from", options->from, "The first seed; default: new seeds for each run");
   const std::map<std::string, scenario::family> families{{"short", scenario::family::short_running},
                                                          {"long", scenario::family::long_running}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
-      "Only short scenarios, or only long-running ones with retention and operator steps; "
-      "otherwise the seed decides")
+      "Only short scenarios, or only long-running ones with retention and operator steps; default: "
+      "the seed decides")
     ->check(CLI::IsMember(families));
   command->add_flag("--coverage", options->lists_coverage,
                     "List how many seeds covered each pair of feature and fault");
@@ -336,14 +337,14 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
   command
     ->add_flag("--whole", options->keeps_whole, "Write failing scenarios as they were generated")
     ->excludes("--no-shrink");
-  command->add_option("--to", options->folder, "The folder for stories that fail")
+  command->add_option("--to", options->folder, "The directory for failing scenarios")
     ->check(CLI::ExistingDirectory)
     ->capture_default_str();
-  command->add_option("--workers", options->workers, "Processes that play at the same time")
+  command->add_option("--workers", options->workers, "Number of processes to run in parallel")
     ->check(above_zero)
     ->capture_default_str();
   command->add_flag("--json", options->json, "JSON for scripts: one object per line");
-  command->footer("Ends with 0 when all promises were kept, and with 1 when not.");
+  command->footer("Exits with 0 if all invariants hold, and with 1 otherwise.");
   command->callback([&chosen, options] { chosen = [options] { return explore(*options); }; });
 }
 

@@ -107,7 +107,7 @@ void write_configurations(const scenario::story& of, const std::string& folder) 
     std::ofstream file{folder + "/" + name + ".json"};
     file << short_json(values);
     file.close();
-    if (!file) throw command_failed(exit_code::failed, "cannot write to the folder " + folder);
+    if (!file) throw command_failed(exit_code::failed, "cannot write to the directory " + folder);
   }
 }
 

@@ -111,7 +111,7 @@ std::string shrunk_story_file(const scenario::story& failing, std::uint64_t seed
   const auto trial = try_story_apart(small, seed);
   const auto broken =
     std::ranges::find(trial.broken, promise, &story_trial::broken_promise::promise);
-  small.says = "Found with seed " + std::to_string(seed) + ". Broken: " + promise + ".";
+  small.says = "Found with seed " + std::to_string(seed) + ". Violated: " + promise + ".";
   if (broken != trial.broken.end()) small.says += " " + broken->detail;
   return scenario::write_story(small);
 }

@@ -195,7 +195,8 @@ std::string wrong_node_name(const std::string& name) {
 CLI::App* add_security_command(CLI::App& security, const char* name, const char* about,
                                security_options& options) {
   auto* command = security.add_subcommand(name, about);
-  command->add_option("FOLDER", options.folder, "A folder with a configuration file for each node")
+  command
+    ->add_option("FOLDER", options.folder, "A directory with a configuration file for each node")
     ->required();
   command->add_flag("--json", options.json, "JSON for scripts: one object per file");
   return command;
@@ -223,8 +224,9 @@ void add_init_options(CLI::App& init, security_options& options) {
     ->check(wrong_node_name)
     ->allow_extra_args(false);
   init
-    .add_option("--path", options.installed_path,
-                "Where the nodes will find the folder security, if it is copied to other machines")
+    .add_option(
+      "--path", options.installed_path,
+      "Where the nodes will find the directory security, if it is copied to other machines")
     ->type_name("DIR");
   init.add_option("--owner", options.owner, "The user who runs the nodes, and must own the files")
     ->type_name("USER");

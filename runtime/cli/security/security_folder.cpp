@@ -113,7 +113,7 @@ void security_folder::create() {
     throw command_failed(exit_code::failed,
                          path_
                            + " has node certificates, but no authority.pem; restore it from a "
-                             "node, or delete the folder to start again");
+                             "node, or delete the directory to start again");
   const auto authority = new_authority();
   write(path_ + "/authority.key", to_pem(*authority.key), secrecy::secret);
   write(path_ + "/authority.pem", to_pem(*authority.certificate), secrecy::readable);
@@ -157,7 +157,7 @@ void security_folder::add_authority() {
   const auto trusted = authorities();
   if (trusted.size() > 1)
     throw command_failed(exit_code::failed,
-                         "two authorities are trusted already; finish that rotation with cafmq "
+                         "two authorities are already trusted; finish that rotation with cafmq "
                          "security renew and cafmq security drop-authority");
   const auto authority = new_authority();
   write(path_ + "/authority.pem", to_pem(*authority.certificate) + to_pem(*trusted.front()),

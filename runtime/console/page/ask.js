@@ -16,11 +16,11 @@ async function answerOf(address, options, limit) {
   try {
     response = await fetch(address, {...options, signal: AbortSignal.timeout(limit)});
   } catch {
-    throw new Problem('the node does not answer');
+    throw new Problem('the node does not respond');
   }
   const answer = await response.json().catch(() => null);
   if (response.ok && answer) return answer;
-  throw new Problem(answer?.problem ?? `the node answers with status ${response.status}`, response.status);
+  throw new Problem(answer?.problem ?? `the node responded with status ${response.status}`, response.status);
 }
 
 /// The answer to GET /api/`name`. Fields that are empty are left out.

@@ -39,14 +39,14 @@ const oneBroker = {name: 'broker', label: 'Only on this broker'};
 const brokerChoice = rare(oneBroker, {name: 'cluster', label: 'Only on brokers of this cluster'});
 const queueChoice = rare(oneBroker, {name: 'queue', label: 'Only in this queue', is: 'number'});
 const topicDetails = rare(
-  {name: 'read-queues', label: 'Queues that can be consumed', is: 'number'},
-  {name: 'write-queues', label: 'Queues that can be sent to', is: 'number'},
+  {name: 'read-queues', label: 'Read queues', is: 'number'},
+  {name: 'write-queues', label: 'Write queues', is: 'number'},
   {name: 'order', label: 'Mark it as an order topic', is: 'check'},
   {
     name: 'retention',
-    label: 'Keep its messages for',
+    label: 'Retention',
     placeholder: '12h, 90d, default',
-    help: 'With this, the stores cannot go back whole to Apache RocketMQ or CafMQ 1.0.',
+    help: 'With this, a return to Apache RocketMQ or CafMQ 1.0 can lose messages.',
   },
   ...brokerChoice,
 );
@@ -102,7 +102,7 @@ const isShrunk = (values, queues) =>
 export const changeTopic = (topic, queues) => ({
   title: `Change ${topic}`,
   verb: 'Change it',
-  about: 'What you leave empty stays as it is.',
+  about: 'Empty fields are left unchanged.',
   fields: [
     {
       name: 'queues',
@@ -111,8 +111,8 @@ export const changeTopic = (topic, queues) => ({
       placeholder: String(queues),
       help: 'With fewer, the last queues get no new messages, and are removed when every group has consumed them.',
     },
-    {name: 'perm', label: 'Clients may', is: 'choice', options: [['', 'as now'], ...permissions]},
-    {name: 'type', label: 'Messages', is: 'choice', options: [['', 'as now'], ['mixed', 'of all types'], ...kinds]},
+    {name: 'perm', label: 'Clients may', is: 'choice', options: [['', 'unchanged'], ...permissions]},
+    {name: 'type', label: 'Messages', is: 'choice', options: [['', 'unchanged'], ['mixed', 'of all types'], ...kinds]},
     {
       name: 'drop',
       label: 'Remove queues at once, even with messages that are not consumed yet',
@@ -138,7 +138,7 @@ export const deleteTopic = (topic, messages, groups) => ({
   verb: 'Delete the topic',
   danger: true,
   about:
-    `${counted(messages, 'message')} will be gone for good` +
+    `${counted(messages, 'message')} will be deleted permanently` +
     (groups > 0 ? `, and ${counted(groups, 'group')} will find nothing there.` : '.'),
   fields: brokerChoice,
   command: (values) => ['topic', 'delete', topic, ...optionsOf(brokerChoice, values)],
@@ -168,19 +168,19 @@ export const sendMessage = (topic = '', given = {}) => ({
 });
 
 const places = [
-  ['last', 'the end: skip all messages that wait'],
+  ['last', 'the end: skip all unconsumed messages'],
   ['first', 'the beginning: consume everything again'],
   ['time', 'a time'],
   ['offset', 'an offset'],
-  ['like', 'the place of another group'],
+  ['like', 'the offsets of another group'],
 ];
 
 /// `topics`: those that the group consumes.
 export const moveGroup = (group, topics) => ({
-  title: `Move ${group}`,
-  verb: 'Move the group',
+  title: `Reset the offsets of ${group}`,
+  verb: 'Reset offsets',
   isShownFirst: true,
-  about: 'Its members can stay: they finish their current messages, and continue at the new place.',
+  about: 'Its members can keep running: they finish their current messages, and resume at the new offsets.',
   fields: [
     {
       name: 'topic',
@@ -253,7 +253,7 @@ export const setGroup = (group, {isPaused, retries}) => ({
       value: isPaused ? 'off' : 'on',
       options: [
         ['on', 'get messages'],
-        ['off', 'get no messages: a pause'],
+        ['off', 'are paused'],
       ],
     },
     {
@@ -279,23 +279,23 @@ export const deleteGroup = (group, lag) => ({
   verb: 'Delete the group',
   danger: true,
   about:
-    'Its offsets, its messages that wait for a retry and its dead letters will be gone for good' +
+    'Its offsets, its pending retries and its dead letters will be deleted permanently' +
     (lag > 0 ? `. It has not consumed ${counted(lag, 'message')}; these stay in their topics.` : '.'),
   command: () => ['group', 'delete', group],
   then: go('groups'),
 });
 
 export const resendDeadLetters = (group, waiting) => ({
-  title: `Send dead letters to ${group} again`,
-  verb: 'Send them again',
+  title: `Resend dead letters to ${group}`,
+  verb: 'Resend them',
   about: 'Only this group gets them, within seconds, and with all their retries. Try one first.',
   fields: [
     {
       name: 'count',
-      label: 'How many, the oldest first',
+      label: 'Number to resend, oldest first',
       is: 'number',
       value: '1',
-      help: `${counted(waiting, 'waits', 'wait')}. Leave it empty to send all.`,
+      help: `${counted(waiting, 'is waiting', 'are waiting')}. Leave it empty to send all.`,
     },
   ],
   command: (values) => ['dead-letter', 'resend', group, ...option('--count', values.count)],
@@ -306,8 +306,8 @@ export const resolveTransaction = (one, decision) => ({
   verb: decision === 'commit' ? 'Deliver the message' : 'Drop the message',
   danger: decision !== 'commit',
   about:
-    `${one.producerGroup} has not said how its transaction for ${one.topic} ended. ` +
-    (decision === 'commit' ? 'Consumers will get the message.' : 'Nobody will ever get the message.'),
+    `${one.producerGroup} has not reported the outcome of its transaction for ${one.topic}. ` +
+    (decision === 'commit' ? 'Consumers will get the message.' : 'The message will never be delivered.'),
   command: () => ['transaction', 'resolve', one.msgId, decision],
 });
 
@@ -320,9 +320,9 @@ export const recallMessage = (one) => ({
 });
 
 export const promote = (name, member) => ({
-  title: `Make member ${member} the master of ${name}?`,
+  title: `Make replica ${member} the master of ${name}?`,
   verb: 'Make it the master',
-  about: 'No message is lost. Producers and consumers follow by themselves.',
+  about: 'No message is lost. Producers and consumers switch automatically.',
   command: () => ['cluster', 'promote', name, member],
 });
 
@@ -331,20 +331,25 @@ export const drain = (name) => ({
   verb: 'Drain it',
   danger: true,
   about:
-    'It stops taking messages, and moves its timers, retries and dead letters to another broker. ' +
+    'It stops accepting messages, and moves its timers, retries and dead letters to another broker. ' +
     'Repeat this to see what is left, and when it can be stopped.',
   fields: [
     {name: 'to', label: 'The broker that takes over', placeholder: 'any other one'},
     {name: 'cancel', label: 'Cancel the drain instead', is: 'check'},
   ],
-  command: ({to, cancel}) => ['cluster', 'drain', name, ...(cancel ? ['--cancel'] : ['--no-wait', ...option('--to', to)])],
+  command: ({to, cancel}) => [
+    'cluster',
+    'drain',
+    name,
+    ...(cancel ? ['--cancel'] : ['--no-wait', ...option('--to', to)]),
+  ],
 });
 
 export const changeSetting = () => ({
   title: 'Change a setting',
   verb: 'Change it',
   isShownFirst: true,
-  about: 'Running brokers obey it at once, and keep it across restarts. Some keys need a restart instead.',
+  about: 'Running brokers apply it at once, and keep it across restarts. Some keys need a restart instead.',
   fields: [
     {name: 'key', label: 'Setting', placeholder: 'fileReservedTime', isNeeded: true},
     {name: 'value', label: 'Value', help: 'Leave it empty to return to the value of the configuration file.'},
@@ -374,7 +379,7 @@ const access = (code, fields, body) => async () => {
   if (problems.length > 0) throw new Error(problems.join('\n'));
   return missing.length === 0
     ? 'Done, on every broker.'
-    : `Done, but not on ${missing.join(', ')}: these are missing. Do it again when they are back.`;
+    : `Done, but not on ${missing.join(', ')}: these are missing. Repeat it when they are back.`;
 };
 
 const userFields = (user) => [
@@ -387,7 +392,7 @@ const userFields = (user) => [
   },
   {
     name: 'userType',
-    label: 'May do',
+    label: 'Permissions',
     is: 'choice',
     value: user?.userType ?? 'Normal',
     options: [
@@ -441,12 +446,12 @@ const rights = [
   ['Pub', 'send'],
   ['Sub', 'consume'],
   ['Pub,Sub', 'send and consume'],
-  ['Get,List', 'look at it'],
+  ['Get,List', 'read its metadata'],
   ['Create,Update,Delete', 'create, change and delete it'],
 ];
 
 export const setPolicy = (name) => ({
-  title: `What ${name} may do`,
+  title: `Permissions of ${name}`,
   verb: 'Set it',
   fields: [
     {

@@ -38,7 +38,7 @@ function measure(seen) {
 }
 
 /// Where more is said about a finding of a group.
-const placeOf = (what) => (what.includes('given up') ? 'dead-letters' : 'group');
+const placeOf = (what) => (what.endsWith(' dead letters') ? 'dead-letters' : 'group');
 
 const kinds = {trouble: ['bad', 'problem'], risk: ['warn', 'risk'], note: ['plain', 'note']};
 
@@ -54,7 +54,7 @@ function findings({findings: list, findingCounts: counts}) {
         {class: kinds[weight][0]},
         tag(...kinds[weight]),
         h('div', null, h('p', null, sentence(what)), wayOut && h('p', {class: 'soft'}, wayOut)),
-        group && h('a', {class: 'button', href: link(placeOf(what), {group})}, 'Look at it'),
+        group && h('a', {class: 'button', href: link(placeOf(what), {group})}, 'Inspect'),
       ),
     ),
     unlisted > 0 &&
@@ -66,8 +66,8 @@ const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}${text.endsW
 
 function verdict({findingCounts: {trouble, risk}}) {
   if (trouble > 0) return [h('span', {class: 'bad'}, '▲ '), counted(trouble, 'problem')];
-  if (risk > 0) return [h('span', {class: 'warn'}, '◆ '), `It works, with ${counted(risk, 'risk')}`];
-  return [h('span', {class: 'good'}, '✓ '), 'All is well'];
+  if (risk > 0) return [h('span', {class: 'warn'}, '◆ '), `Running, with ${counted(risk, 'risk')}`];
+  return [h('span', {class: 'good'}, '✓ '), 'No problems found'];
 }
 
 function charts() {
@@ -217,7 +217,7 @@ export const brokerPage = {
       one.problems.map((problem) => h('p', {class: 'notice bad', key: problem}, sentence(problem))),
       !one.acceptsMessages &&
         one.duty === 'master' &&
-        h('p', {class: 'notice bad'}, `It takes no messages: ${one.refusal}`),
+        h('p', {class: 'notice bad'}, `It is not accepting messages: ${one.refusal}`),
       figures(
         ['In', `${rate(speed.in)}/s`],
         ['Out', `${rate(speed.out)}/s`],
@@ -234,14 +234,14 @@ export const brokerPage = {
           ['Version', one.version],
           ['Up since', at(one.startedAt)],
           ['Cluster', one.cluster],
-          ['Copies from', one.copiesFrom],
-          ['Behind its master', one.behindBytes > 0 ? bytes(one.behindBytes) : ''],
+          ['Replicates from', one.copiesFrom],
+          ['Replication lag', one.behindBytes > 0 ? bytes(one.behindBytes) : ''],
           [
             'Log',
             `${bytes(one.logMax - one.logMin)}, of which ${bytes(one.logMax - one.logFlushed)} are not synced yet`,
           ],
           ['Open files', count(one.openFiles)],
-          ['Messages that wait for their time', count(one.delayed)],
+          ['Scheduled messages', count(one.delayed)],
           ['Open transactions', count(one.transactions)],
           ['Stored since its start', count(one.messagesIn)],
           ['Read since its start', count(one.messagesOut)],
@@ -277,8 +277,8 @@ const slaves = ({slaves: list}) =>
         is: 'main',
         cell: (one) => h('a', {href: link('broker', {address: one.address})}, `${one.member} at ${one.address}`),
       },
-      {title: 'State', cell: (one) => (one.inSync ? tag('good', 'in step') : tag('warn', 'behind'))},
+      {title: 'State', cell: (one) => (one.inSync ? tag('good', 'in sync') : tag('warn', 'behind'))},
       {title: 'Behind', is: 'number', cell: (one) => (one.behindBytes < 0 ? '–' : bytes(one.behindBytes))},
-      {title: 'Last heard', is: 'number', cell: (one) => `${duration(one.silentMs)} ago`},
+      {title: 'Last seen', is: 'number', cell: (one) => `${duration(one.silentMs)} ago`},
     ],
   });

@@ -89,7 +89,7 @@ function showProblem(problem, page, fields) {
   draw(
     main,
     heading(pages[page].title(fields)),
-    isFinal ? empty(sentence(problem.message)) : empty('There is nothing to show until the node answers.'),
+    isFinal ? empty(sentence(problem.message)) : empty('There is nothing to show until the node responds.'),
   );
 }
 
@@ -102,7 +102,7 @@ function setSilence(why) {
   silence.hidden = !why;
   const text = why
     ? `Since ${clockTime(silentSince)}: ${why.replace(/\.$/, '')}. The page shows what was last known, ` +
-      'and continues by itself.'
+      'and reconnects automatically.'
     : '';
   if (silence.textContent !== text) silence.textContent = text;
 }
@@ -117,7 +117,7 @@ function drawPage() {
       ? wanted.draw(answer, fields)
       : [heading('There is no such page'), empty('The address may be old.', h('a', {href: '#/'}, 'To the cluster'))],
   );
-  document.title = `${wanted?.title(fields) ?? 'Not here'} · CafMQ`;
+  document.title = `${wanted?.title(fields) ?? 'Not found'} · CafMQ`;
   if (shown.isFresh) {
     shown.isFresh = false;
     window.scrollTo(0, 0);

@@ -91,7 +91,7 @@ export function askFirst(question) {
         h(
           'p',
           {class: 'command'},
-          h('span', {class: 'soft'}, 'The same in a terminal:'),
+          h('span', {class: 'soft'}, 'Equivalent command:'),
           h(
             'code',
             null,
@@ -135,7 +135,7 @@ async function carryOut(question, values, state, close, redraw) {
 async function outputOf(question, values) {
   const end = await run(question.command(values).map(String), question.input?.(values));
   if (end.code === 0) return end.output + end.errors;
-  throw new Error((end.errors + end.output).trim() || `the command ended with ${end.code}`);
+  throw new Error((end.errors + end.output).trim() || `the command exited with code ${end.code}`);
 }
 
 /// What the command would do, asked again when its words have changed.
@@ -194,6 +194,6 @@ function fieldOf({name, label, is = 'text', options, help, placeholder, list, is
 export const may = {change: true};
 export const change = (text, question, kind = '') => {
   const button = action(text, () => askFirst(typeof question === 'function' ? question() : question), kind);
-  if (!may.change) Object.assign(button.given, {disabled: true, title: 'A viewer may look, but not change anything.'});
+  if (!may.change) Object.assign(button.given, {disabled: true, title: 'A viewer has read-only access.'});
   return button;
 };

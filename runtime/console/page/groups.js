@@ -32,7 +32,7 @@ export const groupsPage = {
         {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
         {title: 'State', sort: '', cell: stateOf},
         {title: 'Lag', is: 'number', sort: 'lag', cell: (one) => (hasLag(one) ? count(one.lag) : '–')},
-        {title: 'Oldest waits', is: 'number', sort: 'age', cell: ({waitingSince}) => age(waitingSince)},
+        {title: 'Lag time', is: 'number', sort: 'age', cell: ({waitingSince}) => age(waitingSince)},
         {title: 'Members', is: 'number wide', cell: ({memberCount}) => count(memberCount)},
         {
           title: 'Consumes',
@@ -40,7 +40,7 @@ export const groupsPage = {
           cell: ({kind, subscriptions, model}) =>
             kind === 'producers'
               ? h('span', {class: 'soft'}, 'sends')
-              : [subscriptions, model === 'broadcasting' && ' (each member all)'],
+              : [subscriptions, model === 'broadcasting' && ' (broadcasting)'],
         },
       ],
       nothing: like
@@ -102,7 +102,7 @@ function stuck(group, {queue, message}, topics) {
     'article',
     {class: `stuck ${unmovedMs >= stuckAfter ? 'bad' : 'warn'}`, key: placeOf(queue)},
     h('h2', null, `Queue ${brokerName}/${queueId} of ${topic} has not moved for ${duration(unmovedMs)}`),
-    h('p', null, `${counted(lag, 'message waits', 'messages wait')}. This is the next one:`),
+    h('p', null, `${counted(lag, 'message is waiting', 'messages are waiting')}. This is the next one:`),
     message
       ? [
           h(
@@ -123,15 +123,15 @@ function stuck(group, {queue, message}, topics) {
     h(
       'div',
       {class: 'actions'},
-      message && h('a', {class: 'button main', href: link('message', {id: message.offsetMsgId, topic})}, 'Look at it'),
+      message && h('a', {class: 'button main', href: link('message', {id: message.offsetMsgId, topic})}, 'Inspect'),
       change('Skip it', () => changes.skipMessage(group, queue), 'danger'),
-      change('Move the group', () => changes.moveGroup(group, topics)),
+      change('Reset offsets', () => changes.moveGroup(group, topics)),
     ),
     owner &&
       h(
         'p',
         {class: 'soft'},
-        'Or repair what fails: ',
+        'Or fix the consumer: ',
         h('b', null, whoIs(owner)),
         ' consumes this queue, and its log says why. If it stops, other members take over its queues.',
       ),
@@ -148,7 +148,7 @@ export const groupPage = {
     return [
       heading(
         group,
-        isConsuming ? ['a group that consumes ', one.subscriptions || 'nothing now'] : 'a group of producers',
+        isConsuming ? ['a group that consumes ', one.subscriptions || 'nothing now'] : 'a producer group',
         isConsuming && [
           topics.length > 0 && change('Move', () => changes.moveGroup(group, topics)),
           change('Settings', () => changes.setGroup(group, settings)),
@@ -168,7 +168,7 @@ export const groupPage = {
         h(
           'p',
           {class: 'notice bad', key: name},
-          `${name} does not answer; the group’s queues there, and their lag, are not shown.`,
+          `${name} does not respond; the group’s queues there, and their lag, are not shown.`,
         ),
       ),
       heads.map((head) => stuck(group, head, topics)),
@@ -176,7 +176,7 @@ export const groupPage = {
         hasLag(one) && [
           figures(
             ['Lag', count(one.lag)],
-            ['Oldest waits', age(one.waitingSince)],
+            ['Lag time', age(one.waitingSince)],
             ['Members', count(one.memberCount)],
             ['Queues', count(one.queues.length)],
           ),
@@ -205,7 +205,7 @@ const members = (one) =>
     keyOf: ({clientId}) => clientId,
     columns: [
       {title: 'Member', is: 'main', cell: ({clientId}) => h('span', {title: clientId}, whoIs(clientId))},
-      {title: 'Last heard', is: 'number', cell: ({silentMs}) => `${duration(silentMs)} ago`},
+      {title: 'Last seen', is: 'number', cell: ({silentMs}) => `${duration(silentMs)} ago`},
       {title: 'Queues', is: 'number', cell: ({queues: own}) => count(own.length)},
       {title: 'Subscribes to', is: 'wide', cell: ({subscriptions}) => subscriptions},
     ],
@@ -229,7 +229,7 @@ const queues = (one) => [
       {title: 'Queue', is: 'main', cell: ({brokerName, queueId}) => `${brokerName}/${queueId}`},
       {title: 'Topic', cell: ({topic}) => topicLink(topic)},
       {title: 'Lag', is: 'number', cell: ({lag}) => count(lag)},
-      {title: 'Oldest waits', is: 'number', cell: ({waitingSince}) => age(waitingSince)},
+      {title: 'Lag time', is: 'number', cell: ({waitingSince}) => age(waitingSince)},
       {
         title: 'Consumed',
         is: 'number wide',

@@ -125,8 +125,8 @@ function download({msgId, body, bodyBase64}) {
 const states = {
   WAITS: ['warn', 'waits'],
   CONSUMED: ['good', 'consumed'],
-  COMES_AGAIN: ['warn', 'comes again'],
-  GIVEN_UP: ['bad', 'given up'],
+  COMES_AGAIN: ['warn', 'retrying'],
+  GIVEN_UP: ['bad', 'dead letter'],
 };
 
 export const messagePage = {
@@ -149,15 +149,15 @@ export const messagePage = {
       facts([
         ['Topic', topicLink(topic)],
         ['Stored', at(one.storeTimestamp)],
-        ['Place', `queue ${brokerName}/${queueId}, offset ${count(queueOffset)}`],
+        ['Position', `queue ${brokerName}/${queueId}, offset ${count(queueOffset)}`],
         ['Keys', one.keys],
         ['Tag', one.tags],
         ['Sent from', one.bornHost],
-        ['Has failed', one.reconsumeTimes > 0 ? counted(one.reconsumeTimes, 'time') : ''],
+        ['Failures', one.reconsumeTimes > 0 ? counted(one.reconsumeTimes, 'time') : ''],
       ]),
       section('Body', messageBody(one)),
       section(
-        'Who has consumed it',
+        'Consumption by group',
         table({
           label: 'Groups',
           rows: groups,
@@ -199,7 +199,7 @@ export const deadLettersPage = {
     group
       ? lettersOf(group, all, list)
       : [
-          heading('Dead letters', 'Messages that a group has given up, after they failed too often.'),
+          heading('Dead letters', 'Messages that exhausted their retries.'),
           lacking(unreachable, 'dead letters'),
           table({
             label: 'Groups',
@@ -212,14 +212,14 @@ export const deadLettersPage = {
                 cell: (one) => h('a', {href: link('dead-letters', {group: one.group})}, one.group),
               },
               {title: 'Wait', is: 'number', cell: ({waiting}) => count(waiting)},
-              {title: 'Sent again', is: 'number', cell: (one) => count(one.resent)},
+              {title: 'Resent', is: 'number', cell: (one) => count(one.resent)},
               {
                 title: '',
                 cell: (one) =>
-                  one.waiting > 0 && change('Send again', () => changes.resendDeadLetters(one.group, one.waiting)),
+                  one.waiting > 0 && change('Resend', () => changes.resendDeadLetters(one.group, one.waiting)),
               },
             ],
-            nothing: empty('No group has given up a message.', 'That is how it should be.'),
+            nothing: empty('No group has dead letters.'),
           }),
         ],
 };
@@ -229,16 +229,16 @@ function lettersOf(group, all, {messages}) {
   return [
     heading(
       ['Dead letters of ', groupLink(group)],
-      `${counted(waiting, 'waits', 'wait')}, ${count(again)} sent again`,
-      waiting > 0 && change('Send again', () => changes.resendDeadLetters(group, waiting), 'main'),
+      `${count(waiting)} waiting, ${count(again)} resent`,
+      waiting > 0 && change('Resend', () => changes.resendDeadLetters(group, waiting), 'main'),
     ),
-    choice('Which', 'resent', ['Those that wait', ''], ['Those sent again, too', 'true']),
+    choice('Which', 'resent', ['Waiting', ''], ['Including resent', 'true']),
     table({
       label: 'Dead letters',
       rows: messages,
       keyOf: ({offsetMsgId}) => offsetMsgId,
       columns: [
-        {title: 'Given up', cell: ({storeTimestamp}) => at(storeTimestamp)},
+        {title: 'Dead since', cell: ({storeTimestamp}) => at(storeTimestamp)},
         {
           title: 'Message',
           is: 'main long',
@@ -252,7 +252,7 @@ function lettersOf(group, all, {messages}) {
         {title: 'From', cell: ({from}) => from && topicLink(from)},
         {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
       ],
-      nothing: empty('No dead letter waits.'),
+      nothing: empty('No dead letters are waiting.'),
     }),
   ];
 }

@@ -13,12 +13,12 @@ const fitting = (text, width) => {
 /// How a member is: [kind, words].
 function stateOf(one, copy) {
   if (one.missingMs !== undefined) return ['bad', `missing for ${duration(one.missingMs)}`];
-  if (one.problem) return ['bad', 'does not answer'];
-  if (one.duty === 'master') return one.acceptsMessages ? ['good', 'takes messages'] : ['bad', 'takes no messages'];
+  if (one.problem) return ['bad', 'not responding'];
+  if (one.duty === 'master') return one.acceptsMessages ? ['good', 'accepting messages'] : ['bad', 'refusing messages'];
   if (one.duty === 'slave') {
     const behind = copy?.behindBytes ?? one.behindBytes;
     if (behind > 0 && !copy?.inSync) return ['warn', `${bytes(behind)} behind`];
-    return copy && !copy.inSync ? ['warn', 'catches up'] : ['good', 'in step'];
+    return copy && !copy.inSync ? ['warn', 'catching up'] : ['good', 'in sync'];
   }
   return ['warn', one.duty];
 }
@@ -115,7 +115,7 @@ function family({name, master, others}, {x, y, width, height, speeds}) {
           {class: 'member bad'},
           h('rect', {x: x + box.side, y: top, width: inner, height: box.master, rx: 6}),
           h('text', {class: 'role', x: x + box.side + 12, y: top + 26}, '▲ no master'),
-          h('text', {class: 'address', x: x + box.side + 12, y: top + 45}, 'nobody takes messages'),
+          h('text', {class: 'address', x: x + box.side + 12, y: top + 45}, 'sends are refused'),
         ),
     others.map((one, i) =>
       member(one, {
@@ -124,7 +124,7 @@ function family({name, master, others}, {x, y, width, height, speeds}) {
         width: inner - box.indent,
         height: box.other,
         copy: master?.slaves?.find(({address}) => address === one.address),
-        role: one.missingMs !== undefined || one.problem ? 'broker' : one.duty === 'slave' ? 'slave' : 'member',
+        role: one.missingMs !== undefined || one.problem ? 'broker' : one.duty === 'slave' ? 'slave' : 'replica',
       }),
     ),
   );
@@ -142,8 +142,8 @@ function chiefs({nameServers = [], controllers}) {
       key: `c ${one.controller}`,
       kind: one.problem ? 'bad' : 'good',
       text: one.problem
-        ? `▲ controller ${one.controller} does not answer`
-        : `✓ controller ${one.id} ${one.leads ? 'leads' : 'follows'}`,
+        ? `▲ controller ${one.controller} does not respond`
+        : `✓ controller ${one.id} ${one.leads ? 'leader' : 'follower'}`,
     })),
   ];
 }

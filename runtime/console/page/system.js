@@ -14,7 +14,7 @@ export const clientsPage = {
   title: () => 'Clients',
   load: (fields) => ask('clients', fields),
   draw: ({total, clients}, {like}) => [
-    heading('Clients', counted(total, 'program sends or consumes', 'programs send or consume')),
+    heading('Clients', counted(total, 'connected client', 'connected clients')),
     h('div', {class: 'tools'}, filter('Find a client')),
     table({
       label: 'Clients',
@@ -22,8 +22,8 @@ export const clientsPage = {
       keyOf: ({client}) => client,
       columns: [
         {title: 'Client', is: 'main', cell: ({client}) => h('span', {title: client}, whoIs(client))},
-        {title: 'Consumes for', cell: ({consumes}) => spaced(consumes.map(groupLink))},
-        {title: 'Sends for', cell: ({produces}) => spaced(produces.map(groupLink))},
+        {title: 'Consumer groups', cell: ({consumes}) => spaced(consumes.map(groupLink))},
+        {title: 'Producer groups', cell: ({produces}) => spaced(produces.map(groupLink))},
         {title: 'Id', is: 'wide soft', cell: ({client}) => client},
       ],
       nothing: like
@@ -81,9 +81,9 @@ export const settingsPage = {
     const rows = settingRows(settings, fields);
     const silent = settings.brokers.filter(({problem}) => problem);
     return [
-      heading('Settings', 'As they are in force now.', change('Change a setting', changes.changeSetting())),
+      heading('Settings', 'The values in effect now.', change('Change a setting', changes.changeSetting())),
       silent.map(({brokerName, address}) =>
-        h('p', {class: 'notice bad', key: address}, `${brokerName} at ${address} does not tell its settings.`),
+        h('p', {class: 'notice bad', key: address}, `${brokerName} at ${address} did not report its settings.`),
       ),
       h(
         'div',
@@ -150,7 +150,7 @@ function users(broker) {
         cell: ({userStatus}) => (userStatus === 'disable' ? tag('bad', 'disabled') : tag('good', 'enabled')),
       },
       {
-        title: 'May do',
+        title: 'Permissions',
         cell: ({username, userType}) =>
           userType === 'Super'
             ? 'everything'
@@ -207,7 +207,7 @@ export const accessPage = {
     return [
       heading(
         'Access',
-        'Who may connect to the brokers, and what they may do there.',
+        'Authentication and authorization on the brokers.',
         lists.length > 0 && change('New user', changes.createUser, 'main'),
       ),
       silent.map(({address, problem}) => h('p', {class: 'notice bad', key: address}, `${problem}.`)),
@@ -221,17 +221,17 @@ export const accessPage = {
         h(
           'p',
           {class: 'notice bad'},
-          `${counted(open.length, 'broker')} let everybody in: ${open.map(({address}) => address).join(', ')}.`,
+          `Authentication is off on ${counted(open.length, 'broker')}: ${open.map(({address}) => address).join(', ')}.`,
         ),
       lists.length === 0 &&
         open.length > 0 &&
         empty(
-          'The brokers let everybody in who can reach them.',
-          'To ask for users, set ',
+          'Authentication is off: anyone who can reach the brokers can use them.',
+          'To turn it on, set ',
           h('code', null, 'broker.aclEnable'),
           ' and ',
           h('code', null, 'broker.initAuthenticationUser'),
-          ', then start them again.',
+          ', then restart the brokers.',
         ),
     ];
   },

@@ -86,11 +86,11 @@ export const topicPage = {
           columns: [
             {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
             {title: 'Lag', is: 'number', cell: ({lag}) => count(lag)},
-            {title: 'Oldest waits', is: 'number', cell: ({waitingSince}) => age(waitingSince)},
+            {title: 'Lag time', is: 'number', cell: ({waitingSince}) => age(waitingSince)},
             {title: 'Members', is: 'number', cell: ({members}) => count(members)},
           ],
           nothing: empty(
-            'Nobody consumes it.',
+            'No group consumes it.',
             'To try it: ',
             h('code', null, `cafmq consume ${topic} --group NAME --from first`),
           ),

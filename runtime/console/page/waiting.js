@@ -13,7 +13,7 @@ export const timersPage = {
   every: 5_000,
   load: (fields) => ask('delayed', fields),
   draw: ({total, messages, unreachable}) => [
-    heading('Timers', `${counted(total, 'message waits', 'messages wait')} for the time to be delivered`),
+    heading('Timers', `${counted(total, 'message is', 'messages are')} scheduled for delivery`),
     lacking(unreachable, 'messages'),
     total > messages.length &&
       messages.length > 0 &&
@@ -22,9 +22,9 @@ export const timersPage = {
         {class: 'soft'},
         `These are the last ${count(messages.length)} that were sent. To recall another one: cafmq message recall ID`,
       ),
-    choice('Which', 'retries', ['Sent for later', ''], ['With retries of failed messages', 'true']),
+    choice('Which', 'retries', ['Scheduled', ''], ['With retries of failed messages', 'true']),
     table({
-      label: 'Messages that wait',
+      label: 'Scheduled messages',
       isStacked: true,
       rows: messages,
       keyOf: ({offsetMsgId}) => offsetMsgId,
@@ -41,8 +41,8 @@ export const timersPage = {
         {title: '', cell: (one) => one.canBeRecalled && change('Recall', () => changes.recallMessage(one))},
       ],
       nothing: empty(
-        'Nothing waits.',
-        'A message can come later: ',
+        'No messages are scheduled.',
+        'To schedule one: ',
         h('code', null, 'cafmq produce TOPIC --delay 90s'),
       ),
     }),
@@ -61,7 +61,7 @@ const transactionColumns = (isParked) => [
       h(
         'span',
         {class: 'actions'},
-        h('a', {class: 'button', href: link('message', {id: one.msgId})}, 'See it'),
+        h('a', {class: 'button', href: link('message', {id: one.msgId})}, 'Inspect'),
         change('Commit', () => changes.resolveTransaction(one, 'commit')),
         change('Roll back', () => changes.resolveTransaction(one, 'rollback')),
       ),
@@ -74,10 +74,7 @@ export const transactionsPage = {
   draw({total, open, parked, unreachable}) {
     const keyOf = ({msgId}) => msgId;
     return [
-      heading(
-        'Transactions',
-        `${counted(total, 'message waits', 'messages wait')} until a producer says how its ` + 'transaction ended',
-      ),
+      heading('Transactions', `${counted(total, 'message is', 'messages are')} waiting for a commit or rollback`),
       lacking(unreachable, 'transactions'),
       table({
         label: 'Open transactions',
@@ -89,8 +86,8 @@ export const transactionsPage = {
       }),
       parked.length > 0 &&
         section(
-          'Given up',
-          h('p', {class: 'soft'}, 'No producer knew how these ended. You can still decide.'),
+          'Parked',
+          h('p', {class: 'soft'}, 'No producer reported their outcome. You can still resolve them.'),
           table({
             label: 'Parked transactions',
             isStacked: true,

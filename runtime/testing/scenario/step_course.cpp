@@ -50,24 +50,24 @@ std::string step_course::objection(const step& what, const std::string& name, co
   const bool is_dead = now.is == state::dead;
   switch (what.what) {
     case deed::start:
-      if (now.is == state::running) return is("runs already", "stop or kill it before");
+      if (now.is == state::running) return is("is already running", "stop or kill it first");
       if (now.is == state::frozen) return is("is frozen", "thaw it instead");
       break;
     case deed::stop:
-      if (is_dead) return is("does not run", "start it before");
-      if (now.is == state::frozen) return is("is frozen", "thaw it before, or kill it");
+      if (is_dead) return is("is not running", "start it first");
+      if (now.is == state::frozen) return is("is frozen", "thaw it first, or kill it");
       break;
     case deed::kill:
     case deed::promote:
-      if (is_dead) return is("does not run", "start it before");
+      if (is_dead) return is("is not running", "start it first");
       break;
     case deed::freeze:
-      if (is_dead) return is("does not run", "start it before");
-      if (now.is == state::frozen) return is("is frozen already", "thaw it before");
+      if (is_dead) return is("is not running", "start it first");
+      if (now.is == state::frozen) return is("is already frozen", "thaw it first");
       break;
     case deed::thaw:
-      if (is_dead) return is("does not run", "start it instead");
-      if (now.is == state::running) return is("is not frozen", "freeze it before");
+      if (is_dead) return is("is not running", "start it instead");
+      if (now.is == state::running) return is("is not frozen", "freeze it first");
       break;
     case deed::tear_disk:
     case deed::wipe_disk:
@@ -78,12 +78,12 @@ std::string step_course::objection(const step& what, const std::string& name, co
     case deed::truncate_file:
     case deed::revert_file:
       if (now.is == state::running || now.is == state::frozen)
-        return is("still runs", "kill it before, because a running process holds its files");
+        return is("is still running", "kill it first, because a running process holds its files");
       break;
     default: break;
   }
   if ((what.what == deed::restore || what.what == deed::revert_file) && !now.has_backup)
-    return name + " has no backup at " + to_text(what.at) + "; add a backUp step before";
+    return name + " has no backup at " + to_text(what.at) + "; add a backUp step first";
   return {};
 }
 
@@ -115,9 +115,9 @@ void step_course::follow_topic(const step& what, const std::string& path) {
   const auto when = " at " + to_text(what.at) + reason(now.since);
   if (!what.point && creates && now.is == state::running)
     faults_.push_back(
-      {"", path, what.topic + " is there already" + when + "; change it, or delete it before", ""});
+      {"", path, what.topic + " already exists" + when + "; change it, or delete it first", ""});
   if (!what.point && !creates && now.is == state::dead)
-    faults_.push_back({"", path, what.topic + " is not there" + when + "; create it before", ""});
+    faults_.push_back({"", path, what.topic + " does not exist" + when + "; create it first", ""});
   if (what.what == deed::change_topic) return;
   now = {what.point ? state::unsure : creates ? state::running : state::dead, &what};
 }

@@ -47,7 +47,7 @@ public:
     if (of_.name_servers.empty())
       fault("nameServers", "is empty, but brokers and clients need a name server");
     if (of_.brokers.empty())
-      fault("brokers", R"(has no broker; a story needs one, such as "broker-a": {})");
+      fault("brokers", R"(has no broker; a scenario needs one, such as "broker-a": {})");
     if (of_.proxies && broker_names(of_).size() > 1)
       fault("proxies",
             "need a single broker name, because CafMQ's client names no broker in its requests");
@@ -84,7 +84,8 @@ private:
 
   void add_process(const std::string& path, const std::string& name) {
     if (name.find("..") != std::string::npos)
-      fault(path, "\"" + name + "\" is no range of names; one goes up, such as billing-1..100");
+      fault(path,
+            "\"" + name + "\" is not a range of names; a range ascends, such as billing-1..100");
     else if (!is_process_name(name))
       fault(path, "the name \"" + name
                     + "\" must be 1..100 letters, digits or -_. and begin with a letter or digit");
@@ -142,7 +143,7 @@ private:
         fault(path + "." + key, "is not a known setting of a " + sections.front(),
               nearest_name(key, known));
       else if (!is_setting(key))
-        fault(path + "." + key, "is chosen when the story is played; leave it out");
+        fault(path + "." + key, "is chosen when the scenario runs; omit it");
       else
         overrides.push_back(std::string{found->section} + "." + setting);
     }
@@ -159,7 +160,7 @@ private:
       fault(path + "brokerRole", "is SLAVE, but a slave also names its master; write "
                                  R"("slaveOf": "broker-a" instead)");
     else if (!role.empty() && is_slave && of_.controllers == 0)
-      fault(path + "brokerRole", "says when a master answers, and " + broker.name
+      fault(path + "brokerRole", "sets when a master acknowledges, and " + broker.name
                                    + " is always a slave; set it at " + broker.slave_of);
     if (!is_slave) return;
     const auto master = std::ranges::find(of_.brokers, broker.slave_of, &broker_role::name);
@@ -173,7 +174,7 @@ private:
     else if (const std::string key = "mappedFileSizeCommitLog";
              setting(settings_of(of_, broker), key) != setting(master->settings, key))
       fault(path + key, "differs from that of " + master->name
-                          + ", and a copy has files of the same size; leave it out");
+                          + ", and a replica needs files of the same size; omit it");
   }
 
   void check_topic(const topic_role& topic) {
@@ -191,9 +192,9 @@ private:
     if (const auto named = check_name(group_name{member.group}); !named)
       fault(path + "group", sentence(named.error()));
     if (member.pops.count() > 0 && member.broadcasting)
-      fault(path + "pops", "shares messages, and a broadcasting member gets all; leave out one");
+      fault(path + "pops", "shares messages, and a broadcasting member gets all; omit one");
     if (member.filter.empty()) return;
-    if (member.tags != "*") fault(path + "filter", "decides alone; leave out tags");
+    if (member.tags != "*") fault(path + "filter", "cannot be combined with tags; omit tags");
     if (const auto read = property_filter::parse(member.filter); !read)
       fault(path + "filter", sentence(read.error()));
   }
@@ -220,18 +221,16 @@ private:
                asker.asks.count() > 0
                && (asker.batch > 1 || asker.in_order || asker.transactions
                    || asker.delay.count() > 0)) {
-      fault(path + "asks", "is for messages that are sent one by one, at once, and have no order; "
-                           "leave out batch, inOrder, transactions and delay");
+      fault(path + "asks", "is for unordered, undelayed messages that are sent one at a time; omit "
+                           "batch, inOrder, transactions and delay");
     } else if (const auto& sender = std::get<sender_role>(client.does);
                sender.delay.count() > 0 && (sender.batch > 1 || sender.in_order)) {
       fault(path + "delay",
-            "is for messages that are sent one by one, and have no order; leave out batch and "
-            "inOrder");
+            "is for unordered messages that are sent one at a time; omit batch and inOrder");
     } else if (sender.transactions
                && (sender.batch > 1 || sender.in_order || sender.delay.count() > 0)) {
-      fault(path + "transactions",
-            "are for messages that are sent one by one, at once, and have no order; leave out "
-            "batch, inOrder and delay");
+      fault(path + "transactions", "are for unordered, undelayed messages that are sent one at a "
+                                   "time; omit batch, inOrder and delay");
     } else if (std::ranges::binary_search(groups_, client.name)) {
       fault("clients." + client.name,
             "has the name of a group, so an expectation could mean both; give it another name");
@@ -250,7 +249,7 @@ private:
     const auto key = path + std::string{form.key};
     if (what.at > of_.lasts)
       fault(path + (what.point ? "from" : "at"),
-            to_text(what.at) + " is after the end of the story; it lasts " + to_text(of_.lasts));
+            to_text(what.at) + " is after the end of the scenario; it lasts " + to_text(of_.lasts));
     if (what.point && !std::ranges::binary_search(brokers_, what.point->broker))
       miss(path + "at", "broker", what.point->broker, brokers_);
     const bool of_processes = form.of != step_object::brokers && form.of != step_object::disks;
@@ -283,9 +282,9 @@ private:
       else if (!std::ranges::binary_search(topics_, what.topic))
         miss(key, "topic", what.topic, topics_);
     } else if (what.who.empty() && form.of != step_object::time) {
-      fault(key, "names nobody");
+      fault(key, "is empty");
     } else if (needs_controllers(what.what) && of_.controllers == 0) {
-      fault(key, "needs controllers, which decide who is the master; add \"controllers\": 3");
+      fault(key, "needs controllers, which elect the master; add \"controllers\": 3");
     }
     check_operator_step(path, what);
     has_wrong_steps_ |= faults_.size() > faults_before;
@@ -332,9 +331,9 @@ private:
       for (const auto& client : of_.clients)
         if (const auto* member = std::get_if<member_role>(&client.does); member)
           if (client.name == name)
-            return fault("expect." + name, "is a member of a group; what is expected of all its "
-                                           "members together stands at "
-                                             + member->group);
+            return fault("expect." + name,
+                         "is a member of a group; put expectations for the whole group at "
+                           + member->group);
       miss("expect." + name, "group or sending client", name, known);
     };
     for (const auto& group : of_.groups)

@@ -164,7 +164,7 @@ private:
   }
   void read(const json_tree& from, const std::string& path, const story_key& key,
             std::optional<std::int64_t>* to) {
-    if (from.value.what != shape::integer) return refuse(from, path, "a whole number");
+    if (from.value.what != shape::integer) return refuse(from, path, "an integer");
     const auto number = std::get<std::int64_t>(from.value.value);
     if (number >= key.min && number <= key.max) {
       *to = number;
@@ -237,7 +237,7 @@ private:
     else if (what == shape::text)
       text = std::get<std::string>(value);
     else
-      refuse(from, path + "." + from.key, "a string, a whole number, true or false");
+      refuse(from, path + "." + from.key, "a string, an integer, true or false");
     to.push_back(from.key + "=" + text);
   }
 
@@ -282,7 +282,7 @@ private:
     const bool sends = from.find("sends");
     const bool consumes = from.find("consumes");
     if (sends && consumes)
-      fault(from.line, path, "both sends and consumes; make two clients of it");
+      fault(from.line, path, "both sends and consumes; split it into two clients");
     // With a misspelt key it is still clear what the client is.
     const bool is_member = consumes || (!sends && from.find("group"));
     if (is_member) client.does = member_role{};
@@ -326,7 +326,7 @@ private:
         deeds.push_back(&part);
     if (deeds.size() > 1)
       return fault(from.line, path,
-                   "does " + deeds[0]->key + " and " + deeds[1]->key + "; make two steps of it");
+                   "does " + deeds[0]->key + " and " + deeds[1]->key + "; split it into two steps");
     if (deeds.empty()) return tell_missing_deed(from, path);
     const auto& form = *std::ranges::find(step_forms(), deeds[0]->key, &step_form::key);
     to.what = form.what;
@@ -342,7 +342,7 @@ private:
     else if (form.of != step_object::links || !is_everything)
       read_names(*deeds[0], key, to.who);
     if (deeds[0]->value.what == shape::strings && to.who.empty())
-      fault(deeds[0]->line, key, "names nobody");
+      fault(deeds[0]->line, key, "is empty");
   }
 
   void read_names(const json_tree& from, const std::string& path, std::vector<std::string>& to) {

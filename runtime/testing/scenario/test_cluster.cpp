@@ -42,7 +42,7 @@ step doing(deed what, std::vector<std::string> who) {
 
 void check_count(const char* of, std::int32_t count) {
   if (count < 1 || count > nodes_max)
-    throw std::invalid_argument("a test cluster has 1 to 26 " + std::string{of} + ", and not "
+    throw std::invalid_argument("a test cluster has 1 to 26 " + std::string{of} + ", not "
                                 + std::to_string(count));
 }
 
@@ -92,18 +92,18 @@ public:
   void check_link(const std::string& one, const std::string& other) const {
     for (const auto& name : {one, other})
       if (name != scenario::test_sender) check_process(name);
-    if (one == other) throw std::invalid_argument("a link has two ends, and not twice " + one);
+    if (one == other)
+      throw std::invalid_argument("a link needs two different ends, not twice " + one);
   }
   void check_virtual(const char* what) const {
     if (!is_virtual())
       throw std::invalid_argument(std::string{what}
-                                  + " only works on virtual time: leave out real_time");
+                                  + " only works in virtual time: omit real_time");
   }
 
   void add_consumer(test_consumer who, push_consumer::listener listen) {
     if (who.name.empty() || who.name == scenario::test_sender || holds(processes_, who.name))
-      throw std::invalid_argument("a consumer needs a name that nobody else has, and not '"
-                                  + who.name + "'");
+      throw std::invalid_argument("a consumer needs a unique name, not '" + who.name + "'");
     if (!listen) throw std::invalid_argument("consumer " + who.name + " needs a listener");
     if (who.settings.consumer_group == consumer_config{}.consumer_group)
       who.settings.consumer_group = who.name;

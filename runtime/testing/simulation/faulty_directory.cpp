@@ -117,7 +117,7 @@ public:
   }
   caf::expected<void> read(std::int64_t at, std::span<std::uint8_t> out) const override {
     if (at + static_cast<std::int64_t>(out.size()) > size())
-      return make_error(errc::io_error, "reading behind the end");
+      return make_error(errc::io_error, "reading past the end");
     std::copy_n(view().begin() + at, out.size(), out.begin());
     return caf::unit;
   }

@@ -241,7 +241,7 @@ public:
     const auto refused =
       make_error(errc::broker_not_exist, "the server at " + address + " refuses connections");
     const auto mute =
-      make_error(errc::broker_not_exist, "the server at " + address + " does not answer");
+      make_error(errc::broker_not_exist, "the server at " + address + " does not respond");
     if (found == listeners_.end())
       return system_.later(owner_.usual.latency, [=] { answer(refused); });
     auto &there = wire_of(from, to), &back = wire_of(to, from);

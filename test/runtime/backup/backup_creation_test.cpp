@@ -315,7 +315,7 @@ TEST_CASE_FIXTURE(backup_stage, "backup: an older one does not replace one with 
   create();
   const auto newest = create().backup.name;
   fs::resize_file(scratch / "backups/backups/" + newest, 100);
-  CHECK(mentions(refusal(try_restore()), "backups/" + newest + " is damaged"));
+  CHECK(mentions(refusal(try_restore()), "backups/" + newest + " is corrupt"));
   CHECK_FALSE(fs::exists(target));
   CHECK(mentions(refusal(prune_backups(location, 1)), newest));
   CHECK(backup_names(location).value().size() == 2);

@@ -108,7 +108,7 @@ TEST_CASE_FIXTURE(s3_stage, "s3_location: an upload has checksums, and is repeat
           "x-amz-security-token: the-token"});
   responses = {{500, ""}};
   CHECK(sentence(location.put("chunks/a", "abc").error())
-        == "cannot write s3://b/x/chunks/a: the server answered 500, in 7 attempts");
+        == "cannot write s3://b/x/chunks/a: the server responded with 500, in 7 attempts");
 }
 
 TEST_CASE_FIXTURE(s3_stage, "s3_location: a refusal is final, and shows no credentials") {

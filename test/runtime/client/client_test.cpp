@@ -135,7 +135,7 @@ TEST_CASE("client: the log names the message whose listener has thrown") {
   const auto line = program.await_line("listener-threw");
   CHECK(line.level == log::level::error);
   CHECK(line.text
-        == "the listener has thrown: no more paper; message " + sent->msg_id()
+        == "the listener threw an exception: no more paper; message " + sent->msg_id()
              + " at offset 0 of queue " + std::to_string(sent->queue().id.value)
              + " of topic orders on broker " + sent->queue().broker.value + " counts as failed");
   CHECK(program.await_event<queues_gained>().group == "billing");

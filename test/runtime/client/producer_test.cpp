@@ -226,7 +226,7 @@ TEST_CASE_FIXTURE(fixture, "producer: without room an async send is refused when
       else
         refusal = outcome.sentence();
     });
-  CHECK(refusal.find("wait for an answer") != std::string::npos);
+  CHECK(refusal.find("are in flight") != std::string::npos);
   sender.flush();
   CHECK(timed_out == 2);
 }

@@ -71,7 +71,7 @@ TEST_CASE("M13 simple_consumer: what is not acknowledged comes again, and is cou
   CHECK(again[0].reconsume_times() == 1);
   const auto late = consumer.ack(first[0]);
   CHECK(late.code() == errc::message_not_found);
-  CHECK(late.sentence().find("too late") != std::string::npos);
+  CHECK(late.sentence().find("receipt handle expired") != std::string::npos);
   CHECK(consumer.change_invisible_duration(again[0], 0ms));
   const auto last = receive(consumer, 32, 60s, 10s);
   REQUIRE(last.size() == 1);

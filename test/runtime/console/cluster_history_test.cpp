@@ -55,7 +55,7 @@ TEST_CASE("cluster_history: tells what happened to masters, slaves and missing b
   history.add({{broker("a:2", broker_duty::leading, 0)}, {{{"shops"}, {"broker-a"}, 0, "a:1", 5}}},
               2'000);
   REQUIRE(history.events().size() == 2);
-  CHECK(history.events()[0].what == "broker-a at a:1, the master, is gone");
+  CHECK(history.events()[0].what == "broker-a at a:1, the master, disappeared");
   CHECK(history.events()[0].is_bad);
   CHECK(last_event(history) == "broker-a at a:2 is the master");
   history.add(
@@ -64,12 +64,12 @@ TEST_CASE("cluster_history: tells what happened to masters, slaves and missing b
   CHECK(last_event(history) == "broker-a at a:1 has joined");
   history.add(
     {{{{{"shops"}, {"broker-a"}, 0, "a:2"}, failure{errc::request_timeout, "silent"}}}, {}}, 4'000);
-  CHECK(history.events()[3].what == "broker-a at a:1 is gone");
-  CHECK(last_event(history) == "broker-a at a:2 does not answer");
+  CHECK(history.events()[3].what == "broker-a at a:1 disappeared");
+  CHECK(last_event(history) == "broker-a at a:2 does not respond");
   auto refusing = broker("a:2", broker_duty::leading, 0);
   refusing.status->store.accepts_messages = false;
   history.add({{refusing}, {}}, 5'000);
-  CHECK(last_event(history) == "broker-a at a:2 takes no messages");
+  CHECK(last_event(history) == "broker-a at a:2 is not accepting messages");
 }
 
 TEST_CASE("quantile_ms: between the limits, and beyond the last one") {

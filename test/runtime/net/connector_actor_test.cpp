@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(fixture, "connector: a closed port is told at once, a mute one
   }
   CHECK(refusal(connect_to_broker(closed)).find("Connection refused") != std::string::npos);
   mute_listener mute;
-  CHECK(refusal(connect_to_broker(mute.address())).find("does not answer") != std::string::npos);
+  CHECK(refusal(connect_to_broker(mute.address())).find("does not respond") != std::string::npos);
   // Nothing is held up behind it.
   CHECK(connect_to_broker(local(publish(*far, broker, "127.0.0.1", 0))));
 }

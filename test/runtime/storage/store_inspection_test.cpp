@@ -187,7 +187,7 @@ TEST_CASE("store_inspection: a damaged body inside the log is found, after a cra
       auto result = inspect(store.path());
       REQUIRE(result.faults.size() >= 1);
       CHECK(result.faults[0].find(segment(store, number) + " at 0") != std::string::npos);
-      CHECK(result.faults[0].find("is damaged, though whole ones follow") != std::string::npos);
+      CHECK(result.faults[0].find("is corrupt, although intact ones follow") != std::string::npos);
       CHECK(result.summary.log_end == whole.log_end);
       CHECK(result.summary.records == whole.records - 1);
     }
@@ -230,7 +230,7 @@ TEST_CASE("store_inspection: a unit that disagrees with its record is named with
         damage{unit + 7, {0xFF}, "where no record is"}}) {
     test::golden_store store{clean_golden};
     patch(queue_file(store), at, bytes);
-    CHECK(only_fault_says(inspect(store.path()), {"unit 7 of queue 1 of topic GoldenNormal",
+    CHECK(only_fault_says(inspect(store.path()), {"entry 7 of queue 1 of topic GoldenNormal",
                                                   queue_file(store) + " at 140", said}));
   }
   test::golden_store store{clean_golden};

@@ -107,7 +107,7 @@ std::string live_cluster::unfinished(const std::string& group, const std::string
       const auto status = cluster_->ask_broker<broker_status>(broker, get_broker_status{});
       if (status.delayed > 0)
         refuse(errc::none, std::to_string(status.delayed) + " messages wait on " + broker.name.value
-                             + " for their time");
+                             + " for their delivery time");
       if (status.transactions > 0)
         refuse(errc::none, std::to_string(status.transactions) + " transactions are open on "
                              + broker.name.value);

@@ -280,8 +280,8 @@ caf::error performance::harm_disk(const step& what) {
   for (const auto& name : what.who) {
     if (processes_.is_running(name))
       return refusal(name
-                     + " runs, and a real disk only changes while its broker is dead; kill "
-                       "it first, or leave out --real");
+                     + " is running, and a real disk can only be changed while its broker is down; "
+                       "kill it first, or omit --real");
     file_directory disk{where_.store_of(name)};
     caf::error problem;
     if (what.what == deed::wipe_disk)
@@ -349,7 +349,7 @@ std::string performance::unquiet() {
   if (!errands_->is_idle()) return "a topic is still being changed";
   for (const auto& client : story_.clients)
     if (as_member(client) == nullptr && processes_.is_running(client.name))
-      return client.name + " does not know yet what became of its last messages";
+      return client.name + " does not know the outcome of its last messages yet";
   collect();
   std::set<std::pair<std::string, std::string>> asked; // of groups with many members once
   for (const auto& client : story_.clients)

@@ -207,7 +207,8 @@ private:
     const auto answer = producer_.request(question, role_.asks);
     const bool is_right = answer && answer->body() == answer_for(name);
     auto one = now(is_right ? happening::acknowledged : happening::in_doubt, name);
-    if (!is_right) one.text = answer ? "it has the answer to another question" : answer.sentence();
+    if (!is_right)
+      one.text = answer ? "it received the reply to another request" : answer.sentence();
     write_out(event_line(one));
   }
 

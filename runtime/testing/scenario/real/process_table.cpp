@@ -218,9 +218,9 @@ std::string process_table::describe() {
   std::string text;
   for (const auto& [name, one] : table_)
     text += name + ": "
-            + (!one.process      ? one.has_run ? "has ended" : "has not started yet"
+            + (!one.process      ? one.has_run ? "has exited" : "has not started yet"
                : one.is_frozen   ? "frozen"
-               : one.is_stopping ? "stops"
+               : one.is_stopping ? "stopping"
                                  : "runs as process " + std::to_string(one.process->pid()))
             + "\n";
   return text;
@@ -253,7 +253,7 @@ void process_table::notice_ends() {
     if (one.is_stopping || !one.is_finishing) {
       const auto last_words = one.last_words.empty() ? "" : "; " + one.last_words;
       add_event(happening::stopped, name,
-                one.is_stopping ? "" : "by itself, " + ending + last_words);
+                one.is_stopping ? "" : "unexpectedly, " + ending + last_words);
       events_.back().step = one.stopping_step;
     }
     if (!one.starts_again) continue;

@@ -17,7 +17,7 @@ namespace cafmq::scenario {
 
 /// Somebody wants no more of the story.
 struct story_stopped : std::runtime_error {
-  story_stopped() : std::runtime_error{"the story was stopped before its end"} {}
+  story_stopped() : std::runtime_error{"the scenario was stopped before its end"} {}
 };
 
 /// What the processes of a story have around them.

@@ -41,7 +41,7 @@ std::string program_in_path() {
     if (::access(file.c_str(), X_OK) == 0) return file;
     at = end + 1;
   }
-  throw std::runtime_error("a test cluster on real time needs the program cafmq, which is not in "
+  throw std::runtime_error("a test cluster in real time needs the program cafmq, which is not in "
                            "PATH; name it in test_cluster_config::program");
 }
 
@@ -146,7 +146,7 @@ caf::error real_ground::act(const step& what) {
   for (const auto& name : what.who) {
     const auto member = members_.find(name);
     if (member != members_.end() && is_of_links)
-      return refused_deed("on real time " + name
+      return refused_deed("in real time " + name
                           + " runs in the process of the test: name its links `test`, or use "
                             "virtual time");
     if (is_of_links) continue;
@@ -188,7 +188,7 @@ caf::error real_ground::act_on_member(deed what, test_member& member) {
   const auto& name = member.who.name;
   if (what == deed::start) return start(member);
   if (what != deed::stop)
-    return refused_deed("on real time " + name
+    return refused_deed("in real time " + name
                         + " runs in the process of the test, so it can only be stopped; use "
                           "virtual time, where it can be killed and frozen");
   if (!member.runs) return {};

@@ -19,8 +19,8 @@ caf::error no_such_deed(std::string why) {
 
 /// Why real processes cannot do a step; empty: they can.
 std::string needs_virtual_time(const step& what) {
-  const std::string end = " only works on virtual time; leave out --real";
-  if (what.point) return "a moment in the work on a log" + end;
+  const std::string end = " only works in virtual time; omit --real";
+  if (what.point) return "a step at a commit log event" + end;
   switch (what.what) {
     case deed::power_cut: return "powerCut" + end;
     case deed::fill_disk: return "fillDisk" + end;
@@ -33,14 +33,14 @@ std::string needs_virtual_time(const step& what) {
 
 caf::error check(const story& of) {
   if (of.controllers > 0 || broker_names(of).size() < of.brokers.size())
-    return no_such_deed("slaves and controllers only work on virtual time; leave out --real");
-  if (of.proxies) return no_such_deed("proxies only work on virtual time; leave out --real");
+    return no_such_deed("slaves and controllers only work in virtual time; omit --real");
+  if (of.proxies) return no_such_deed("proxies only work in virtual time; omit --real");
   for (const auto& one : of.steps)
     if (const auto why = needs_virtual_time(one); !why.empty())
       return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + why);
   if (is_long_running(of))
-    return no_such_deed("delayLevel, undecided, reusesId and rejectsEvery only work on virtual "
-                        "time; leave out --real");
+    return no_such_deed(
+      "delayLevel, undecided, reusesId and rejectsEvery only work in virtual time; omit --real");
   return {};
 }
 

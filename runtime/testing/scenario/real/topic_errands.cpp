@@ -94,7 +94,7 @@ std::string topic_errands::change(const step& what) {
   while (true) {
     const auto changed = admin_.update_topic(topic, {what.queues, what.queues});
     if (!changed || changed->is_complete) return changed.sentence();
-    if (std::chrono::steady_clock::now() > limit) return "queues that go are still read";
+    if (std::chrono::steady_clock::now() > limit) return "removed queues are still being read";
     if (!pause()) return "not completed";
   }
 }

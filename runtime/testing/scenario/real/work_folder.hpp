@@ -16,7 +16,7 @@ public:
       const auto parent = std::filesystem::temp_directory_path();
       path_ = (parent / "cafmq-scenario-XXXXXX").string();
       if (::mkdtemp(path_.data()) == nullptr)
-        throw std::runtime_error("cannot make a folder in " + parent.string());
+        throw std::runtime_error("cannot create a directory in " + parent.string());
     } else {
       std::filesystem::create_directories(path_);
       path_ = std::filesystem::canonical(path_);

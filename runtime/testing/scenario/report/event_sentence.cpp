@@ -42,12 +42,12 @@ std::string sentence(const event& what) {
       return "message " + what.message + " is in doubt" + after_colon(what.text);
     case happening::begun: return who + " began message " + what.message;
     case happening::consumed: return who + " consumed message " + what.message;
-    case happening::failed: return who + " wants message " + what.message + " again";
+    case happening::failed: return who + " failed message " + what.message;
     case happening::took_queue: return who + " took " + queue_words(what.place);
-    case happening::gave_queue: return who + " gave up " + queue_words(what.place);
+    case happening::gave_queue: return who + " released " + queue_words(what.place);
     case happening::leads: return who + " is the master of " + what.place.broker;
     case happening::follows: return who + " is a slave of " + what.place.broker;
-    case happening::stands_in: return who + " stands in for the master of " + what.place.broker;
+    case happening::stands_in: return who + " is the acting master of " + what.place.broker;
     case happening::overstepped:
       return who + " acknowledged a send, although " + what.text + " is the master of "
              + what.place.broker;
@@ -76,18 +76,18 @@ std::string mark_text(const step& what) {
     case deed::power_cut: return who + " lost power";
     case deed::cut: return link_text(what) + " cut";
     case deed::heal: return link_text(what) + " healed";
-    case deed::delay: return link_text(what) + (has_length ? " slow" : " quick again");
-    case deed::lose: return link_text(what) + (what.amount != 0 ? " lossy" : " sound again");
+    case deed::delay: return link_text(what) + (has_length ? " slow" : " fast again");
+    case deed::lose: return link_text(what) + (what.amount != 0 ? " lossy" : " lossless again");
     case deed::fill_disk: return who + " disk full";
-    case deed::free_disk: return who + " disk has room";
-    case deed::slow_disk: return who + (has_length ? " disk slow" : " disk quick again");
+    case deed::free_disk: return who + " disk freed";
+    case deed::slow_disk: return who + (has_length ? " disk slow" : " disk fast again");
     case deed::tear_disk: return who + " log torn";
-    case deed::damage_disk: return who + " log damaged";
+    case deed::damage_disk: return who + " log corrupted";
     case deed::wipe_disk: return who + " disk wiped";
     case deed::move_clock:
       return who + " clock " + (what.by.count() < 0 ? "" : "+") + seconds_text(what.by);
     case deed::promote: return who + " promoted";
-    case deed::replay: return who + " begins again";
+    case deed::replay: return who + " reset";
     case deed::create_topic: return what.topic + " created";
     case deed::change_topic: return what.topic + " changed";
     case deed::delete_topic: return what.topic + " deleted";

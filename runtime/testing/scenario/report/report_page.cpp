@@ -135,11 +135,11 @@ outcome outcome_of(const played_story& run) {
   const auto all = run.verdicts.size();
   const auto broken = static_cast<std::size_t>(std::count_if(
     run.verdicts.begin(), run.verdicts.end(), [](const verdict& x) { return !x.is_kept; }));
-  const std::string promises = all == 1 ? " promise" : " promises";
-  if (all == 0) return {"unjudged", "Stopped on the way: no promise was judged"};
+  const std::string promises = all == 1 ? " check" : " checks";
+  if (all == 0) return {"unjudged", "Stopped early: nothing was checked"};
   if (broken == 0)
-    return {"kept", (all == 1 ? "The" : "All " + std::to_string(all)) + promises + " kept"};
-  return {"broken", std::to_string(broken) + " of " + std::to_string(all) + promises + " broken"};
+    return {"kept", (all == 1 ? "The" : "All " + std::to_string(all)) + promises + " passed"};
+  return {"broken", std::to_string(broken) + " of " + std::to_string(all) + promises + " failed"};
 }
 
 /// The story's first sentence, and the others in smaller letters.
@@ -165,7 +165,7 @@ std::string figures(const run_lanes& run) {
   if (sum.in_doubt > 0) out += figure("in doubt", with_commas(sum.in_doubt));
   out += figure(groups == 1 ? "consumed" : "consumed by " + std::to_string(groups) + " groups",
                 with_commas(sum.consumed));
-  out += figure("longest pause in receipts", length_text(sum.pause_max));
+  out += figure("longest pause in acknowledgements", length_text(sum.pause_max));
   out += figure("most messages waiting", with_commas(sum.lag_max));
   return out + "</dl>\n";
 }
@@ -175,9 +175,9 @@ std::string origin_line(const run_lanes& run, const chronicle& told, const run_o
   if (!origin.file.empty()) out += html_text(origin.file) + " · ";
   out +=
     (origin.is_real ? "real processes" : "seed " + std::to_string(origin.seed) + ", virtual time")
-    + " · played for " + length_text(run.ended);
+    + " · ran for " + length_text(run.ended);
   if (told.healed > told.ended)
-    out += ", healed and quiet " + length_text(told.healed - told.ended) + " later";
+    out += ", recovered and idle " + length_text(told.healed - told.ended) + " later";
   if (told.trace != 0) out += " · history " + std::to_string(told.trace);
   return out + "</p>\n";
 }
@@ -199,7 +199,7 @@ std::string verdict_list(std::vector<verdict> verdicts) {
   if (verdicts.empty()) return {};
   std::stable_partition(verdicts.begin(), verdicts.end(),
                         [](const verdict& x) { return !x.is_kept; });
-  std::string out = "<ul class=\"verdicts\" aria-label=\"Promises\">\n";
+  std::string out = "<ul class=\"verdicts\" aria-label=\"Checks\">\n";
   for (const auto& verdict : verdicts)
     out += verdict_item(verdict);
   return out + "</ul>\n";
@@ -241,8 +241,8 @@ std::string moment_item(const run_moment& of) {
 
 std::string account(const run_moments& told) {
   std::string out = R"html(<section class="account"><h2>What happened</h2>
-<fieldset><label><input type="checkbox" id="with-queues"> who took which queues</label>
-<label><input type="checkbox" id="with-log"> what the processes logged</label></fieldset>
+<fieldset><label><input type="checkbox" id="with-queues"> queue assignments</label>
+<label><input type="checkbox" id="with-log"> process logs</label></fieldset>
 <ol>
 )html";
   for (const auto& moment : told.moments)
@@ -279,7 +279,7 @@ std::string report_page(const story& what, const played_story& run, const run_or
   page += origin_line(lanes, run.run, origin) + "</header>\n<main>\n" + verdict_list(run.verdicts);
   page += timeline_frame;
   if (!run.description.empty())
-    page += "<h2>What everything held</h2>\n<pre>" + html_text(run.description) + "</pre>\n";
+    page += "<h2>State at the stop</h2>\n<pre>" + html_text(run.description) + "</pre>\n";
   page += account(moments_of(what, run.run))
           + "</main>\n<script type=\"application/json\" id=\"run\">"
           + script_json(run_numbers(lanes)) + "</script>\n<script type=\"module\">";

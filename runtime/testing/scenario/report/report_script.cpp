@@ -170,7 +170,7 @@ function drawLevels(svg, lane, key, height) {
       `↑ ${words(most)}`);
 }
 
-const lifeWords = { absent: "not there yet", starting: "starting", running: "running", frozen: "frozen", stopped: "stopped", dead: "dead" };
+const lifeWords = { absent: "not started", starting: "starting", running: "running", frozen: "frozen", stopped: "stopped", dead: "dead" };
 
 function drawLives(svg, lane, height) {
   lane.lives?.forEach(([at, now], i) => {
@@ -294,7 +294,7 @@ function laneWords(lane, at) {
   if (lane.consumed) numbers.push(`${count(until(lane.consumed, at))} consumed`);
   if (lane.lag) numbers.push(here() === null ? `${count(Math.max(...lane.lag))} waiting at most`
     : `${count(lane.lag[sliceAt(at)])} waiting`);
-  if (life && life[1] !== "running") numbers.unshift(life[1] === "absent" ? "not there yet"
+  if (life && life[1] !== "running") numbers.unshift(life[1] === "absent" ? "not started"
     : `${life[1]} since ${seconds(life[0] > 1e6 ? rounded(life[0], 1000) : life[0])}`);
   return numbers.join(", ") || (life ? "running" : "");
 }

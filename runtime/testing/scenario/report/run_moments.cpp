@@ -70,8 +70,8 @@ std::string label_of(const story& what, const event& of) {
     case happening::lost_power: return of.who + " lost power";
     case happening::frozen: return of.who + " frozen";
     case happening::thawed: return of.who + " thawed";
-    case happening::leads: return of.who + " leads";
-    case happening::stands_in: return of.who + " stands in";
+    case happening::leads: return of.who + " is the master";
+    case happening::stands_in: return of.who + " is acting master";
     default: return of.text;
   }
 }
@@ -101,11 +101,11 @@ std::string words_of_row(const event_row& row) {
   switch (of.what) {
     case happening::refused: return many + " messages of " + of.who + " were refused" + why;
     case happening::in_doubt: return many + " messages of " + of.who + " are in doubt" + why;
-    case happening::failed: return of.who + " wants " + many + " messages again";
+    case happening::failed: return of.who + " failed " + many + " messages";
     case happening::overstepped:
       return of.who + " acknowledged " + many + " sends, although " + of.text + " is the master";
     case happening::took_queue: return of.who + " took " + many + " queues of " + of.place.topic;
-    default: return of.who + " gave up " + many + " queues of " + of.place.topic;
+    default: return of.who + " released " + many + " queues of " + of.place.topic;
   }
 }
 

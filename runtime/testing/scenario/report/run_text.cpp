@@ -46,7 +46,7 @@ struct traffic {
     add_words(refused, " refused");
     add_words(in_doubt, " in doubt");
     add_words(consumed, " consumed");
-    add_words(failed, " to be consumed again");
+    add_words(failed, " to be retried");
     return result;
   }
 };
@@ -196,7 +196,7 @@ std::string account_text(const story& what, const chronicle& run) {
   bool has_ended = false;
   const auto end_story = [&] {
     add_traffic([&](story_time at) { return at <= run.ended; });
-    text += "  " + time_column(run.ended) + "  the story ends, and everything is healed\n";
+    text += "  " + time_column(run.ended) + "  the scenario ends, and all faults are removed\n";
     has_ended = true;
   };
   for (const auto& row : rows) {
@@ -209,10 +209,10 @@ std::string account_text(const story& what, const chronicle& run) {
   if (!has_ended) end_story();
   add_traffic([](story_time) { return true; });
   text += "  " + time_column(run.healed)
-          + (run.end.is_quiet ? "  all is quiet\n" : "  it is not quiet yet\n");
+          + (run.end.is_quiet ? "  the cluster is idle\n" : "  the cluster is not idle yet\n");
   if (left_out > 0)
     text += "               (" + grouped(static_cast<std::int64_t>(left_out))
-            + " less important lines are left out; --report shows all)\n";
+            + " less important lines are omitted; --report shows all)\n";
   return text;
 }
 
@@ -256,9 +256,9 @@ std::string verdicts_text(const std::vector<verdict>& verdicts) {
   const auto all = std::to_string(verdicts.size());
   if (!verdicts.empty())
     text += "\n"
-            + (broken == 0 ? "all " + all + " promises were kept"
+            + (broken == 0 ? "all " + all + " checks passed"
                            : std::to_string(broken) + " of " + all
-                               + (broken == 1 ? " promises was broken" : " promises were broken"))
+                               + (broken == 1 ? " checks failed" : " checks failed"))
             + "\n";
   return text;
 }
@@ -276,8 +276,8 @@ std::string verdict_json(const verdict& one) {
 
 std::string timeline(const story& what, const played_story& run, const run_origin& origin) {
   auto text = what.says.empty() ? std::string{} : what.says + "\n";
-  text += origin.is_real ? "played with real processes"
-                         : "played on virtual time with seed " + std::to_string(origin.seed);
+  text += origin.is_real ? "ran with real processes"
+                         : "ran in virtual time with seed " + std::to_string(origin.seed);
   return text + "\n\n" + charts_text(what, run.run) + "\n" + account_text(what, run.run) + "\n"
          + verdicts_text(run.verdicts) + "to repeat it: " + origin.command + "\n";
 }

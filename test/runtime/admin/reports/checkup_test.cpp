@@ -55,14 +55,14 @@ TEST_CASE("checkup: each of an operator's usual troubles is found") {
           broker.store.accepts_messages = false;
           broker.store.refusal = "the disk is full";
         })
-        == "trouble: " + who + " takes no messages: the disk is full");
+        == "trouble: " + who + " is not accepting messages: the disk is full");
   CHECK(changed([](auto& broker) { broker.machine.clock -= 60'000; })
         == "risk: the clock of " + who + " is 1 min behind this machine's");
   CHECK(changed([](auto& broker) { broker.machine.open_files = 90'000; })
         == "trouble: " + who + " has 90,000 of 100,000 files open");
   CHECK(begins(changed([](auto& broker) { broker.machine.open_files_max = 1'024; }), "risk: "));
   CHECK(changed([](auto& broker) { broker.machine.certificate_ends = now + 3 * day; })
-        == "risk: the certificate of " + who + " ends in 3 days");
+        == "risk: the certificate of " + who + " expires in 3 days");
   CHECK(begins(changed([](auto& broker) { broker.machine.certificate_ends = now - 1; }),
                "trouble: the certificate"));
   CHECK(begins(changed([](auto& broker) { broker.replication.copies[0].is_in_sync = false; }),
@@ -96,7 +96,7 @@ TEST_CASE("checkup: the worst comes first") {
   const auto found = examine(cluster);
   REQUIRE(found.size() == 3);
   CHECK(begins(found[0].what, "group mail: members subscribe to different messages"));
-  CHECK(found[2].what == "group mail has given up 3 messages");
+  CHECK(found[2].what == "group mail has 3 dead letters");
 }
 
 TEST_CASE("checkup: a broker that hangs does not make the clocks of others wrong") {

@@ -50,8 +50,8 @@ TEST_CASE("cluster report: slaves stand below their master, with how far behind 
                                member(0, broker_duty::leading), member(1, broker_duty::following)},
                               {}};
   CHECK(replication_drawing(report, now)
-        == "broker-a  master 0    127.0.0.1:10910  takes messages\n"
-           "          ├─ slave 1  127.0.0.1:10911  in step\n"
+        == "broker-a  master 0    127.0.0.1:10910  accepting messages\n"
+           "          ├─ slave 1  127.0.0.1:10911  in sync\n"
            "          └─ slave 2  127.0.0.1:10912  3.0 MiB behind\n");
   CHECK(is_well(report));
   CHECK(problems_of(report).empty());
@@ -66,10 +66,11 @@ TEST_CASE("cluster report: a missing master is named, and who stands in for it")
                               {{{"shops"}, {"broker-a"}, 0, "127.0.0.1:10910", 4'000}}};
   const auto drawing = replication_drawing(report, now);
   CHECK(holds(drawing, "broker-a  master 0    127.0.0.1:10910  missing since"));
-  CHECK(holds(drawing, "└─ slave 1  127.0.0.1:10911  stands in for the master"));
+  CHECK(holds(drawing, "└─ slave 1  127.0.0.1:10911  acting master"));
   CHECK_FALSE(is_well(report));
-  CHECK(holds(all_problems(report), "broker-a has no master, so it takes no messages; consumers go "
-                                    "on at 127.0.0.1:10911. Start its master again."));
+  CHECK(
+    holds(all_problems(report), "broker-a has no master, so it is not accepting messages; "
+                                "consumers are served by 127.0.0.1:10911. Restart its master."));
   CHECK(holds(way_back_of(report.missing[0], report), "Start broker-a at 127.0.0.1:10910 again."));
 }
 
@@ -85,7 +86,7 @@ TEST_CASE("cluster report: who lacks acknowledged messages cannot become the mas
     {controlled(member(1, broker_duty::leading)), slave}, {}, {leading_controller({1})}};
   const auto drawing = replication_drawing(report, now);
   CHECK(holds(drawing, "1.0 KiB behind, cannot become the master yet"));
-  CHECK(holds(drawing, "controllers  controller 1  127.0.0.1:9886   leads"));
+  CHECK(holds(drawing, "controllers  controller 1  127.0.0.1:9886   leader"));
   CHECK(is_well(report));
 }
 
@@ -98,8 +99,8 @@ TEST_CASE("cluster report: controllers without a leader are a problem, and the d
                                {"127.0.0.1:9887", failure{errc::request_timeout, "no answer"}},
                                {"127.0.0.1:9888", failure{errc::request_timeout, "no answer"}}}};
   CHECK_FALSE(is_well(report));
-  CHECK(holds(all_problems(report), "More than half of the 3 controllers must run."));
-  CHECK(holds(all_problems(report), "The controller at 127.0.0.1:9888 does not answer."));
+  CHECK(holds(all_problems(report), "A majority of the 3 controllers must run."));
+  CHECK(holds(all_problems(report), "The controller at 127.0.0.1:9888 does not respond."));
 }
 
 TEST_CASE("cluster report: problems of a broker come with its name") {

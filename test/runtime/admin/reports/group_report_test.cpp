@@ -68,11 +68,11 @@ TEST_CASE("group_report: groups in trouble come first") {
   std::vector<group_summary> groups{abandoned, named("b"), behind("z", 9, 600), named("c", 0)};
   sort_by_trouble(groups, now);
   CHECK(group_table(groups, now)
-        == "group  state       lag  oldest waits  members  kind       subscriptions\n"
-           "z      late          9  10 min              2  consumers  orders\n"
-           "a      no members    5  10 min              0  consumers  orders\n"
-           "b      ok            0  -                   2  consumers  orders\n"
-           "c      unused        0  -                   0  consumers  orders\n");
+        == "group  state       lag  lag time  members  kind       subscriptions\n"
+           "z      late          9  10 min          2  consumers  orders\n"
+           "a      no members    5  10 min          0  consumers  orders\n"
+           "b      ok            0  -               2  consumers  orders\n"
+           "c      unused        0  -               0  consumers  orders\n");
 }
 
 TEST_CASE("group_report: a group says what is wrong before anything else") {

@@ -109,10 +109,10 @@ f:4: topics.orders.queus: is not a known key (did you mean queues?)
 f:6: clients.shop.sned: is not a known key (did you mean sends?)
 f:6: clients.shop.every: must be a whole number of us, ms, s, m, h or d, such as "500ms", not the string "5"
 f:7: clients.billing-1.consumes: there is no topic ordres (did you mean orders?)
-f:7: clients.billing-1.settings.namesrvAddr: is chosen when the story is played; leave it out
+f:7: clients.billing-1.settings.namesrvAddr: is chosen when the scenario runs; omit it
 f:10: steps.kil: is not a known key (did you mean kill?)
 f:11: steps.kill: there is no process brokr-a (did you mean broker-a?)
-f:12: steps.at: 20s is after the end of the story; it lasts 10s
+f:12: steps.at: 20s is after the end of the scenario; it lasts 10s
 f:13: steps.at: must be a time, or begin with one of before append, after append, after sync, after answer, before offsets (did you mean after append?)
 f:16: expect.shop.lagAtMost: is not a known key here; the keys are failedSendsAtMost, uncopiedSendsAtMost, pauseAtMost
 f:16: expect.biling: there is no group or sending client biling (did you mean billing?)
@@ -232,24 +232,24 @@ TEST_CASE("story_file: the schema knows the settings of brokers and clients") {
 
 TEST_CASE("story_file: steps that certainly cannot be done are told with their reason") {
   CHECK(faults_of(with_steps(R"({"at": "1s", "kill": "shop"}, {"at": "2s", "kill": "shop"})"))
-        == "f:3: steps.kill: shop does not run at 2s (shop is killed at 1s); start it before");
+        == "f:3: steps.kill: shop is not running at 2s (shop is killed at 1s); start it first");
   CHECK(faults_of(with_steps(R"({"at": "1s", "thaw": "shop"})"))
-        == "f:3: steps.thaw: shop is not frozen at 1s; freeze it before");
+        == "f:3: steps.thaw: shop is not frozen at 1s; freeze it first");
   CHECK(faults_of(with_steps(R"({"at": "1s", "start": "shop"}, {"at": "2s", "start": "shop"})"))
-        == "f:3: steps.start: shop runs already at 2s (shop is started at 1s); stop or kill it "
-           "before");
-  CHECK(faults_of(with_steps(R"({"at": "1s", "freeze": "shop"}, {"at": "2s", "stop": "shop"})"))
-        == "f:3: steps.stop: shop is frozen at 2s (shop is frozen at 1s); thaw it before, or kill "
-           "it");
+        == "f:3: steps.start: shop is already running at 2s (shop is started at 1s); stop or kill "
+           "it first");
+  CHECK(
+    faults_of(with_steps(R"({"at": "1s", "freeze": "shop"}, {"at": "2s", "stop": "shop"})"))
+    == "f:3: steps.stop: shop is frozen at 2s (shop is frozen at 1s); thaw it first, or kill it");
   CHECK(faults_of(with_steps(R"({"at": "1s", "wipeDisk": "broker-a"})"))
-        == "f:3: steps.wipeDisk: broker-a still runs at 1s; kill it before, because a running "
+        == "f:3: steps.wipeDisk: broker-a is still running at 1s; kill it first, because a running "
            "process holds its files");
   CHECK(faults_of(with_steps(R"({"at": "1s", "createTopic": "orders", "queues": 4})"))
-        == "f:3: steps.createTopic: orders is there already at 1s; change it, or delete it before");
+        == "f:3: steps.createTopic: orders already exists at 1s; change it, or delete it first");
   CHECK(faults_of(with_steps(R"({"at": "1s", "deleteTopic": "orders"},
                                 {"at": "2s", "changeTopic": "orders", "queues": 2})"))
-        == "f:4: steps.changeTopic: orders is not there at 2s (topic orders is deleted at 1s); "
-           "create it before");
+        == "f:4: steps.changeTopic: orders does not exist at 2s (topic orders is deleted at 1s); "
+           "create it first");
   // Whether the broker has died by then is not certain.
   CHECK(faults_of(with_steps(R"({"at": "after append on broker-a", "kill": "broker-a"},
                                 {"at": "1s", "kill": "broker-a"}, {"at": "2s", "start": "broker-a"})"))
@@ -272,19 +272,18 @@ TEST_CASE("story_file: what makes no sense of slaves and controllers is told") {
   CHECK(with_brokers(R"(}, "c": {"slaveOf": 7}}})")
         == "f:2: brokers.c.slaveOf: must be a string, not the number 7");
   CHECK(with_brokers(R"(, "brokerRole": "SYNC_MASTER"}}})")
-        == "f:2: brokers.broker-b.brokerRole: says when a master answers, and broker-b is always a "
-           "slave; set it at broker-a");
+        == "f:2: brokers.broker-b.brokerRole: sets when a master acknowledges, and broker-b is "
+           "always a slave; set it at broker-a");
   CHECK(with_brokers(R"(, "brokerRole": "SLAVE"}}, "controllers": 3})")
         == "f:2: brokers.broker-b.brokerRole: is SLAVE, but a slave also names its master; write "
            "\"slaveOf\": \"broker-a\" instead");
   CHECK(with_brokers(R"(, "mappedFileSizeCommitLog": 32768}}})")
         == "f:2: brokers.broker-b.mappedFileSizeCommitLog: differs from that of broker-a, and a "
-           "copy has files of the same size; leave it out");
+           "replica needs files of the same size; omit it");
   CHECK(with_brokers(R"(}}, "topics": {"t": {"brokers": ["broker-b"]}}})")
         == "f:2: topics.t.brokers: broker-b has the topics of its master; name broker-a");
   CHECK(with_brokers(R"(}}, "steps": [{"at": "1s", "promote": "broker-b"}]})")
-        == "f:2: steps.promote: needs controllers, which decide who is the master; add "
-           "\"controllers\": 3");
+        == "f:2: steps.promote: needs controllers, which elect the master; add \"controllers\": 3");
   CHECK(with_brokers(R"(}, "controller-2": {}}, "controllers": 3})")
         == "f:2: controllers: the name controller-2 is taken; each node and each client needs its "
            "own");
@@ -293,8 +292,8 @@ TEST_CASE("story_file: what makes no sense of slaves and controllers is told") {
     == "f:2: steps.tearDisk: there is no broker controller-1; there is broker-a, broker-b");
   CHECK(with_brokers(R"(}}, "controllers": 1, "steps": [{"at": "1s", "fillDisk": "controller-1"},
     {"at": "1s", "kill": ["controller-1", "broker-b"]}, {"at": "1s", "promote": "broker-b"}]})")
-        == "f:3: steps.promote: broker-b does not run at 1s (controller-1 and broker-b are killed "
-           "at 1s); start it before");
+        == "f:3: steps.promote: broker-b is not running at 1s (controller-1 and broker-b are "
+           "killed at 1s); start it first");
 }
 
 TEST_CASE("story_check: senseless steps can be taken out, one after the other") {
@@ -326,9 +325,9 @@ TEST_CASE("story_file: a wrong range of names is one fault") {
         == "f:2: steps.kill: g is a group; name its members: b-1..9");
   CHECK(faults_of(R"({"brokers": {"b": {}}, "clients": {"shop-1..100": {"sends": "orders"}}})")
         == "f:1: clients.shop-1..100.sends: there is no topic orders");
-  CHECK(
-    faults_of(R"({"brokers": {"b-2..1": {}}})")
-    == "f:1: brokers.b-2..1: \"b-2..1\" is no range of names; one goes up, such as billing-1..100");
+  CHECK(faults_of(R"({"brokers": {"b-2..1": {}}})")
+        == "f:1: brokers.b-2..1: \"b-2..1\" is not a range of names; a range ascends, such as "
+           "billing-1..100");
 }
 
 TEST_CASE("story_file: odd input is told, whatever it is") {

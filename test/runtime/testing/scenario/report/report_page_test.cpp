@@ -43,7 +43,7 @@ TEST_CASE("report_page: it begins with the outcome, the story's sentence and how
   const auto page = report_page(sample.story, sample.played, origin);
   CHECK(page.starts_with("<!doctype html>"));
   CHECK(
-    has(page, "All 8 promises kept</p>\n<h1>A broker is killed under load and comes back.</h1>"));
+    has(page, "All 8 checks passed</p>\n<h1>A broker is killed under load and comes back.</h1>"));
   CHECK(has(page, ">cafmq scenario run broker-crash.json --seed 7</code>"));
   CHECK(has(page, "seed 7"));
   CHECK(has(page, "<dd>1,900</dd>"));
@@ -55,7 +55,7 @@ TEST_CASE("report_page: broken promises come first and lead to where they broke"
   sample.played.verdicts[5] = {"all brokers tell the same of topics", false,
                                "broker-b has 3 queues", 1002ms, "broker-b"};
   const auto page = report_page(sample.story, sample.played, origin);
-  CHECK(has(page, "1 of 8 promises broken"));
+  CHECK(has(page, "1 of 8 checks failed"));
   const auto list = between(page, "<ul class=\"verdicts\"", "</ul>");
   CHECK(list.find("all brokers tell") < list.find("nothing acknowledged is lost"));
   CHECK(has(list, "<a href=\"#at=1.002&amp;lane=broker-b\">"));
@@ -122,7 +122,7 @@ TEST_CASE("report_page: a run that was stopped shows what everything held") {
   sample.played.verdicts.clear();
   sample.played.description = "broker-a: 4 queues";
   const auto page = report_page(sample.story, sample.played, origin);
-  CHECK(has(page, "Stopped on the way"));
+  CHECK(has(page, "Stopped early"));
   CHECK(has(page, "<pre>broker-a: 4 queues</pre>"));
 }
 

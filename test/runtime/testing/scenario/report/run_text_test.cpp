@@ -27,7 +27,7 @@ TEST_CASE("timeline: a broken promise says what was seen") {
   sample.played.verdicts = {{"queues have no gaps"}, {"no message is lost", false, "shop 7 is"}};
   const auto text = timeline(sample.story, sample.played, virtual_run);
   CHECK(has(text, "✓ queues have no gaps\n✗ no message is lost\n    shop 7 is\n"));
-  CHECK(has(text, "1 of 2 promises was broken"));
+  CHECK(has(text, "1 of 2 checks failed"));
 }
 
 TEST_CASE("timeline: what many processes do at once is one line") {
@@ -68,7 +68,7 @@ TEST_CASE("timeline: endless trouble is told once, and of too many faults only t
   CHECK(has(text, "20.000 s  messages of shop are refused: the disk is full\n"));
   CHECK_FALSE(has(text, "20.100 s"));
   CHECK(has(text, "broker-a was killed"));
-  CHECK(has(text, "are left out"));
+  CHECK(has(text, "are omitted"));
   CHECK(std::count(text.begin(), text.end(), '\n') < 150);
 }
 

@@ -75,7 +75,8 @@ TEST_CASE("operator steps: wrong steps are explained") {
   const auto faults = [](const std::string& steps) {
     return to_lines(scenario_with("", "", steps).faults);
   };
-  CHECK(faults(R"({"at": "1s", "backUp": "broker-a"})").find("still runs") != std::string::npos);
+  CHECK(faults(R"({"at": "1s", "backUp": "broker-a"})").find("is still running")
+        != std::string::npos);
   CHECK(faults(R"({"at": "1s", "stop": "broker-a"}, {"at": "2s", "restore": "broker-a"})")
           .find("has no backup")
         != std::string::npos);
