@@ -161,7 +161,7 @@ role console_server::inside::role_of(const Request& request) {
     are_users_old = false;
   } catch (const std::runtime_error& problem) { // told once, and not for each request
     if (!are_users_old.exchange(true))
-      log::warn("console-users-unreadable", problem.what(), "; the users stay as they were");
+      log::warn("console-users-unreadable", problem.what(), "; the users are unchanged");
   }
   return users.role_of(request.get_header_value("Authorization"));
 }
@@ -174,7 +174,7 @@ void console_server::inside::tell_refused(const Request& request) {
   constexpr std::size_t shown_name = 100;
   log::warn("console-login-refused",
             shortened(name_in(request.get_header_value("Authorization")), shown_name), " at ",
-            request.remote_addr, ": there is no such user, or the password is wrong");
+            request.remote_addr, ": unknown user or wrong password");
 }
 
 bool console_server::inside::is_refused(const Request& request, Response& to) {
@@ -191,8 +191,7 @@ bool console_server::inside::is_refused(const Request& request, Response& to) {
     return refuse(to, status::unauthorized, "the console needs a user and a password");
   }
   if (!is_change(request)) return false;
-  if (who != role::operator_)
-    return refuse(to, status::forbidden, "a viewer may look, but not change anything");
+  if (who != role::operator_) return refuse(to, status::forbidden, "a viewer has read-only access");
   // Pages of other sites cannot send this header without asking first.
   return !request.has_header("X-CafMQ")
          && refuse(to, status::forbidden, "a change needs the header X-CafMQ");
@@ -226,7 +225,7 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
   const auto reached = client;
   lock.unlock();
   if (!cluster) {
-    refuse(to, status::unavailable, "the node starts or stops, or knows no name server");
+    refuse(to, status::unavailable, "the node is starting or stopping, or has no name server");
     return;
   }
   page_ground ground{*cluster, reached, values};
@@ -250,7 +249,7 @@ void console_server::inside::with_node(Response& to, Answer answer) {
   std::shared_lock lock{node_mutex};
   if (shown != nullptr) return answer(*shown);
   to.status = status::unavailable;
-  to.set_content("the node starts or stops\n", plain_text);
+  to.set_content("the node is starting or stopping\n", plain_text);
 }
 
 void console_server::inside::add_routes() {
@@ -303,7 +302,7 @@ void console_server::inside::open() {
   if (port < 0)
     throw std::runtime_error("the console cannot listen at " + console.bind_address + ":"
                              + std::to_string(console.listen_port)
-                             + "; the port may be taken: set console.listenPort");
+                             + "; the port may be in use: set console.listenPort");
   server.start([this](const Request& request, Response& to) { return is_refused(request, to); });
 }
 
