@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <memory>
 #include <optional>
 #include <utility>
 
@@ -17,6 +16,13 @@ constexpr unsigned records_kept = 128;
 constexpr unsigned image_retry_ms = 2'000;
 
 unsigned to_ms(std::chrono::milliseconds time) { return static_cast<unsigned>(time.count()); }
+
+caf::error contradiction(const std::string& detail) {
+  return make_error(errc::store_corrupt,
+                    "the log of this controller contradicts what the others have committed ("
+                      + detail
+                      + "); delete its controllerStorePath, and it restores its state from them");
+}
 
 } // namespace
 
@@ -33,7 +39,7 @@ void raft_door::open(milliseconds now) {
   if (raft_init(&raft_, &io_, &table_, settings_.id, address.c_str()) != 0)
     return fail(make_error(errc::system_error, "the controller cannot start"));
   is_open_ = true;
-  tracer_.emit = [](raft_tracer*, const char*, int, const char*) {};
+  tracer_.emit = [](auto...) {};
   raft_.tracer = &tracer_;
   raft_set_election_timeout(&raft_, to_ms(settings_.election_timeout));
   raft_set_heartbeat_timeout(&raft_, to_ms(settings_.heartbeat));
@@ -41,6 +47,9 @@ void raft_door::open(milliseconds now) {
   raft_set_snapshot_threshold(&raft_, image_after_records);
   raft_set_snapshot_trailing(&raft_, records_kept);
   raft_set_pre_vote(&raft_, true);
+#ifdef RAFT_VERSION_NUMBER
+  raft_set_capacity_threshold(&raft_, 0); // else it refuses commands: our disk reports no capacity
+#endif
   enter([this] {
     if (raft_start(&raft_) != 0)
       fail(
@@ -52,6 +61,8 @@ void raft_door::open(milliseconds now) {
 void raft_door::close() {
   if (!std::exchange(is_open_, false)) return;
   is_closing_ = true;
+  settle_requests();
+  if (submitted_) complete_command(agreement::unknown);
   raft_close(&raft_, nullptr);
   while (!later_.empty()) { // the last one frees the library's memory
     const auto next = std::move(later_.front());
@@ -68,8 +79,11 @@ void raft_door::tick(milliseconds now) {
 void raft_door::receive(std::uint64_t from, const raft_letter& letter, milliseconds now) {
   now_ = now;
   if (!is_open_ || is_out_of_place(letter)) return;
-  if (const auto* more = std::get_if<append_request>(&letter))
+  if (const auto* more = std::get_if<append_request>(&letter)) {
+    if (contradicts_committed(*more))
+      return enter([this] { fail(contradiction("a committed record has another term")); });
     match_bound_ = more->previous_index + more->records.size();
+  }
   if (const auto* all = std::get_if<install_request>(&letter)) match_bound_ = all->image.index;
   auto message = message_of(letter);
   const auto address = std::to_string(from);
@@ -85,19 +99,25 @@ void raft_door::propose(std::string command, answer then) {
 
 void raft_door::resign() {
   if (!leads() || settings_.members == 1) return;
-  enter([this] { raft_transfer(&raft_, &transfer_, 0, [](struct raft_transfer*) {}); });
+  enter([this] { raft_transfer(&raft_, &transfer_, 0, nullptr); });
 }
 
 void raft_door::campaign(milliseconds now) {
   if (!is_open_ || raft_.state == RAFT_LEADER) return;
-  // Longer ago than any randomized timeout; the library's arithmetic is unsigned.
-  raft_.election_timer_start =
-    static_cast<raft_time>((now - 2 * settings_.election_timeout).count());
+  // At least as long ago as any randomized timeout: see `library_time`.
+  raft_.election_timer_start = static_cast<raft_time>(now.count());
   tick(now);
 }
 
-bool raft_door::leads() const {
-  return is_open_ && !failure_ && raft_.state == RAFT_LEADER && led_term_ == raft_.current_term;
+/// The library's times are unsigned. Its clock runs ahead, so `campaign` never has to go below 0.
+raft_time raft_door::library_time() const {
+  return static_cast<raft_time>((now_ + 2 * settings_.election_timeout).count());
+}
+
+bool raft_door::leads() const { return is_open_ && !failure_ && leads_in(led_term_); }
+
+bool raft_door::leads_in(std::uint64_t term) const {
+  return raft_.state == RAFT_LEADER && raft_.current_term == term;
 }
 
 std::uint64_t raft_door::leader() {
@@ -113,12 +133,7 @@ void raft_door::enter(const std::function<void()>& call) {
     call();
     while (!failure_ && work()) {
     }
-    if (!failure_ && raft_.state == RAFT_UNAVAILABLE)
-      fail(make_error(
-        errc::store_corrupt,
-        std::string{"the log of this controller contradicts what the others have committed ("}
-          + raft_errmsg(&raft_)
-          + "); delete its controllerStorePath, and it restores its state from them"));
+    if (!failure_ && raft_.state == RAFT_UNAVAILABLE) fail(contradiction(raft_errmsg(&raft_)));
   }
   if (failure_) close();
   if (!is_open_)
@@ -130,6 +145,7 @@ void raft_door::enter(const std::function<void()>& call) {
 
 /// One step of what is left to do; false: there is nothing.
 bool raft_door::work() {
+  settle_requests();
   begin_to_lead();
   if (later_.empty()) return submit();
   const auto next = std::move(later_.front());
@@ -142,52 +158,48 @@ bool raft_door::work() {
 /// majority has them (figure 8 of the Raft paper). So a leader first agrees on a record of its own
 /// term, and takes no command before.
 void raft_door::begin_to_lead() {
-  if (raft_.state != RAFT_LEADER || barrier_term_ == raft_.current_term) return;
-  barrier_term_ = raft_.current_term;
-  auto wish = std::make_unique<barrier_request>();
-  wish->at = this;
-  wish->term = barrier_term_;
-  wish->request.data = wish.get();
-  const auto refused =
-    raft_barrier(&raft_, &wish->request, [](struct raft_barrier* request, int status) {
-      const std::unique_ptr<barrier_request> done{static_cast<barrier_request*>(request->data)};
-      if (status == 0) done->at->led_term_ = done->term;
-    });
-  if (refused == 0)
-    static_cast<void>(wish.release());
-  else
+  if (raft_.state != RAFT_LEADER || first_record_.term == raft_.current_term) return;
+  first_record_ = {raft_.current_term, raft_last_index(&raft_) + 1};
+  if (raft_barrier(&raft_, &barrier_, nullptr) != 0)
     fail(make_error(errc::system_error, "the controller cannot become the leader"));
 }
 
 /// One command at a time: the library takes nothing for agreed before its whole log is.
 bool raft_door::submit() {
-  if (commands_.empty() || is_submitted_) return false;
+  if (commands_.empty() || submitted_) return false;
   auto next = std::move(commands_.front());
   commands_.pop_front();
   if (!leads()) return refuse(std::move(next.then));
   raft_buffer text{raft_malloc(next.text.size() + 1), next.text.size()};
   std::memcpy(text.base, next.text.data(), next.text.size());
-  auto wish = std::make_unique<command_request>();
-  wish->at = this;
-  wish->then = std::move(next.then);
-  wish->request.data = wish.get();
-  if (raft_apply(&raft_, &wish->request, &text, 1, &raft_door::on_applied) != 0) {
+  const log_position position{raft_.current_term, raft_last_index(&raft_) + 1};
+  if (raft_apply(&raft_, &apply_, &text, 1, nullptr) != 0) {
     raft_free(text.base);
-    return refuse(std::move(wish->then));
+    return refuse(std::move(next.then));
   }
-  static_cast<void>(wish.release());
-  is_submitted_ = true;
+  submitted_ = {position, std::move(next.then)};
   return true;
 }
 
-void raft_door::on_applied(struct raft_apply* request, int status, void* result) {
-  const std::unique_ptr<command_request> done{static_cast<command_request*>(request->data)};
-  done->at->is_submitted_ = false;
-  const bool is_agreed = status == 0;
-  auto text = is_agreed ? *static_cast<std::string*>(result) : std::string{};
-  done->at->answers_.push_back([then = std::move(done->then), is_agreed, text = std::move(text)] {
-    then(is_agreed ? agreement::reached : agreement::unknown, text);
-  });
+/// Runs after each call into the library. Version 0.22 calls the callbacks of requests only from
+/// its own I/O backends, so requests have none: a leader never replaces a record of its own term.
+void raft_door::settle_requests() {
+  const auto is_applied = [this](const log_position& record) {
+    return leads_in(record.term) && raft_last_applied(&raft_) >= record.index;
+  };
+  if (is_applied(first_record_)) led_term_ = first_record_.term;
+  if (!submitted_) return;
+  if (is_applied(submitted_->position))
+    complete_command(agreement::reached);
+  else if (!leads_in(submitted_->position.term))
+    complete_command(agreement::unknown);
+}
+
+void raft_door::complete_command(agreement how) {
+  auto text = how == agreement::reached ? result_ : std::string{};
+  answers_.push_back(
+    [then = std::move(submitted_->then), how, text = std::move(text)] { then(how, text); });
+  submitted_.reset();
 }
 
 bool raft_door::refuse(answer then) {
@@ -221,6 +233,20 @@ bool raft_door::is_out_of_place(const raft_letter& letter) const {
   return is_silent() || has_voted;
 }
 
+/// Guard "stop on contradiction": version 0.22 would drop such a request, and report nothing.
+bool raft_door::contradicts_committed(const append_request& request) const {
+  if (request.term < raft_.current_term) return false;
+  const auto differs = [this](std::uint64_t index, std::uint64_t term) {
+    const auto own = disk_.memory().term_of(index);
+    return index <= raft_.commit_index && own != 0 && own != term;
+  };
+  auto index = request.previous_index;
+  if (differs(index, request.previous_term)) return true;
+  for (const auto& one : request.records)
+    if (differs(++index, one.term)) return true;
+  return false;
+}
+
 // -- what the library calls: a disk, a network, a clock, and the table that commands change
 // --------
 
@@ -234,20 +260,23 @@ void raft_door::wire_disk() {
     of(io).receive_ = on_letter;
     return 0;
   };
-  io_.bootstrap = [](raft_io*, const raft_configuration*) { return RAFT_CANTBOOTSTRAP; };
-  io_.recover = [](raft_io*, const raft_configuration*) { return RAFT_INVALID; };
+  io_.bootstrap = [](raft_io*, const raft_configuration*) -> int { return RAFT_CANTBOOTSTRAP; };
+  io_.recover = [](raft_io*, const raft_configuration*) -> int { return RAFT_INVALID; };
   io_.set_term = [](raft_io* io, raft_term term) {
     return of(io).must(of(io).disk_.save_vote(term, 0));
   };
   io_.set_vote = [](raft_io* io, raft_id candidate) {
     return of(io).must(of(io).disk_.save_vote(of(io).disk_.memory().term, candidate));
   };
-  io_.truncate = [](raft_io* io, raft_index from) { return of(io).must(of(io).disk_.cut(from)); };
+  io_.truncate = [](raft_io* io, raft_index from) {
+    auto& at = of(io); // version 0.22 calls this before every append
+    return from < at.disk_.memory().end_index() ? at.must(at.disk_.cut(from)) : 0;
+  };
   io_.send = &raft_door::send;
   io_.append = &raft_door::append;
   io_.snapshot_put = &raft_door::put_image;
   io_.snapshot_get = &raft_door::get_image;
-  io_.time = [](raft_io* io) { return static_cast<raft_time>(of(io).now_.count()); };
+  io_.time = [](raft_io* io) { return of(io).library_time(); };
   io_.random = [](raft_io* io, int min, int max) {
     const auto count = static_cast<std::uint64_t>(max - min) + 1;
     return min + static_cast<int>(of(io).ports_.random() % count);
@@ -277,6 +306,9 @@ int raft_door::send(raft_io* io, raft_io_send* request, const raft_message* mess
     // Guard "clamp match": a follower would answer with the end of its log, though the leader has
     // sent less of it, and may have other records there.
     if (told->rejected == 0) told->last_index = std::min(told->last_index, at.match_bound_);
+  if (auto* all = letter ? std::get_if<install_request>(&*letter) : nullptr)
+    // Guard "snapshot term": version 0.22 may send a new snapshot with the term of the former one.
+    if (const auto term = at.disk_.memory().term_of(all->image.index)) all->image.term = term;
   const bool is_wish = letter && std::holds_alternative<vote_request>(*letter);
   const bool may_speak = !at.failure_ && !at.is_closing_ && !(is_wish && at.is_silent());
   if (letter && may_speak && message->server_id != 0)
@@ -304,10 +336,15 @@ int raft_door::put_image(raft_io* io, unsigned trailing, raft_io_snapshot_put* r
   at.must(at.disk_.save_image(image_of(*snapshot), keep_from));
   at.end_silence(snapshot->term);
   request->cb = then;
+#ifdef RAFT_VERSION_NUMBER
+  // A library that is closing frees the snapshot only if the write is reported as canceled.
+  at.later_.push_back([&at, request, then] { then(request, at.is_closing_ ? RAFT_CANCELED : 0); });
+#else
   at.later_.push_back([&at, request, then, orphan = trailing == 0 ? snapshot->bufs : nullptr] {
     then(request, 0);
     if (at.is_closing_ && orphan != nullptr) raft_free(orphan); // the library forgets it then
   });
+#endif
   return 0;
 }
 
@@ -334,7 +371,7 @@ void raft_door::wire_table() {
     *count = 1;
     return 0;
   };
-  table_.restore = [](raft_fsm* table, raft_buffer* image) {
+  table_.restore = [](raft_fsm* table, raft_buffer* image) -> int {
     if (!of(table).ports_.restore({static_cast<const char*>(image->base), image->len}))
       return RAFT_CORRUPT;
     raft_free(image->base);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,7 +19,7 @@ namespace cafmq {
 /// it has returned, but before anything else happens; and the disk has everything when it returns.
 /// So the library never sees a half-done write, which version 0.15 does not bear.
 ///
-/// That version needs three guards, too; look for "Guard" in the .cpp file.
+/// Versions 0.15 and 0.22 need some guards, too; look for "Guard" in the .cpp file.
 class raft_door {
 public:
   using milliseconds = std::chrono::milliseconds;
@@ -46,15 +47,14 @@ private:
     std::string text;
     answer then;
   };
-  struct command_request {
-    struct raft_apply request {};
-    raft_door* at = nullptr;
-    answer then;
-  };
-  struct barrier_request {
-    struct raft_barrier request {};
-    raft_door* at = nullptr;
+  /// A record that this controller has appended as the leader.
+  struct log_position {
     std::uint64_t term = 0;
+    std::uint64_t index = 0;
+  };
+  struct submitted_command {
+    log_position position;
+    answer then;
   };
 
   static raft_door& of(const raft_io* io) { return *static_cast<raft_door*>(io->impl); }
@@ -64,6 +64,9 @@ private:
   bool work();
   void begin_to_lead();
   bool submit();
+  bool leads_in(std::uint64_t term) const;
+  void settle_requests();
+  void complete_command(agreement how);
   bool refuse(answer then);
   void close();
   void fail(caf::error why);
@@ -72,6 +75,8 @@ private:
   bool is_silent() const { return disk_.memory().silent_until > 0; }
   void end_silence(std::uint64_t term);
   bool is_out_of_place(const raft_letter& letter) const;
+  bool contradicts_committed(const append_request& request) const;
+  raft_time library_time() const;
 
   // What the library calls.
   void wire_disk();
@@ -85,7 +90,6 @@ private:
   static int put_image(raft_io* io, unsigned trailing, raft_io_snapshot_put* request,
                        const raft_snapshot* snapshot, raft_io_snapshot_put_cb then);
   static int get_image(raft_io* io, raft_io_snapshot_get* request, raft_io_snapshot_get_cb then);
-  static void on_applied(struct raft_apply* request, int status, void* result);
 
   raft_settings settings_;
   raft_disk& disk_;
@@ -97,7 +101,10 @@ private:
   raft_fsm table_{};
   raft_tracer tracer_{};
   struct raft raft_ {};
+  // The library refers to a request until it is applied, or leadership is lost.
   struct raft_transfer transfer_ {};
+  struct raft_barrier barrier_ {};
+  struct raft_apply apply_ {};
   raft_io_tick_cb tick_ = nullptr;
   raft_io_recv_cb receive_ = nullptr;
   bool is_open_ = false;
@@ -106,9 +113,9 @@ private:
   std::deque<std::function<void()>> later_;   ///< what the library wants called back
   std::deque<std::function<void()>> answers_; ///< for those who asked
   std::deque<waiting_command> commands_;
-  bool is_submitted_ = false;      ///< a command is
-  std::uint64_t barrier_term_ = 0; ///< in which it has begun to lead
-  std::uint64_t led_term_ = 0;     ///< in which it leads, and has everything that was agreed on
+  std::optional<submitted_command> submitted_;
+  log_position first_record_;  ///< the barrier with which it last began to lead
+  std::uint64_t led_term_ = 0; ///< in which it leads, and has everything that was agreed on
   std::uint64_t match_bound_ = 0;
   std::string result_; ///< of the last command
 };

@@ -39,39 +39,81 @@ install_request letter_of(const raft_install_snapshot& x) {
   return {x.term, {x.last_index, x.last_term, x.conf.n, x.conf_index, text_of(x.data)}};
 }
 
+#ifdef RAFT_VERSION_NUMBER
+// The values of `vote_answer::trial`. The library reads `pre_vote` only in results of version 2.
+constexpr std::uint64_t pre_vote_unknown = 0, pre_vote_yes = 1, pre_vote_no = 2;
+
+void set_pre_vote(raft_request_vote_result& result, std::uint64_t value) {
+  result.version = value == pre_vote_unknown ? 1 : 2;
+  result.pre_vote = value == pre_vote_yes;
+}
+
+std::uint64_t pre_vote_of(const raft_request_vote_result& result) {
+  if (result.version < 2) return pre_vote_unknown;
+  return result.pre_vote ? pre_vote_yes : pre_vote_no;
+}
+#else
+void set_pre_vote(raft_request_vote_result& result, std::uint64_t value) {
+  result.pre_vote = static_cast<raft_tribool>(value);
+}
+
+std::uint64_t pre_vote_of(const raft_request_vote_result& result) { return result.pre_vote; }
+#endif
+
+/// Sets fields by name, because versions of the library have different ones. The others stay zero.
 struct message_writer {
   raft_message& out;
 
   void operator()(const vote_request& x) const {
     out.type = RAFT_IO_REQUEST_VOTE;
-    out.request_vote = {x.term, x.candidate, x.last_index, x.last_term, x.disrupts, x.is_trial};
+    auto& to = out.request_vote = {};
+    to.term = x.term;
+    to.candidate_id = x.candidate;
+    to.last_log_index = x.last_index;
+    to.last_log_term = x.last_term;
+    to.disrupt_leader = x.disrupts;
+    to.pre_vote = x.is_trial;
   }
   void operator()(const vote_answer& x) const {
     out.type = RAFT_IO_REQUEST_VOTE_RESULT;
-    out.request_vote_result = {x.term, x.is_granted, static_cast<raft_tribool>(x.trial)};
+    auto& to = out.request_vote_result = {};
+    to.term = x.term;
+    to.vote_granted = x.is_granted;
+    set_pre_vote(to, x.trial);
   }
   void operator()(const append_request& x) const {
     out.type = RAFT_IO_APPEND_ENTRIES;
-    out.append_entries = {
-      x.term,         x.previous_index,      x.previous_term,
-      x.agreed_index, entries_of(x.records), static_cast<unsigned>(x.records.size())};
+    auto& to = out.append_entries = {};
+    to.term = x.term;
+    to.prev_log_index = x.previous_index;
+    to.prev_log_term = x.previous_term;
+    to.leader_commit = x.agreed_index;
+    to.entries = entries_of(x.records);
+    to.n_entries = static_cast<unsigned>(x.records.size());
   }
   void operator()(const append_answer& x) const {
     out.type = RAFT_IO_APPEND_ENTRIES_RESULT;
-    out.append_entries_result = {x.term, x.rejected, x.last_index};
+    auto& to = out.append_entries_result = {};
+    to.term = x.term;
+    to.rejected = x.rejected;
+    to.last_log_index = x.last_index;
   }
   void operator()(const install_request& x) const {
     out.type = RAFT_IO_INSTALL_SNAPSHOT;
-    out.install_snapshot = {x.term,
-                            x.image.index,
-                            x.image.term,
-                            configuration_of(x.image.members),
-                            x.image.members_index,
-                            buffer_of(x.image.table)};
+    auto& to = out.install_snapshot = {};
+    to.term = x.term;
+    to.last_index = x.image.index;
+    to.last_term = x.image.term;
+    to.conf = configuration_of(x.image.members);
+    to.conf_index = x.image.members_index;
+    to.data = buffer_of(x.image.table);
   }
   void operator()(const candidacy_request& x) const {
     out.type = RAFT_IO_TIMEOUT_NOW;
-    out.timeout_now = {x.term, x.last_index, x.last_term};
+    auto& to = out.timeout_now = {};
+    to.term = x.term;
+    to.last_log_index = x.last_index;
+    to.last_log_term = x.last_term;
   }
   void operator()(const roll_call&) const {}
   void operator()(const roll_answer&) const {}
@@ -115,7 +157,8 @@ raft_entry* entries_of(const std::vector<raft_record>& records) {
   for (std::size_t i = 0; i < records.size(); ++i) {
     const auto& one = records[i];
     std::memcpy(at, one.content.data(), one.content.size());
-    result[i] = {one.term, static_cast<unsigned short>(one.what), {at, one.content.size()}, batch};
+    const auto type = static_cast<decltype(raft_entry::type)>(one.what);
+    result[i] = {one.term, type, {at, one.content.size()}, batch};
     at += aligned(one.content.size());
   }
   return result;
@@ -159,7 +202,7 @@ std::optional<raft_letter> letter_of(const raft_message& message) {
     }
     case RAFT_IO_REQUEST_VOTE_RESULT: {
       const auto& x = message.request_vote_result;
-      return vote_answer{x.term, x.vote_granted, static_cast<std::uint64_t>(x.pre_vote)};
+      return vote_answer{x.term, x.vote_granted, pre_vote_of(x)};
     }
     case RAFT_IO_APPEND_ENTRIES: return letter_of(message.append_entries);
     case RAFT_IO_APPEND_ENTRIES_RESULT: {

@@ -2,14 +2,42 @@
 
 #include <optional>
 
-// The header of libraft is C without `extern "C"`.
+// The header of libraft is C without `extern "C"`. The static assertions of version 0.22 define
+// types inside sizeof, which C++ forbids. What the header includes comes first, with the keyword.
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#ifdef __clang__
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wkeyword-macro"
+#endif
+#define static_assert(...)
 extern "C" {
 #include <raft.h>
 }
+#undef static_assert
+#ifdef __clang__
+#pragma clang diagnostic pop
+#endif
 
 #include "actors/controller/raft/raft_codec.hpp"
 
+// Two versions are supported: 0.15 of Debian 12, which has no version macro, and 0.22 of Debian 13.
+#if defined(RAFT_VERSION_NUMBER) && RAFT_VERSION_NUMBER < 2201
+#error "CafMQ needs libraft 0.15, or 0.22.1 or newer"
+#endif
+
 namespace cafmq {
+
+#ifdef RAFT_VERSION_NUMBER
+// The names that the message types have in 0.15.
+constexpr auto RAFT_IO_APPEND_ENTRIES = RAFT_APPEND_ENTRIES;
+constexpr auto RAFT_IO_APPEND_ENTRIES_RESULT = RAFT_APPEND_ENTRIES_RESULT;
+constexpr auto RAFT_IO_REQUEST_VOTE = RAFT_REQUEST_VOTE;
+constexpr auto RAFT_IO_REQUEST_VOTE_RESULT = RAFT_REQUEST_VOTE_RESULT;
+constexpr auto RAFT_IO_INSTALL_SNAPSHOT = RAFT_INSTALL_SNAPSHOT;
+constexpr auto RAFT_IO_TIMEOUT_NOW = RAFT_TIMEOUT_NOW;
+#endif
 
 // Between libraft's structures and ours. What the library gets is allocated as it wants it, and is
 // its own from then on.

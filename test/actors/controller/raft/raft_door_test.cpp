@@ -106,3 +106,28 @@ TEST_CASE("raft_door: a controller whose disk fails says nothing more, and goes 
   stage.run(3s);
   CHECK(stage.done_by(leader).back() == "y");
 }
+
+TEST_CASE("raft_door: a controller stops when a leader contradicts a committed record") {
+  raft_stage stage;
+  const auto leader = stage.await_leader();
+  stage.propose(leader, "x");
+  stage.run(1s);
+  const auto follower = other_than(leader);
+  REQUIRE(stage.done_by(follower) == std::vector<std::string>{"x"});
+  stage.change = [&](auto, std::uint64_t to, raft_letter& letter) {
+    if (auto* more = std::get_if<append_request>(&letter); more != nullptr && to == follower)
+      --more->previous_term;
+    return true;
+  };
+  stage.run(1s);
+  CHECK(sentence(stage.node(follower).failure()).find("contradicts") != std::string::npos);
+  CHECK_FALSE(stage.node(other_than(leader, follower)).failure());
+}
+
+TEST_CASE("raft_door: a campaign right after the start elects its controller at once") {
+  raft_stage stage;
+  stage.run(150ms);
+  stage.node(2).campaign(150ms);
+  stage.run(100ms);
+  CHECK(stage.leader() == 2);
+}

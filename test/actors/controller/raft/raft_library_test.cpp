@@ -28,10 +28,10 @@ void free_contents(raft_message& message) {
 TEST_CASE(
   "raft_library: every letter becomes a message of the library, and the same letter again") {
   for (const raft_letter& letter : std::vector<raft_letter>{
-         vote_request{7, 2, 40, 6, true, false}, vote_answer{7, true, 2},
-         append_request{7, 40, 6, 39, records}, append_request{7, 40, 6, 39, {}},
-         append_answer{7, 41, 12}, install_request{7, {40, 6, 3, 1, "a table"}},
-         candidacy_request{7, 40, 6}}) {
+         vote_request{7, 2, 40, 6, true, false}, vote_answer{7, true, 0}, vote_answer{7, true, 1},
+         vote_answer{7, true, 2}, append_request{7, 40, 6, 39, records},
+         append_request{7, 40, 6, 39, {}}, append_answer{7, 41, 12},
+         install_request{7, {40, 6, 3, 1, "a table"}}, candidacy_request{7, 40, 6}}) {
     auto message = message_of(letter);
     CHECK(letter_of(message) == letter);
     free_contents(message);
