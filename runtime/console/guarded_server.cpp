@@ -219,11 +219,26 @@ void guarded_server::accept_connections() {
   if (spare >= 0) ::close(spare);
 }
 
-void guarded_server::serve(socket_t socket, connection_pool& pool) {
+/// In version 0.18 the library's entry point for subclasses takes the addresses; 0.11 asks the
+/// stream for them. This is a template so that only the matching call is compiled.
+template <class Self>
+void guarded_server::process(Self& server, httplib::Stream& stream,
+                             const std::function<void(httplib::Request&)>& prepare) {
   bool is_closed = false;
+  if constexpr (requires { server.process_request(stream, true, is_closed, prepare); }) {
+    server.process_request(stream, true, is_closed, prepare);
+  } else {
+    std::string remote_address;
+    int remote_port = 0;
+    stream.get_remote_ip_and_port(remote_address, remote_port);
+    server.process_request(stream, remote_address, remote_port, "", 0, true, is_closed, prepare);
+  }
+}
+
+void guarded_server::serve(socket_t socket, connection_pool& pool) {
   try {
     guarded_connection connection{socket, pool, ends_, identity_ ? identity_() : nullptr};
-    process_request(connection, true, is_closed, [&](httplib::Request& request) {
+    process(*this, connection, [&](httplib::Request& request) {
       request.ranges.clear(); // thousands of ranges make an answer of gigabytes
       choose_encoding(request);
       connection.allow_body();

@@ -38,6 +38,9 @@ public:
 private:
   void accept_connections();
   void serve(socket_t socket, connection_pool& pool);
+  template <class Self>
+  static void process(Self& server, httplib::Stream& stream,
+                      const std::function<void(httplib::Request&)>& prepare);
 
   identity_source identity_;
   std::atomic<bool> ends_{false};

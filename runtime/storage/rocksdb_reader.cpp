@@ -11,10 +11,20 @@ namespace cafmq {
 
 namespace {
 
+/// Distributions put the version into the library's name: 7.8 on Debian 12, 9.10 on Debian 13.
+/// Versions before 7 may not know the format of Apache's files.
 void* load_rocksdb() {
-  for (const char* name : {"librocksdb.so.7.8", "librocksdb.so"})
-    if (void* library = ::dlopen(name, RTLD_NOW | RTLD_LOCAL)) return library;
-  return nullptr;
+  constexpr int major_min = 7, major_max = 20, minor_max = 20;
+  const auto load = [](const std::string& suffix) {
+    return ::dlopen(("librocksdb.so" + suffix).c_str(), RTLD_NOW | RTLD_LOCAL);
+  };
+  for (int major = major_max; major >= major_min; --major) {
+    const auto suffix = "." + std::to_string(major);
+    if (void* library = load(suffix)) return library;
+    for (int minor = minor_max; minor >= 0; --minor)
+      if (void* library = load(suffix + "." + std::to_string(minor))) return library;
+  }
+  return load("");
 }
 
 /// The stable C interface, rocksdb/c.h.
@@ -62,8 +72,8 @@ caf::expected<std::map<std::string, std::string>> read_rocksdb(const std::string
   static void* const library = load_rocksdb();
   if (library == nullptr)
     return make_error(errc::io_error, "reading " + directory
-                                        + " needs the RocksDB library: apt-get install "
-                                          "librocksdb7.8");
+                                        + " needs the RocksDB library: install librocksdb7.8 on "
+                                          "Debian 12, or librocksdb9.10 on Debian 13");
   const rocksdb_functions rocksdb{library};
   char* failure = nullptr;
   const unsigned char refuses_journal = 0;

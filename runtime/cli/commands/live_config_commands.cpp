@@ -102,7 +102,9 @@ void add_live_config_commands(CLI::App& config, action& chosen) {
   get->callback([&chosen, options] { chosen = [options] { return show_live(*options); }; });
 
   auto* set = add_live_command(config, "set", "Change settings of running brokers", *options);
-  set->add_option("KEY=VALUE", options->keys, "Such as fileReservedTime=168")->required();
+  set->add_option("SETTING", options->keys, "KEY=VALUE, such as fileReservedTime=168")
+    ->type_name("KEY=VALUE") // CLI11 2.4 allows no = in a name
+    ->required();
   set->footer("Every broker validates the change before any applies it. It is saved in the "
               "broker's store, and stays in effect until config reset, or until the key is edited "
               "in the configuration file.\n"
