@@ -8,6 +8,12 @@ set(cold_folders config actors/controller actors/name_server actors/broker/drain
 list(JOIN cold_folders "|" cold_folders)
 if(standalone AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   set(cold_flags "-O1 -g0")
+  # Since GCC 13 on x86, -O2 turns on two target options, and the precompiled header is only valid with the same ones.
+  include(CheckCXXCompilerFlag)
+  check_cxx_compiler_flag(-munroll-only-small-loops CAFMQ_HAS_UNROLL_OPTION)
+  if(CAFMQ_HAS_UNROLL_OPTION)
+    string(APPEND cold_flags " -munroll-only-small-loops -mvzeroupper")
+  endif()
 endif()
 
 # Each unit costs some seconds before its own code. So these trees are one group each,
