@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18)
-project(cafmq VERSION 1.0.0 LANGUAGES CXX)
+project(cafmq VERSION 1.2.0 LANGUAGES CXX)
 
 # As a part of another project (add_subdirectory, FetchContent) only the library is built, and the other project decides
 # about warnings, tools and the build type.
@@ -122,6 +122,7 @@ target_link_libraries(cafmq_actors PUBLIC cafmq_config PRIVATE Raft::raft Codecs
                       ZLIB::ZLIB)
 include(cmake/grpc_schema.cmake)
 include(cmake/planted_bug.cmake)
+include(cmake/commit.cmake)
 cafmq_folder(runtime)
 target_link_libraries(cafmq_runtime PUBLIC cafmq_actors CAF::io
                       PRIVATE nlohmann_json::nlohmann_json Codecs::isal OpenSSL::SSL spdlog::spdlog)

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <stdexcept>
 #include <string_view>
+#include <unistd.h>
 
 #include "config/nearest_name.hpp"
 #include "config/version.hpp"
@@ -67,9 +68,16 @@ void add_commands(CLI::App& app, action& chosen, const std::string& wanted) {
   }
 }
 
+/// Scripts read the bare version, so only a terminal also shows the commit.
+std::string version_text() {
+  const std::string version = cafmq::version();
+  return ::isatty(STDOUT_FILENO) != 0 ? version + " (commit " + cafmq::build_commit() + ")"
+                                      : version;
+}
+
 int run(int argc, char** argv) {
   CLI::App app{about, "cafmq"};
-  app.set_version_flag("--version", cafmq::version());
+  app.set_version_flag("--version", version_text());
   app.footer(closing);
   app.require_subcommand(1);
   app.set_help_all_flag("--help-all", "Help for all commands");

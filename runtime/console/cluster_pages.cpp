@@ -123,6 +123,7 @@ std::string show_cluster(page_ground& ground, const page_request& request) {
   json_line line;
   add_findings(line, findings_of(*seen));
   return line.text("version", version())
+    .text("commit", build_commit())
     .number("at", seen->at)
     .raw("brokers", array_of(report.brokers, plain))
     .raw("missing", array_of(report.missing, plain))

@@ -293,7 +293,8 @@ labels node_labels(const node_figures& figures) {
 
 std::string metrics_text(const node_figures& figures, wall_time_ms now) {
   family_list all{node_labels(figures)};
-  all.gauge("cafmq_build_info", "Always 1", 1, {{"version", version()}});
+  all.gauge("cafmq_build_info", "Always 1", 1,
+            {{"version", version()}, {"commit", build_commit()}});
   if (figures.broker) add_broker(all, *figures.broker, now);
   if (figures.cluster) {
     all.gauge("cafmq_registered_brokers", "Brokers that the name server knows",

@@ -77,6 +77,7 @@ void announce(const node& running, const settings& values, const std::string& co
   const auto& directory = values.broker.store.store_path_root_dir;
   if (as_json) {
     nlohmann::ordered_json line{{"event", "ready"}, {"version", version()}, {"pid", ::getpid()}};
+    line["commit"] = build_commit();
     if (values.has("namesrv")) {
       line["nameServer"] = running.name_server_address();
       line["nameServerPort"] = running.name_server_port();

@@ -173,7 +173,7 @@ export const clusterPage = {
         `${cluster.brokers[0]?.cluster ?? 'No broker yet'}: ${answering} of ${counted(
           all,
           'broker',
-        )} answer, version ${cluster.version}`,
+        )} answer, version ${cluster.version} (${cluster.commit})`,
       ),
       findings(cluster),
       h(
