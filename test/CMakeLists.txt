@@ -22,6 +22,19 @@ if(CAFMQ_SANITIZE OR CAFMQ_SANITIZE_THREADS)
   set(longest_test_seconds 1800) # all of them are about five times as slow then
 endif()
 
+# Suites run in parallel. Those with real sockets and real time run one at a time, so they cannot take each other's ports. The
+# others yield the processor to them. Every test makes its own temporary folders.
+set(real_time_suites "^(runtime|web|cluster|version|bench)")
+function(cafmq_add_suite name)
+  if(name MATCHES "${real_time_suites}")
+    add_test(NAME ${name} COMMAND ${ARGN})
+    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK loopback COST 1000) # together they take longest, so they start first
+  else()
+    add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
+  endif()
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${longest_test_seconds})
+endfunction()
+
 # Unit tests mirror the tree; each folder below test/ is one program, and those of the store and of gRPC are their own.
 function(cafmq_test name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${ARGN})
@@ -44,8 +57,7 @@ function(cafmq_test name)
   target_link_libraries(tests_${name} PUBLIC cafmq_test_support)
   add_executable(test_${name})
   target_link_libraries(test_${name} PRIVATE tests_${name})
-  add_test(NAME ${name} COMMAND test_${name} --test-suite-exclude=privileged)
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${longest_test_seconds})
+  cafmq_add_suite(${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged)
 endfunction()
 
 cafmq_test(messages messages/*.cpp)
@@ -67,8 +79,8 @@ cafmq_test(cluster cluster/*.cpp)
 
 # These need root, and are reported as skipped without it.
 foreach(name runtime cluster)
-  add_test(NAME ${name}_privileged COMMAND test_${name} --test-suite=privileged)
-  set_tests_properties(${name}_privileged PROPERTIES TIMEOUT ${longest_test_seconds} SKIP_RETURN_CODE 77)
+  cafmq_add_suite(${name}_privileged $<TARGET_FILE:test_${name}> --test-suite=privileged)
+  set_tests_properties(${name}_privileged PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
 
 # The program, with a bug that its environment chooses.
@@ -78,7 +90,10 @@ target_compile_definitions(cafmq_planted PRIVATE CAFMQ_BUG_NAMES="${bug_names}")
 target_link_libraries(cafmq_planted PRIVATE cafmq_cli cafmq_warnings)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME tidy COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
+cafmq_add_suite(tidy ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
+cafmq_add_suite(bench ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_test.py)
+cafmq_add_suite(version ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/version/version_test.py ${PROJECT_BINARY_DIR}/cafmq
+                ${PROJECT_VERSION})
 
 if(CAFMQ_FUZZ)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/*_fuzz.cpp)
@@ -93,4 +108,3 @@ if(CAFMQ_FUZZ)
     add_dependencies(fuzzers ${name})
   endforeach()
 endif()
-add_test(NAME bench COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_test.py)
