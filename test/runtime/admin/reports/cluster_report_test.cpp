@@ -68,9 +68,9 @@ TEST_CASE("cluster report: a missing master is named, and who stands in for it")
   CHECK(holds(drawing, "broker-a  master 0    127.0.0.1:10910  missing since"));
   CHECK(holds(drawing, "└─ slave 1  127.0.0.1:10911  acting master"));
   CHECK_FALSE(is_well(report));
-  CHECK(
-    holds(all_problems(report), "broker-a has no master, so it is not accepting messages; "
-                                "consumers are served by 127.0.0.1:10911. Restart its master."));
+  CHECK(holds(all_problems(report),
+              "broker-a has no master, so it is not accepting messages; "
+              "consumers are served by 127.0.0.1:10911. Restart its master."));
   CHECK(holds(way_back_of(report.missing[0], report), "Start broker-a at 127.0.0.1:10910 again."));
 }
 
