@@ -56,6 +56,16 @@ constexpr std::string_view live_keys[] = {
   "store.cleanFileForciblyEnable",
 };
 
+constexpr std::string_view machine_keys[] = {
+  "node.logLevel",
+  "broker.controllerAddr",
+  "broker.queueActorsMax",
+  "store.sendBytesInFlightMax",
+  "store.diskMaxUsedSpaceRatio",
+  "store.diskSpaceCleanForciblyRatio",
+  "store.diskSpaceWarningLevelRatio",
+};
+
 /// A key without its section is the broker's, where several sections have it.
 const config_field* field_named(std::string_view key) {
   if (const auto dot = key.find('.'); dot != std::string_view::npos)
@@ -84,6 +94,10 @@ read_settings_result overridden(const settings& base, const std::vector<std::str
 } // namespace
 
 bool is_live(const config_field& field) { return std::ranges::count(live_keys, field.path()) > 0; }
+
+bool is_shared_key(std::string_view key) {
+  return std::ranges::count(live_keys, key) > 0 && std::ranges::count(machine_keys, key) == 0;
+}
 
 std::vector<config_fault> restart_faults(const settings& running, const settings& wanted) {
   std::vector<config_fault> faults;
@@ -155,6 +169,27 @@ settings_overlay::outcome settings_overlay::settle(const settings& configured, e
   entries_ = std::move(wanted);
   in_force_ = std::move(read.values);
   return result;
+}
+
+std::map<std::string, std::string>
+settings_overlay::shared(std::map<std::string, std::string> before,
+                         const change_settings& wanted) const {
+  const auto keep = [&](std::string_view key) {
+    if (const auto* field = field_named(key); field != nullptr && is_shared_key(field->path()))
+      before[field->path()] = to_text(field->get(in_force_));
+  };
+  // An edit of the configuration has ended those that differ. Unknown keys are of a later release.
+  std::erase_if(before, [&](const auto& one) {
+    const auto* field = field_named(one.first);
+    return field != nullptr && to_text(field->get(in_force_)) != one.second;
+  });
+  for (const auto& key : wanted.resets)
+    if (const auto* field = field_named(key)) before.erase(field->path());
+  for (const std::string_view assignment : wanted.assignments)
+    keep(assignment.substr(0, assignment.find('=')));
+  for (const auto& [key, one] : entries_)
+    keep(key);
+  return before;
 }
 
 std::string settings_overlay::write(const entries& stored) {

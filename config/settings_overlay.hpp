@@ -16,6 +16,10 @@ namespace cafmq {
 /// Whether a running node obeys a new value of this key.
 bool is_live(const config_field& field);
 
+/// Whether a value that is set at run time for this `section.key` holds for all replicas of a
+/// broker. The others describe a machine.
+bool is_shared_key(std::string_view key);
+
 /// A fault for each key that differs and is not live. The section `client` does not count, nor
 /// controllerJoin, which matters only at a start.
 std::vector<config_fault> restart_faults(const settings& running, const settings& wanted);
@@ -49,6 +53,11 @@ public:
   outcome change(const change_settings& wanted);
   /// The configuration was read again.
   outcome reload(const settings& configured);
+
+  /// What the other replicas are to use, if they had `before` and `wanted` was carried out since.
+  /// It includes values that were set but equal the configuration here, because theirs may differ.
+  std::map<std::string, std::string> shared(std::map<std::string, std::string> before,
+                                            const change_settings& wanted = {}) const;
 
   static std::string write(const entries& stored);
   static std::optional<entries> read(std::string_view text);

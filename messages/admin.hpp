@@ -305,6 +305,7 @@ struct store_status {
   // These stay in the process; others get the sentences among the problems.
   std::vector<store_alert> alerts{};
   std::int64_t retained_bytes = 0; ///< of pending messages from expired segments
+  log_position messages_end{};     ///< only metadata follows
 };
 CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flushed, problems,
               disk_used_percent)

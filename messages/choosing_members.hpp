@@ -38,6 +38,8 @@ struct claim_queue {
 };
 struct queue_claimed {
   bool is_granted = false; ///< false: ask again
+  /// The topic was deleted and created again, and the group has no offset in the new queue.
+  bool is_recreated = false;
 };
 
 /// The client leaves the choice to the broker: where does it get messages of this topic? Error:

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/capabilities.hpp"
 #include "messages/errors.hpp"
 #include "messages/handles.hpp"
 
@@ -23,6 +24,7 @@ CAFMQ_INSPECT(connect_name_server, address)
 
 struct name_server_link {
   name_server_handle handle;
+  capability_set capabilities{};
 };
 CAFMQ_INSPECT(name_server_link, handle)
 
@@ -34,11 +36,13 @@ CAFMQ_INSPECT(connect_broker, address)
 
 struct broker_link {
   broker_handle handle;
+  capability_set capabilities{};
 };
 CAFMQ_INSPECT(broker_link, handle)
 
 struct controller_link {
   controller_handle handle;
+  capability_set capabilities{};
 };
 CAFMQ_INSPECT(controller_link, handle)
 

@@ -181,6 +181,7 @@ struct follow_news {
   bool was_closed = false; ///< lost: its process ended, or the connection was closed
   std::string problem;     ///< a sentence; empty: none
   std::int64_t behind_bytes = -1;
+  bool is_waited_for = false; ///< following: the master confirms nothing that this replica lacks
 };
 CAFMQ_INSPECT(follow_news, state, address, was_closed, problem, behind_bytes)
 
@@ -196,6 +197,9 @@ struct change_duty {
   broker_duty duty = broker_duty::joining;
   std::int64_t reign = 0; ///< under which the broker registers as a master
   std::string master;     ///< the address of the master that a slave follows
+  /// For a master or an acting slave: an earlier master may have confirmed records that it lacks.
+  bool may_lack_confirmed = false;
+  bool is_forced = false; ///< as in `register_replica`
 };
 CAFMQ_INSPECT(change_duty, duty, reign, master)
 

@@ -136,6 +136,7 @@ struct join_consumer_group {
   std::vector<subscription> subscriptions;
   allocation sharing;
   bool notifies_members = true; ///< the broker fills it in; it stays in the process
+  bool is_push_client = false;  ///< of the remoting protocol; likewise
 };
 CAFMQ_INSPECT(join_consumer_group, group, client, model, from, orderly, subscriptions, sharing)
 
@@ -221,6 +222,8 @@ struct commit_offsets {
   group_name group;
   client_id client;
   std::vector<queue_position> positions;
+  /// A remoting client may have reached these at an earlier master. It stays in the process.
+  bool may_be_carried = false;
 };
 CAFMQ_INSPECT(commit_offsets, group, client, positions)
 

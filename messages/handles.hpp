@@ -10,6 +10,7 @@
 #include "messages/copying.hpp"
 #include "messages/groups.hpp"
 #include "messages/lite.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"
@@ -50,6 +51,15 @@ using name_server_handle =
 
 /// What a name server does for operators besides.
 using name_server_desk = typed_handle<writers_admitted(admit_writers)>;
+
+/// What a name server with `capability::replica_registration` does besides.
+using replica_registry_handle = typed_handle<broker_registered(register_replica)>;
+
+/// A broker with `capability::metadata_log`.
+using metadata_log_handle = typed_handle<log_description(describe_log)>;
+
+/// A controller with `capability::elections`.
+using election_handle = typed_handle<election_description(describe_election)>;
 
 /// Hears of route changes: whoever sends `subscribe_routes`.
 using route_listener_handle = typed_handle<void(topic_route_changed)>;

@@ -70,12 +70,15 @@
   X(delete_group)                                                                                  \
   X(delete_topic)                                                                                  \
   X(deliver_due)                                                                                   \
+  X(describe_election)                                                                             \
   X(describe_group)                                                                                \
+  X(describe_log)                                                                                  \
   X(describe_topics)                                                                               \
   X(drain_outbox)                                                                                  \
   X(drain_status)                                                                                  \
   X(drop_group)                                                                                    \
   X(duty_changed)                                                                                  \
+  X(election_description)                                                                          \
   X(end_acting)                                                                                    \
   X(end_transaction)                                                                               \
   X(end_transactions)                                                                              \
@@ -150,6 +153,7 @@
   X(lock_queues)                                                                                   \
   X(locked_queues)                                                                                 \
   X(log_completed)                                                                                 \
+  X(log_description)                                                                               \
   X(log_extent)                                                                                    \
   X(log_grown)                                                                                     \
   X(log_healed)                                                                                    \
@@ -192,6 +196,7 @@
   X(received_reply)                                                                                \
   X(refresh_topic)                                                                                 \
   X(register_broker)                                                                               \
+  X(register_replica)                                                                              \
   X(reign)                                                                                         \
   X(reign_changed)                                                                                 \
   X(release_queues)                                                                                \

@@ -44,6 +44,8 @@ struct send_batch {
   message_type type = message_type::normal;      ///< of its first message
   /// The broker has accepted these messages before, so today's limits for sends do not apply.
   bool was_accepted = false;
+  /// The sender takes any receipt for a confirmation, so every status but SEND_OK is an error.
+  bool needs_replicas = false;
   /// With `repeated`: no earlier attempt lies before this position.
   log_position not_before{};
   /// A gateway batches only sends that agree in this.

@@ -33,6 +33,7 @@ struct log_extent {
   std::int64_t doubtful_bytes = 0; ///< at its end: the disk has damaged some of them
   /// Producers may have had SEND_OK for all before this. It stays in the process.
   log_position acknowledged{};
+  bool has_messages = true; ///< false: only metadata, or nothing. It stays in the process, too.
 
   bool operator==(const log_extent&) const = default;
 };

@@ -77,7 +77,7 @@ CAFMQ_INSPECT(save_offsets, group, positions)
 /// all groups; a group says it again for itself, since the topic was gone before the group knew and
 /// its last `save_offsets` may have come in between.
 struct forget_offsets {
-  topic_name topic;
+  topic_name topic; ///< empty: all progress of the group
   group_name group; ///< empty: all
 };
 CAFMQ_INSPECT(forget_offsets, topic, group)

@@ -18,6 +18,7 @@
 #include "messages/lite.hpp"
 #include "messages/message.hpp"
 #include "messages/message_list.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"

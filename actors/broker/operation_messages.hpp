@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "config/settings.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
@@ -17,8 +18,15 @@ struct reload_settings {
   std::shared_ptr<const settings> configured;
 };
 
+/// Response: `shared_settings`, as `settings_overlay::shared` has them.
+struct get_shared_settings {
+  std::map<std::string, std::string> before;
+  change_settings wanted;
+};
+
 using settings_keeper_handle =
-  typed_handle<settings_changed(change_settings), settings_changed(reload_settings)>;
+  typed_handle<settings_changed(change_settings), settings_changed(reload_settings),
+               shared_settings(get_shared_settings)>;
 
 /// The draining actor to its broker, which follows the phase.
 struct drain_progressed {
@@ -35,4 +43,6 @@ using drain_handle = typed_handle<send_receipt(adopt_messages)>;
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::reload_settings)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_shared_settings)
+CAFMQ_LOCAL_MESSAGE(cafmq::shared_settings)
 CAFMQ_LOCAL_MESSAGE(cafmq::drain_progressed)

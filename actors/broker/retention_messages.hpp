@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "messages/codec/metadata_records.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -12,7 +13,9 @@ namespace cafmq {
 // What retention needs from the other actors of its broker. None of it leaves the process.
 
 /// The commit log to the metadata store. Response: `retention_facts`, as they are stored.
-struct get_consumer_positions {};
+struct get_consumer_positions {
+  log_position expires_before{}; ///< 0: no segment is about to be deleted
+};
 
 /// Of the topics that have one of their own.
 using topic_retentions = std::map<topic_name, std::chrono::milliseconds>;
@@ -20,6 +23,7 @@ using topic_retentions = std::map<topic_name, std::chrono::milliseconds>;
 struct retention_facts {
   std::vector<group_progress> groups;
   topic_retentions topics;
+  log_expiry expiry{}; ///< of the master
 };
 using position_source_handle = typed_handle<retention_facts(get_consumer_positions)>;
 
@@ -35,13 +39,6 @@ struct append_retained {
 };
 using retained_copy_handle = typed_handle<copy_appended(append_retained)>;
 
-/// To the commit log of a returning master, or of a slave without its master: delete nothing for
-/// now, because other replicas may know of more pops and retentions. Leading ends it, too.
-struct suspend_retention {
-  bool is_suspended = true; ///< false: it goes on
-};
-using retention_switch_handle = typed_handle<void(suspend_retention)>;
-
 /// A `get_records` with an empty log asks for retained records. Earlier releases answer it with
 /// message_not_found, which is correct for them.
 inline get_records retained_request(log_position begin, log_position end) {
@@ -55,4 +52,3 @@ CAFMQ_LOCAL_MESSAGE(cafmq::get_consumer_positions)
 CAFMQ_LOCAL_MESSAGE(cafmq::use_position_source)
 CAFMQ_LOCAL_MESSAGE(cafmq::append_retained)
 CAFMQ_LOCAL_MESSAGE(cafmq::retention_facts)
-CAFMQ_LOCAL_MESSAGE(cafmq::suspend_retention)

@@ -363,6 +363,10 @@ controller_actor(controller_pointer self, const controller_config& config, contr
       look_after(self);
     },
     [=](const forget_reign& wish) { return forget(self, wish); },
+    [=](const describe_election& query) -> caf::result<election_description> {
+      if (self->state.led_term == 0) return not_leading(self->state);
+      return self->state.course->describe(query);
+    },
     [=](const get_controller_set&) { return describe_set(self->state); },
     [=](const change_controllers& wish) { return change_set(self, wish); },
     [=](const get_controller_status&) { return report_status(self); },

@@ -19,9 +19,10 @@
 
 namespace cafmq::controlling {
 
-using controller_inbox = extended_handle<controller_handle, void(controller_tick),
-                                         reign(force_master), controller_set(get_controller_set),
-                                         controller_set(change_controllers), reign(forget_reign)>;
+using controller_inbox =
+  extended_handle<controller_handle, void(controller_tick), reign(force_master),
+                  controller_set(get_controller_set), controller_set(change_controllers),
+                  reign(forget_reign), election_description(describe_election)>;
 using time_point = caf::actor_clock::time_point;
 
 struct controller_state {

@@ -46,6 +46,12 @@ bool may_lack_end(const registered_reign& agreed, const report_member& one) {
   return copy == nullptr || *copy != one.copy_id;
 }
 
+bool has_all_confirmed(const registered_reign& agreed, const report_member& one,
+                       const replica_standing& standing) {
+  return !may_lack_end(agreed, one) && !standing.is_restored
+         && (agreed.waits_for_copies || agreed.reign.master == one.member);
+}
+
 std::string list(const std::vector<std::int64_t>& members) {
   std::string result;
   for (const auto one : members)
@@ -313,6 +319,8 @@ std::vector<begin_reign> reign_course::due(time_point now) {
       name.succeeded.insert(former->reign.in_sync.begin(), former->reign.in_sync.end());
     else
       name.succeeded.clear();
+    if (former != nullptr && has_all_confirmed(*former, master.report, master.standing))
+      name.lossless_epoch = next->next.reign.epoch;
     under_way_.insert(broker);
     result.push_back(std::move(*next));
   }
@@ -335,7 +343,16 @@ std::optional<begin_reign> reign_course::succession(const broker_name& broker,
       || !is_in_sync_still(*former, found->second.report))
     return std::nullopt;
   under_way_.insert(broker);
-  return reign_of(found->second, former, name->second);
+  auto next = reign_of(found->second, former, name->second);
+  name->second.lossless_epoch = next.next.reign.epoch;
+  return next;
+}
+
+election_description reign_course::describe(const describe_election& query) const {
+  const auto name = names_.find(query.broker);
+  if (name == names_.end()) return {};
+  return {name->second.lossless_epoch == query.epoch,
+          name->second.forced_epoch == query.epoch || rules_.may_elect_unclean};
 }
 
 bool reign_course::is_in_sync(const broker_name& broker, std::int64_t member) const {

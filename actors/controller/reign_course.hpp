@@ -11,6 +11,7 @@
 
 #include "actors/controller/reign_register.hpp"
 #include "actors/rules/replica_standing.hpp"
+#include "messages/metadata_log.hpp"
 
 namespace cafmq {
 
@@ -59,6 +60,7 @@ public:
   std::optional<begin_reign> succession(const broker_name& broker, std::int64_t successor,
                                         time_point now);
   bool is_in_sync(const broker_name& broker, std::int64_t member) const;
+  election_description describe(const describe_election& query) const;
   /// An operator's decision: `member` begins a reign as soon as the master's lease has ended, and
   /// the others may set aside what it lacks. Errors: broker_not_exist, invalid_parameter.
   caf::error force(const broker_name& broker, std::int64_t member, time_point now);
@@ -96,7 +98,8 @@ private:
     /// Were in sync at an ordinary asynchronous failover, so their successor may lack even all of
     /// their messages.
     std::set<std::int64_t> succeeded{};
-    std::int64_t forced_epoch = 0; ///< of the last reign that an operator forced
+    std::int64_t forced_epoch = 0;   ///< of the last reign that an operator forced
+    std::int64_t lossless_epoch = 0; ///< of the last one whose master had all that was confirmed
   };
 
   /// It reports four times in a lease.

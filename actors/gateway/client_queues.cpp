@@ -43,8 +43,12 @@ void client_queues::forget(const group_name& group) {
 }
 
 void client_queues::offset_fetched(const group_name& group, const queue_position& committed) {
-  if (const auto moved = moved_.find({group, committed.queue}); moved != moved_.end())
-    moved->second = committed.offset;
+  if (committed.offset.value < 0)
+    pulled_.try_emplace({group, committed.queue}, no_offset, queue_history{});
+  const auto moved = moved_.find({group, committed.queue});
+  if (moved == moved_.end()) return;
+  moved->second = committed.offset;
+  if (committed.offset.value < 0) moved_.erase(moved); // the client chooses where to begin
 }
 
 void client_queues::pulled(const group_name& group, const queue_position& next) {

@@ -65,6 +65,10 @@ public:
   /// The generation that `from` belongs to; unknown unless the previous pull ended there.
   queue_history history_at(const group_name& group, const local_queue& queue,
                            queue_offset from) const;
+  /// Whether the client has neither pulled from the queue nor chosen its start in this session.
+  bool is_position_carried(const group_name& group, const local_queue& queue) const {
+    return !pulled_.contains({group, queue});
+  }
   /// What the client commits, with the topic generation that it has pulled from last.
   queue_position with_generation(const group_name& group, queue_position committed) const;
 

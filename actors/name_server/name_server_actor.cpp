@@ -10,10 +10,13 @@
 #include <map>
 #include <set>
 
+#include "actors/name_server/known_logs.hpp"
 #include "actors/name_server/kv_writer_actor.hpp"
+#include "actors/name_server/registration_refusals.hpp"
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
 #include "actors/rules/change_text.hpp"
+#include "actors/rules/replica_standing.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -36,12 +39,14 @@ namespace cafmq {
 
 namespace {
 
+using name_server::check_registration;
 using name_server::expire_silent;
-using inbox =
-  extended_handle<name_server_handle, void(expire_silent), writers_admitted(admit_writers),
-                  responsible_brokers(find_responsible_brokers),
-                  responsible_brokers(
-                    find_registered_broker)>::extend_with<name_server_local_handle>;
+using name_server::refuse;
+using name_server::refuse_second;
+using inbox = extended_handle<
+  name_server_handle, void(expire_silent), writers_admitted(admit_writers),
+  broker_registered(register_replica), responsible_brokers(find_responsible_brokers),
+  responsible_brokers(find_registered_broker)>::extend_with<name_server_local_handle>;
 
 /// How long a broker may take to show that it lives, when another one wants its name.
 constexpr std::chrono::seconds life_sign_limit{3};
@@ -51,6 +56,7 @@ struct name_server_state {
   static inline const char* name = "name_server";
 
   route_table routes;
+  known_logs logs;
   route_subscriptions subscriptions;
   std::map<broker_key, caf::actor_addr> registrants;
   std::map<caf::actor_addr, route_subscriptions::subscriber> tickets;
@@ -154,26 +160,6 @@ broker_registered add_broker(pointer self, const register_broker& broker,
   return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
 }
 
-std::string named(const register_broker& broker) {
-  return "broker " + broker.broker.value + " (id " + std::to_string(broker.broker_id) + ")";
-}
-
-caf::error refuse(const register_broker& broker, const std::string& why) {
-  auto sentence =
-    "broker " + broker.broker.value + " at " + broker.address + " cannot register: " + why;
-  log::warn("broker-refused", sentence);
-  return make_error(errc::broker_name_taken, sentence);
-}
-
-caf::error refuse_second(const register_broker& broker, const std::string& holder,
-                         sign_of_life of_holder) {
-  return refuse(broker, named(broker) + " already runs at " + holder
-                          + (of_holder == sign_of_life::silent
-                               ? ", but is not responding and may hold messages"
-                               : std::string{})
-                          + "; give one of them another brokerName, or stop it");
-}
-
 sign_of_life sign_of(const caf::error& failure) {
   if (failure == caf::sec::request_timeout) return sign_of_life::silent;
   if (failure == caf::sec::request_receiver_down) return sign_of_life::ended;
@@ -213,19 +199,33 @@ caf::result<broker_registered> settle_dispute(pointer self, const register_broke
   return promise;
 }
 
-caf::error check_registration(const route_table& routes, const register_broker& broker) {
-  if (broker.broker.value.empty() || broker.address.empty() || broker.broker_id < 0)
-    return make_error(errc::invalid_parameter, "a registration must name its broker and address");
-  if (routes.examine(broker) != broker_claim::outdated) return {};
-  return refuse(broker, "another master has since taken over, with a higher epoch than "
-                          + std::to_string(broker.epoch));
-}
-
 caf::result<broker_registered> take_registration(pointer self, const register_broker& broker) {
   const auto& routes = self->state.routes;
   if (auto problem = check_registration(routes, broker)) return problem;
   if (routes.examine(broker) == broker_claim::disputed) return settle_dispute(self, broker);
   return add_broker(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()));
+}
+
+/// D29: whatever a controller says, an empty or unrelated store must not hide the broker's log.
+caf::result<broker_registered> take_replica(pointer self, const register_replica& request) {
+  auto& state = self->state;
+  const auto& broker = request.replica;
+  if (auto problem = check_registration(state.routes, broker)) return problem;
+  if (state.routes.holder_of(broker) != broker.address)
+    if (const auto rival = state.logs.rival_of(request))
+      return refuse(broker, "its store is empty or unrelated, and the replica at " + *rival
+                              + " has the messages of this broker. Check broker.controllerAddr on "
+                                "all replicas, or accept the loss of those messages with "
+                              + force_command(broker.broker.value, "ID", broker.address));
+  const bool is_disputed = state.routes.examine(broker) == broker_claim::disputed;
+  if (request.has_only_changes && (is_disputed || !state.routes.can_add_changes(request)))
+    return make_error(errc::topic_not_exist, "the registration must list all topics");
+  if (is_disputed) return settle_dispute(self, broker);
+  note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  state.logs.add(request, self->clock().now());
+  auto added = state.routes.add(request, self->clock().now());
+  publish(self, added.changed);
+  return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
 }
 
 /// The sender is the session of the broker's connection, and ends with it.
@@ -253,6 +253,7 @@ void leave_routes(pointer self, const broker_key& member, const std::vector<topi
 }
 
 void log_forgotten(pointer self, const unregister_broker& broker) {
+  self->state.logs.forget(broker.broker, broker.address);
   audit::native_change(self->system(), self->current_sender(), change_text(broker), "done");
   log::info("broker-forgotten", "missing broker ", broker.broker, " (id ",
             log::as{"brokerId", broker.broker_id}, ") is no longer expected back");
@@ -398,6 +399,7 @@ void bury(pointer self, const caf::actor_addr& who) {
 void expire(pointer self, const name_server_config& config) {
   auto now = self->clock().now();
   auto expired = self->state.routes.expire(now);
+  self->state.logs.expire(now);
   for (const auto& member : expired.members) {
     log::warn("broker-expired", "broker ", member.broker, " (id ",
               log::as{"brokerId", member.broker_id}, ") at ", log::as{"address", member.address},
@@ -416,12 +418,14 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
   make_safe(self);
   self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
   self->state.routes = route_table{config};
+  self->state.logs = known_logs{config.broker_not_active_timeout + config.missing_broker_timeout};
   self->state.kv = std::move(storage);
   self->state.follows_order_config = config.order_message_enable;
   self->state.subscriptions = route_subscriptions{config};
   self->delayed_send(self, config.scan_not_active_broker_interval, expire_silent{});
   return {
     [=](const register_broker& broker) { return take_registration(self, broker); },
+    [=](const register_replica& replica) { return take_replica(self, replica); },
     [=](const unregister_broker& broker) { unregister(self, broker); },
     [=](const get_topic_route& query) -> caf::result<topic_route> {
       if (auto route = native_route(self->state, query.topic)) return std::move(*route);

@@ -1,6 +1,7 @@
 #include "actors/name_server/route_table.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "messages/duration_text.hpp"
@@ -59,6 +60,27 @@ bool route_table::may_succeed(const register_broker& broker, sign_of_life of_hol
 }
 
 route_table::registration route_table::add(const register_broker& broker, time_point now) {
+  return add_member(broker, nullptr, now);
+}
+
+route_table::registration route_table::add(const register_replica& replica, time_point now) {
+  return add_member(replica.replica, replica.has_only_changes ? &replica : nullptr, now);
+}
+
+bool route_table::can_add_changes(const register_replica& replica) const {
+  const auto& broker = replica.replica;
+  const auto found = brokers_.find(broker.broker);
+  if (found == brokers_.end()) return false;
+  const auto& named = found->second;
+  const auto store = named.stores.find(broker.broker_id);
+  if (store == named.stores.end() || store->second != broker.store_id) return false;
+  return !tells_topics(named, broker)
+         || (named.version == replica.since && named.topics_from == broker.broker_id
+             && !named.is_edited);
+}
+
+route_table::registration route_table::add_member(const register_broker& broker,
+                                                  const register_replica* changes, time_point now) {
   registration result;
   auto& named = brokers_[broker.broker];
   named.route.broker = broker.broker;
@@ -90,7 +112,8 @@ route_table::registration route_table::add(const register_broker& broker, time_p
   } else if (tells_topics(named, broker)) {
     named.version = broker.version;
     named.topics_from = broker.broker_id;
-    replace_topics(broker, result.changed);
+    changes != nullptr ? change_topics(*changes, result.changed)
+                       : replace_topics(broker, result.changed);
   }
   if (auto master = addresses.find(0); master != addresses.end())
     result.master_address = master->second;
@@ -130,8 +153,10 @@ std::string route_table::ha_address_of(const broker_name& broker) const {
 bool route_table::set_queues(const topic_name& topic, const std::vector<queue_route>& queues) {
   if (!std::ranges::all_of(queues, [&](const auto& one) { return brokers_.contains(one.broker); }))
     return false;
-  for (const auto& one : queues)
+  for (const auto& one : queues) {
     topics_[topic][one.broker] = one;
+    brokers_.at(one.broker).is_edited = true;
+  }
   return true;
 }
 
@@ -143,7 +168,7 @@ void route_table::remove_topic(const topic_name& topic, const cluster_name& clus
     if (!cluster.value.empty() && named.route.cluster != cluster) return false;
     if (named.version) named.version->counter = -1; // differs from any that a broker has
     named.registered.erase(topic);
-    std::erase_if(named.cluster_topics, [&](const auto& config) { return config.topic == topic; });
+    named.cluster_topics.erase(topic);
     return true;
   });
   if (served->second.empty()) topics_.erase(served);
@@ -294,28 +319,46 @@ bool route_table::tells_topics(const named_broker& named, const register_broker&
   return named.topics_from != 0 && named.version->timestamp < broker.version.timestamp;
 }
 
+void route_table::put_topic(named_broker& named, const topic_config& topic,
+                            std::vector<topic_name>& changed) {
+  if (topic.attributes.contains(whole_cluster_attribute)
+      || topic.attributes.contains(inferred_scope_attribute))
+    named.cluster_topics.insert_or_assign(topic.topic, topic);
+  else
+    named.cluster_topics.erase(topic.topic);
+  named.store_created = std::min(named.store_created, topic.created);
+  const queue_route queues{named.route.broker, topic.read_queues, topic.write_queues, topic.perm};
+  if (std::exchange(topics_[topic.topic][queues.broker], queues) != queues)
+    changed.push_back(topic.topic);
+}
+
 void route_table::replace_topics(const register_broker& broker, std::vector<topic_name>& changed) {
-  std::map<topic_name, queue_route> now;
   auto& named = brokers_.at(broker.broker);
   named.cluster_topics.clear();
+  named.is_edited = false;
   named.store_created = broker.version.timestamp;
+  std::set<topic_name> now;
   for (const auto& topic : broker.topics) {
-    if (topic.attributes.contains(whole_cluster_attribute)
-        || topic.attributes.contains(inferred_scope_attribute))
-      named.cluster_topics.push_back(topic);
-    named.store_created = std::min(named.store_created, topic.created);
-    now[topic.topic] = {broker.broker, topic.read_queues, topic.write_queues, topic.perm};
+    now.insert(topic.topic);
+    put_topic(named, topic, changed);
   }
   for (auto served = topics_.begin(); served != topics_.end();) {
     auto gone = !now.contains(served->first) && served->second.erase(broker.broker) > 0;
     if (gone) changed.push_back(served->first);
     served = served->second.empty() ? topics_.erase(served) : std::next(served);
   }
-  for (auto& [topic, queues] : now) {
-    auto [known, is_new] = topics_[topic].try_emplace(broker.broker, queues);
-    if (!is_new && known->second == queues) continue;
-    known->second = std::move(queues);
+}
+
+void route_table::change_topics(const register_replica& replica, std::vector<topic_name>& changed) {
+  auto& named = brokers_.at(replica.replica.broker);
+  for (const auto& topic : replica.replica.topics)
+    put_topic(named, topic, changed);
+  for (const auto& topic : replica.removed) {
+    named.cluster_topics.erase(topic);
+    const auto served = topics_.find(topic);
+    if (served == topics_.end() || served->second.erase(replica.replica.broker) == 0) continue;
     changed.push_back(topic);
+    if (served->second.empty()) topics_.erase(served);
   }
 }
 
@@ -374,8 +417,9 @@ std::vector<topic_config> route_table::topics_for(const register_broker& newcome
   std::map<topic_name, topic_config> found;
   for (const auto& [name, named] : brokers_)
     if (name != newcomer.broker && named.route.cluster == newcomer.cluster)
-      for (const auto& topic : named.cluster_topics)
-        if (is_cluster_wide(topic, newcomer.cluster)) found.emplace(topic.topic, topic);
+      for (const auto& [known, topic] : named.cluster_topics)
+        if (!found.contains(known) && is_cluster_wide(topic, newcomer.cluster))
+          found.emplace(known, topic);
   std::vector<topic_config> result;
   result.reserve(found.size());
   for (auto& [name, topic] : found)

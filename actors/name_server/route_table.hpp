@@ -10,6 +10,7 @@
 #include "actors/name_server/broker_key.hpp"
 #include "actors/name_server/missing_brokers.hpp"
 #include "config/name_server_config.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/name_server_local.hpp"
 
@@ -65,6 +66,11 @@ public:
   /// until a master has come. An address that registered under another id of the name leaves that
   /// id. A slave stands in for a master that is away, or was not heard of since.
   registration add(const register_broker& broker, time_point now);
+
+  /// Whether the topics that have changed `since` are enough for `add`.
+  bool can_add_changes(const register_replica& replica) const;
+  /// As for its `register_broker`. Pre: `can_add_changes`, if it has only changes.
+  registration add(const register_replica& replica, time_point now);
 
   /// The same for a broker of Apache RocketMQ. It may register only some of its topics, so the
   /// others stay until `remove_topic`.
@@ -147,7 +153,8 @@ private:
     std::optional<std::int64_t> topics_from{};
     bool may_write = true; ///< as operators want it
     /// Of its topics, those that may belong to the whole cluster.
-    std::vector<topic_config> cluster_topics{};
+    std::map<topic_name, topic_config> cluster_topics{};
+    bool is_edited = false;         ///< by `set_queues`, since all of its topics were registered
     wall_time_ms store_created = 0; ///< when it made its first topic
     std::string ha_address{};       ///< of Apache's master
     /// Of Apache's members that have asked for their own, by broker id.
@@ -159,6 +166,10 @@ private:
   static std::int64_t acting_in(const named_broker& named);
   static bool tells_topics(const named_broker& named, const register_broker& broker);
   void replace_topics(const register_broker& broker, std::vector<topic_name>& changed);
+  void change_topics(const register_replica& replica, std::vector<topic_name>& changed);
+  void put_topic(named_broker& named, const topic_config& topic, std::vector<topic_name>& changed);
+  registration add_member(const register_broker& broker, const register_replica* changes,
+                          time_point now);
   void merge_topics(const register_broker& broker, std::vector<topic_name>& changed);
   std::chrono::milliseconds timeout_of(const broker_key& member) const;
   void remove_topics(const broker_name& broker, std::vector<topic_name>& changed);

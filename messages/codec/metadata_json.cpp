@@ -29,6 +29,7 @@ json parse_object(std::string_view text) {
   auto parsed = parse_shallow_json(quote_json_keys(text));
   if (parsed.is_discarded()) throw shape_fault{"it is not JSON"};
   if (!parsed.is_object()) throw shape_fault{"it is not a JSON object"};
+  parsed.erase(checkpoint_key);
   return parsed;
 }
 
@@ -351,6 +352,12 @@ caf::expected<offsets_document> read_offsets_json(std::string_view text) {
     auto popped = take_object(source, "popTable");
     for (auto& [group, queues] : popped.items())
       document.popped.emplace(group_name{group}, popped_of(group, queues));
+    if (const auto id = source.value("logId", json{}); id.is_string())
+      document.log_id = id.get<std::string>();
+    source.erase("logId");
+    const auto settings = take_object(source, "sharedSettings");
+    for (const auto& [key, value] : settings.items())
+      if (value.is_string()) document.shared_settings.emplace(key, value.get<std::string>());
     source.erase("groupTopicMap");
     document.others = source.dump();
     return document;
@@ -361,6 +368,8 @@ std::string write_offsets_json(const offsets_document& document) {
   auto frame = restore(document.others);
   put_version(frame, document.version);
   if (document.log_epoch != 0) frame["logEpoch"] = document.log_epoch;
+  if (!document.log_id.empty()) frame["logId"] = document.log_id;
+  if (!document.shared_settings.empty()) frame["sharedSettings"] = document.shared_settings;
   for (const auto& [topic, time] : document.topics_created)
     frame["topicsCreated"][topic.value] = time;
   for (const auto& [group, queues] : document.popped)

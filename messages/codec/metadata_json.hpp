@@ -36,6 +36,10 @@ namespace cafmq {
 // Each `read_` function returns store_corrupt, with a sentence, for a text that is empty, no JSON
 // or of another shape.
 
+/// The member that makes a file a checkpoint of the log. It holds only for the text that it was
+/// written with, so it is not carried over.
+inline constexpr const char* checkpoint_key = "logCheckpoint";
+
 /// config/topics.json (RocketMQ: TopicConfigManager.java).
 struct topics_document {
   data_version version;
@@ -90,6 +94,8 @@ struct offsets_document {
   std::int64_t log_epoch = 0;
   std::map<topic_name, wall_time_ms> topics_created{};
   std::map<group_name, std::vector<pop_progress>> popped{}; ///< likewise
+  std::string log_id{};                                     ///< likewise
+  std::map<std::string, std::string> shared_settings{};     ///< likewise
 };
 
 caf::expected<offsets_document> read_offsets_json(std::string_view text);

@@ -21,6 +21,8 @@ namespace cafmq::remoting {
 struct consume_style {
   std::string_view type = "CONSUME_PASSIVELY";
   std::string_view from = "CONSUME_FROM_LAST_OFFSET";
+
+  bool is_push() const { return type == "CONSUME_PASSIVELY"; }
 };
 
 /// A client says who it is, and what it does.

@@ -15,6 +15,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
+#include "runtime/net/advertised_requests.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/refusal_log.hpp"
@@ -156,7 +157,7 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
           const std::set<std::string>& interface) mutable {
         if (!found || !is_of_role(interface, self->system().template message_types<Handle>()))
           return finish(wrong_server(address, what));
-        finish(Link{caf::actor_cast<Handle>(found)});
+        finish(Link{caf::actor_cast<Handle>(found), capabilities_in(self->system(), interface)});
       },
       [=](caf::error& why) mutable {
         if (why == caf::sec::request_timeout) {

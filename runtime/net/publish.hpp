@@ -4,10 +4,12 @@
 #include <caf/actor_system.hpp>
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <initializer_list>
 #include <set>
 #include <string>
 
 #include "messages/errors.hpp"
+#include "runtime/net/advertised_requests.hpp"
 #include "runtime/net/shared_port.hpp"
 
 namespace cafmq {
@@ -24,9 +26,13 @@ caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_ac
 template <class Handle>
 caf::expected<std::uint16_t> publish(caf::actor_system& system, const Handle& handle,
                                      const std::string& bind_address, std::uint16_t port,
-                                     port_guests guests = {}) {
-  return open_port(system, caf::actor_cast<caf::strong_actor_ptr>(handle),
-                   system.message_types(handle), bind_address, port, std::move(guests));
+                                     port_guests guests = {},
+                                     std::initializer_list<capability> capabilities = {}) {
+  auto interface = system.message_types(handle);
+  for (const auto one : capabilities)
+    interface.merge(requests_of(system, one));
+  return open_port(system, caf::actor_cast<caf::strong_actor_ptr>(handle), std::move(interface),
+                   bind_address, port, std::move(guests));
 }
 
 } // namespace cafmq

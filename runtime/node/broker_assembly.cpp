@@ -50,7 +50,7 @@ caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& co
 }
 
 caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_store& store,
-                                             const log_past& past, bool has_changed_settings) {
+                                             bool has_changed_settings) {
   auto loaded = load_metadata(ports.metadata);
   if (!loaded) return loaded;
   if (has_changed_settings) loaded->found.insert(changed_settings_file);
@@ -72,9 +72,6 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
     if (written && roster->add(name)) static_cast<void>(replace(name, text));
     return written;
   };
-  if (const auto changed = loaded->tables.settle(past); changed > 0)
-    log::warn("offsets-set-back", changed,
-              " committed offsets pointed past the end of the log; their groups resume at its end");
   return loaded;
 }
 
@@ -99,8 +96,8 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
                  const log_past& past, const broker_parts& of,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
-          counters = of.counters](caf::actor_system& in, group_progress stored,
-                                  const group_host_handle& host_of) {
+          counters = of.counters, takeover = of.lossy_takeover](
+           caf::actor_system& in, group_progress stored, const group_host_handle& host_of) {
     const auto given = [counters, group = stored.group](const local_queue& queue) {
       const auto meter = counters->topics.find(queue.topic);
       return meter ? meter->given(group, queue.id) : queue_offset{};
@@ -111,7 +108,10 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
        [view](const local_queue& queue) { return view->offsets(queue); }, clock, past, cold,
        std::move(stored.owners), std::move(stored.popped), given,
        [view](const local_queue& queue) { return view->retention(queue); },
-       [counters](const topic_name& topic) { return counters->read_queues.of(topic); }});
+       [counters](const topic_name& topic) { return counters->read_queues.of(topic); }, *takeover,
+       [view](const topic_name& topic) {
+         return view->deletions().log_ends.contains(topic.value);
+       }});
     owned->push_back(group_actor.address());
     return group_actor;
   };
@@ -212,11 +212,31 @@ void add_surroundings(const broker_ports& from, broker_parts& to) {
 }
 
 void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_parts& to) {
+  to.has_messages = [view] { return view->has_messages(); };
   to.stored_queues = [view] { return view->queues(); };
   to.last_stored = [view](const local_queue& queue) {
     const auto end = view->max(queue);
     return end.value == 0 ? 0 : view->store_time(queue, {end.value - 1});
   };
+}
+
+/// The tables as files and log have them together.
+metadata_store_parts open_metadata(loaded_metadata loaded, const message_store& store,
+                                   const broker_config& config) {
+  metadata_store_parts parts;
+  parts.tables = std::move(loaded.tables);
+  parts.flush_interval = config.flush_consumer_offset_interval;
+  parts.identity = std::move(loaded.identity);
+  parts.past = past_of(store.view());
+  parts.history = metadata_history{metadata_log_of(store.view(), due_bytes_max(config.store))};
+  parts.checkpoints = loaded.checkpoints;
+  parts.applied_settings = parts.tables.settings();
+  parts.is_synchronous = config.broker_role == broker_role_type::sync_master;
+  parts.history.open(parts.tables, parts.checkpoints);
+  if (const auto changed = parts.tables.settle(parts.past); changed > 0)
+    log::warn("offsets-set-back", changed,
+              " committed offsets pointed past the end of the log; their groups resume at its end");
+  return parts;
 }
 
 store_past past_of(const message_store& store, const broker_config& config) {
@@ -225,9 +245,9 @@ store_past past_of(const message_store& store, const broker_config& config) {
   past.is_restored = store.is_restored() && !planted(bug::elect_the_first_replica);
   past.has_crashed = recovered.exit == last_exit::crash;
   past.syncs_each_message = config.store.flush_disk == flush_disk_type::sync_flush;
-  // An empty log may have lost all that it had, and nothing is left to tell.
+  // A log without messages may have lost all that it had, and nothing is left to tell.
   past.has_lost_bytes =
-    recovered.cut_bytes > 0 || recovered.damaged_bytes > 0 || recovered.end.value == 0;
+    recovered.cut_bytes > 0 || recovered.damaged_bytes > 0 || !store.view()->extent().has_messages;
   return past;
 }
 
@@ -244,24 +264,26 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   auto opened = open_store(in_force, ports);
   if (!opened) return opened.error();
   const std::shared_ptr<message_store> store = std::move(*opened);
-  auto loaded = read_metadata(ports, *store, past_of(store->view()), stored->has_file);
+  auto loaded = read_metadata(ports, *store, stored->has_file);
   if (!loaded) return loaded.error();
   const auto is_new = loaded->identity.id.empty();
   if (is_new) loaded->identity = new_identity(ports);
   note_machine_run(ports.metadata, loaded->identity, ports.machine_run, past_of(*store, in_force));
   // From here on nothing fails.
-  store->find_starts(consumer_positions{loaded->tables.progress(), loaded->tables.retentions()},
+  auto metadata = open_metadata(std::move(*loaded), *store, in_force);
+  metadata.is_new_identity = is_new;
+  store->find_starts(consumer_positions{metadata.tables.progress(), metadata.tables.retentions()},
                      ports.clock());
   broker_assembly made;
   made.live_ = std::make_shared<live_config>(in_force);
   made.settings_keeper_ = spawn_settings_keeper(
     system, ports.where, {std::move(*stored), ports.metadata, made.live_, ports.on_change});
-  made.start(system, store, *loaded, ports, is_new);
+  made.start(system, store, metadata, ports);
   return made;
 }
 
 void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<message_store>& store,
-                            const loaded_metadata& loaded, broker_ports& ports, bool is_new) {
+                            metadata_store_parts& loaded, broker_ports& ports) {
   const auto config = live_->get();
   const config_follower live{live_};
   const auto view = store->view();
@@ -272,10 +294,10 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
                                  {store, counters, ports.clock, ports.local_hour, ports.log, lease,
                                   config.slave_timeout, config.slow_request,
                                   config.min_in_sync_replicas, live});
-  metadata_store_ = spawn_metadata_store(system, ports.where,
-                                         {loaded.tables, ports.metadata, ports.clock,
-                                          config.flush_consumer_offset_interval, commit_log_,
-                                          loaded.identity, is_new, past});
+  loaded.files = ports.metadata;
+  loaded.clock = ports.clock;
+  loaded.commit_log = commit_log_;
+  metadata_store_ = spawn_metadata_store(system, ports.where, loaded);
   caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
                  use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
   cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request);
@@ -307,6 +329,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
                                                       counters,
                                                       live});
   parts.identity = loaded.identity;
+  parts.lossy_takeover = std::make_shared<std::optional<wall_time_ms>>();
   parts.topics_version = loaded.tables.topics_version();
   parts.topics = loaded.tables.topics();
   parts.groups = loaded.tables.groups();

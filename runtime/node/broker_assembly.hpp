@@ -15,7 +15,7 @@
 
 #include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
-#include "actors/broker/metadata_store/metadata_files.hpp"
+#include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
 #include "actors/broker/store/store_directory.hpp"
 #include "actors/support/ports.hpp"
@@ -82,7 +82,7 @@ public:
 
 private:
   void start(caf::actor_system& system, const std::shared_ptr<message_store>& store,
-             const loaded_metadata& loaded, broker_ports& ports, bool is_new);
+             metadata_store_parts& loaded, broker_ports& ports);
   commit_log_handle commit_log_;
   cold_reader_handle cold_reader_;
   std::shared_ptr<const pull_readers> readers_; ///< null: there are none

@@ -41,8 +41,8 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
     spawn_controller(system, placement::own_thread, config,
                      {*role->disk_, connector, system_random(), system_wall_clock()});
   if (auto problem = await_start(system, role->controller_)) return problem;
-  const auto opened =
-    publish(system, role->controller_, config.bind_address, config.listen_port, {{}, link});
+  const auto opened = publish(system, role->controller_, config.bind_address, config.listen_port,
+                              {{}, link}, {capability::elections});
   if (opened) {
     role->port_ = *opened;
     return role;

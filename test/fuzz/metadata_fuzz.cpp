@@ -1,11 +1,12 @@
-// Throws arbitrary text at the readers of config/*.json, and what they accept through their writers
-// and back. Built with -DCAFMQ_FUZZ=ON by clang; run: build-fuzz/test/metadata_fuzz
-// -max_total_time=60
+// Throws arbitrary text at the readers of config/*.json and of metadata records, and what they
+// accept through their writers and back. Built with -DCAFMQ_FUZZ=ON by clang; run:
+// build-fuzz/test/metadata_fuzz -max_total_time=60
 
 #include <cstdlib>
 
 #include "messages/codec/lenient_json.hpp"
 #include "messages/codec/metadata_json.hpp"
+#include "messages/codec/metadata_records.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cafmq;
@@ -27,6 +28,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (auto deletions = read_deletions_json(text)) {
     auto back = read_deletions_json(write_deletions_json(*deletions));
     if (!back || *back != *deletions) std::abort();
+  }
+  if (const auto part = decode_metadata_part(text)) {
+    const auto body = encode_metadata_part(*part);
+    const auto back = decode_metadata_part(body);
+    if (!back || back->text != part->text || back->first != part->first) std::abort();
+  }
+  if (const auto change = decode_metadata_change(text)) {
+    const auto back = decode_metadata_change(encode_metadata_change(*change));
+    if (!back || back->size() != change->size()) std::abort();
   }
   return 0;
 }

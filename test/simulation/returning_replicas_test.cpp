@@ -81,7 +81,7 @@ TEST_CASE(
   for (const bool slave_returns : {true, false}) {
     CAPTURE(slave_returns);
     replicas s{false};
-    const auto end = s.status("a").store.log_max;
+    const auto end = s.status("a").store.messages_end;
     for (const auto* name : {"names", "a", "b"})
       s.kill(name);
     s.wipe("a");
@@ -91,7 +91,7 @@ TEST_CASE(
     if (slave_returns) REQUIRE_FALSE(s.start("b"));
     s.system.advance(3s);
     CHECK(s.status("a").replication.duty == broker_duty::leading);
-    CHECK(s.status("a").store.log_max == (slave_returns ? end : log_position{}));
+    CHECK(s.status("a").store.messages_end == (slave_returns ? end : log_position{}));
   }
 }
 
@@ -123,12 +123,13 @@ TEST_CASE("D24: the longest log wins, also behind a record that all replicas hav
   s.send("b");
   s.kill("a");
   s.send("b");
-  const auto end = s.status("b").store.log_max;
+  const auto end = s.status("b").store.messages_end;
   s.power_cut({"b"});
   s.start_and_wait("a");
   s.start_and_wait("b", 60s);
   CHECK(s.status("b").replication.duty == broker_duty::leading);
-  CHECK(s.status("a").store.log_max == end);
+  CHECK(s.status("a").store.messages_end == end);
+  CHECK(s.status("a").store.log_max == s.status("b").store.log_max);
 }
 
 TEST_CASE("D24: a damaged replica sets nothing aside that its master has") {

@@ -2,6 +2,7 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
@@ -14,7 +15,9 @@ namespace {
 
 using behind = std::shared_ptr<broker_stage::behind>;
 
-commit_log_handle::behavior_type log_stand_in(commit_log_handle::pointer self, behind seen) {
+using log_inbox = extended_handle<commit_log_handle, send_receipt(confirm_log)>;
+
+log_inbox::behavior_type log_stand_in(log_inbox::pointer self, behind seen) {
   make_safe(self);
   return {
     [=](const send_batch& batch) -> caf::result<send_receipt> {
@@ -47,6 +50,7 @@ commit_log_handle::behavior_type log_stand_in(commit_log_handle::pointer self, b
     ignore<watch_log>(),
     refuse<log_extent, get_log_extent>(),
     refuse<log_healed, heal_log>(),
+    [](confirm_log) { return send_receipt{}; },
   };
 }
 

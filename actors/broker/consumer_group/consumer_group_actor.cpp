@@ -137,6 +137,7 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
     forget_pops_of(self, who.client);
     lite::forget_pops(self, who.client);
     if (how == farewell::left) state.lite.subscriptions.remove(who.client);
+    if (how == farewell::left) state.former.end_locks(who.client);
   }
   state.is_deserted = how == farewell::silent;
   save_soon(self);
@@ -173,6 +174,7 @@ caf::result<group_joined> join(pointer self, const join_consumer_group& request)
     state.processes[who.process] = caf::actor_cast<group_member_handle>(self->current_sender());
     self->monitor(address);
   }
+  resume_after_takeover(self, who, request);
   if (joined->replaced) replace(self, {request.client, *joined->replaced});
   if (joined->is_new || joined->replaced)
     tell_choosing_members(self, members_changed{state.parts.group, state.notifies_members});
@@ -272,6 +274,7 @@ bool commit(pointer self, const group_member& who, const std::vector<queue_posit
 }
 
 caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request) {
+  if (auto refused = check_carried(self->state, request)) return refused;
   const auto who = hear(self, request.client);
   const auto has_room = commit(self, who, request.positions);
   settle_commit(self, who);
@@ -299,6 +302,8 @@ void release(pointer self, const release_queues& notice) {
   for (const auto& position : notice.queues)
     queues.push_back(position.queue);
   if (is_choosing(self->state, who.client)) return release_claims(self, who, std::move(queues));
+  for (const auto& queue : queues)
+    self->state.former.end_lock(queue, who.client);
   tell(self, self->state.owners.release(who, queues));
 }
 
@@ -328,6 +333,7 @@ void take_from_slow_owners(pointer self) {
 /// For a member that chooses its queues itself; false when it has to ask again.
 bool claim(pointer self, const group_member& who, const local_queue& queue) {
   if (self->state.resets.contains(queue) || is_on_standby(self->state, who)) return false;
+  if (self->state.former.is_locked_against(queue, who.client, self->clock().now())) return false;
   auto& owners = self->state.owners;
   const auto former = owners.owner_of(queue);
   if (former != who && is_choosing(self->state, former.client) && !owners.is_locked(queue))
@@ -343,7 +349,7 @@ caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   const auto& members = self->state.membership;
   if (members.was_replaced(who.client, who.process) && !members.members().contains(who.client))
     return make_error(errc::already_member, "the process that replaced this client has left");
-  return queue_claimed{claim(self, who, wanted.queue)};
+  return queue_claimed{claim(self, who, wanted.queue), is_recreated(self->state, wanted.queue)};
 }
 
 /// Only a queue's owner may lock it; one that has to give it back may keep its lock until it has.
@@ -359,8 +365,21 @@ locked_queues lock(pointer self, const lock_queues& request) {
     tell(self, owners.keep_only(who, request.queues));
   locked_queues result;
   for (const auto& queue : request.queues)
-    if (self->state.owners.lock(who, queue)) result.queues.push_back(queue);
+    if (owners.lock(who, queue)) result.queues.push_back(queue);
+  for (const auto& queue : result.queues)
+    self->state.former.end_lock(queue, who.client);
   return result;
+}
+
+void unlock(pointer self, const unlock_queues& notice) {
+  const auto who = hear(self, notice.client);
+  for (const auto& queue : notice.queues) {
+    self->state.owners.unlock(who, queue);
+    self->state.former.end_lock(queue, who.client);
+  }
+  if (is_choosing(self->state, who.client)) // it leaves them to others
+    release_claims(self, who, notice.queues);
+  save_soon(self);
 }
 
 void begin(pointer self, const broker_config& config, consumer_group_parts& parts) {
@@ -415,14 +434,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       return result;
     },
     [=](const lock_queues& request) -> caf::result<locked_queues> { return lock(self, request); },
-    [=](const unlock_queues& notice) {
-      const auto who = hear(self, notice.client);
-      for (const auto& queue : notice.queues)
-        self->state.owners.unlock(who, queue);
-      if (is_choosing(self->state, who.client)) // it leaves them to others
-        release_claims(self, who, notice.queues);
-      save_soon(self);
-    },
+    [=](const unlock_queues& notice) { unlock(self, notice); },
     [=](const topic_queues_changed& news) {
       if (!self->state.membership.subscriptions().contains(news.topic)) return;
       self->state.queues.set(news.topic, news.queues);

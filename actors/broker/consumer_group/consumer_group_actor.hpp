@@ -33,6 +33,10 @@ struct consumer_group_parts {
   std::function<std::optional<std::chrono::milliseconds>(const local_queue&)> retention{};
   /// How many queues a topic has on this broker; null: nobody knows.
   std::function<std::int32_t(const topic_name&)> read_queues{};
+  /// When this replica took over, if it may lack records that an earlier master has confirmed.
+  std::optional<wall_time_ms> lossy_takeover{};
+  /// Whether the log still holds an earlier topic of this name; null: nobody knows.
+  std::function<bool(const topic_name&)> was_deleted{};
 };
 
 /// Starts a consumer group: it watches its members, shares this broker's queues among them, and

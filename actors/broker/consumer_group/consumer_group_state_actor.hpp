@@ -148,7 +148,8 @@ struct consumer_group_state {
   ownership_table owners;
   former_owners former;
   std::vector<queue_owner> saved_owners; ///< as the metadata store knows them
-  bool is_deserted = false; ///< its last members did not say goodbye: they may still be at work
+  bool is_deserted = false;    ///< its last members did not say goodbye: they may still be at work
+  std::set<client_id> resumed; ///< since a lossy takeover: they go on at the stored offsets
   offset_table offsets;
   progress_table progress;
   /// Who joined members, monitored while one of them is in, or was replaced and still lives.

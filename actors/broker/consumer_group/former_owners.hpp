@@ -40,6 +40,13 @@ public:
   held_queues hold(const std::vector<group_member>& members, time_point now);
   void forget(const topic_name& topic);
 
+  /// O3: whether another client may still work on the queue with a lock from before.
+  bool is_locked_against(const local_queue& queue, const client_id& client, time_point now) const;
+  /// The client has the queue again, or has given it up.
+  void end_lock(const local_queue& queue, const client_id& client);
+  /// The client has left.
+  void end_locks(const client_id& client);
+
   /// All that are not given back yet, sorted.
   std::vector<queue_owner> waiting() const;
 
@@ -50,6 +57,8 @@ private:
   };
 
   std::map<local_queue, former> queues_;
+  /// Outlast `queues_`: a remoting consumer is a member again long before it renews its locks.
+  std::map<local_queue, client_id> locks_;
   time_point settled_{};
   time_point unlocked_{};
 };

@@ -2,10 +2,38 @@
 
 #include "actors/broker/consumer_group/queue_assignment.hpp"
 #include "actors/rules/queue_allocation.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::consumers {
+
+namespace {
+
+/// Clients that an earlier master has served come first.
+constexpr std::size_t resumed_max = 10'000;
+/// For this long, a commit without a heartbeat before it may be from one of them.
+constexpr wall_time_ms anonymous_commits_wait = 120'000;
+
+bool doubts_positions(const consumer_group_state& state) {
+  return state.parts.lossy_takeover && state.resumed.size() < resumed_max
+         && !planted(bug::trust_carried_offsets);
+}
+
+group_moved stored_positions(const consumer_group_state& state) {
+  group_moved result{state.parts.group, {}};
+  for (const auto& [queue, progress] : state.offsets.all())
+    result.positions.push_back(state.offsets.position_of(queue));
+  return result;
+}
+
+void move_member(pointer self, const group_member& who, group_moved to) {
+  using choosing_handle = typed_handle<void(group_moved)>;
+  if (const auto& process = self->state.processes.at(who.process); process.node() == self->node())
+    self->send(caf::actor_cast<choosing_handle>(process), std::move(to));
+}
+
+} // namespace
 
 caf::result<chosen_queues> choose(pointer self, const choose_queues& wanted) {
   const auto& state = self->state;
@@ -27,12 +55,53 @@ void resume_at_committed(pointer self, const group_member& who) {
   const auto& state = self->state;
   if (!is_choosing(state, who.client) || state.membership.model() != message_model::clustering)
     return;
-  group_moved news{state.parts.group, {}};
-  for (const auto& [queue, progress] : state.offsets.all())
-    news.positions.push_back(state.offsets.position_of(queue));
-  using choosing_handle = typed_handle<void(group_moved)>;
-  if (const auto& process = state.processes.at(who.process); process.node() == self->node())
-    self->send(caf::actor_cast<choosing_handle>(process), std::move(news));
+  move_member(self, who, stored_positions(state));
+}
+
+void resume_after_takeover(pointer self, const group_member& who,
+                           const join_consumer_group& joined) {
+  auto& state = self->state;
+  if (!doubts_positions(state) || !state.resumed.insert(who.client).second || !joined.is_push_client
+      || joined.model != message_model::clustering)
+    return;
+  auto to = stored_positions(state);
+  // The group's first commit may be lost, too. It began at the start, as it would now.
+  for (const auto& one : joined.subscriptions)
+    for (local_queue queue{one.topic, {}};
+         state.parts.read_queues && queue.id.value < state.parts.read_queues(one.topic);
+         ++queue.id.value)
+      if (const auto min = state.parts.bounds(queue).min;
+          state.offsets.find(queue).offset == no_offset
+          && (min.value == 0 || joined.from == consume_from::first_offset))
+        to.positions.push_back({queue, min});
+  move_member(self, who, std::move(to));
+}
+
+bool is_recreated(const consumer_group_state& state, const local_queue& queue) {
+  return state.offsets.find(queue).offset == no_offset && state.parts.was_deleted
+         && state.parts.was_deleted(queue.topic);
+}
+
+caf::error check_carried(const consumer_group_state& state, const commit_offsets& request) {
+  if (!request.may_be_carried) return {};
+  const auto is_of_former_topic = [&](const queue_position& one) {
+    return one.offset.value > 0 && one.history.topic_created == 0 && is_recreated(state, one.queue);
+  };
+  if (!request.client.value.empty() && std::ranges::any_of(request.positions, is_of_former_topic))
+    return make_error(errc::system_busy,
+                      "the topic was created again; pull from it before you commit an offset");
+  if (!doubts_positions(state) || state.resumed.contains(request.client)) return {};
+  if (request.client.value.empty()
+      && state.parts.clock() - *state.parts.lossy_takeover > anonymous_commits_wait)
+    return {};
+  const auto is_ahead = [&](const queue_position& one) {
+    return one.offset > state.offsets.find(one.queue).offset;
+  };
+  if (std::ranges::none_of(request.positions, is_ahead)) return {};
+  return make_error(errc::system_busy,
+                    "the broker has just taken over, and moves the offsets of group "
+                      + request.group.value
+                      + " forward only after a heartbeat; try again in two minutes");
 }
 
 } // namespace cafmq::consumers

@@ -22,6 +22,17 @@ inline bool is_on_standby(const consumer_group_state& state, const group_member&
 /// `who` was on standby, and skips what the other process has consumed meanwhile.
 void resume_at_committed(pointer self, const group_member& who);
 
+// D27: after a lossy takeover, a remoting push consumer may be past messages whose retries are
+// lost, or at offsets that other messages have now. The stored offsets never are.
+
+/// Moves such a member to the stored offsets, the first time that it joins.
+void resume_after_takeover(pointer self, const group_member& who,
+                           const join_consumer_group& joined);
+/// As in `queue_claimed`: an offset that such a member brings along may be of the former topic.
+bool is_recreated(const consumer_group_state& state, const local_queue& queue);
+/// Error: system_busy, if the commit may bring a position of either kind.
+caf::error check_carried(const consumer_group_state& state, const commit_offsets& request);
+
 /// By the group's request mode (RocketMQ: QueryAssignmentProcessor.java). The retry topic is always
 /// pulled.
 caf::result<chosen_queues> choose(pointer self, const choose_queues& wanted);

@@ -7,6 +7,8 @@
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/metadata_messages.hpp"
+#include "actors/rules/confirmation.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
@@ -33,15 +35,24 @@ caf::result<offsets_committed> move_broadcasters(pointer self, const reset_offse
 void confirm_when_stored(pointer self, caf::typed_response_promise<offsets_committed> promise) {
   tell_offsets(self);
   save_pops(self);
+  const auto respond = [=](const caf::error& why) mutable {
+    why ? promise.deliver(why) : promise.deliver(offsets_committed{});
+  };
+  const auto confirm = [=](const metadata_saved&) {
+    make_request(self, caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
+                 caf::infinite, confirm_metadata{})
+      .then(
+        [respond = respond](const send_receipt& receipt) mutable { respond(refusal_in(receipt)); },
+        respond);
+  };
   make_request(self, self->state.parts.metadata_store, caf::infinite, flush_metadata{})
-    .then([=](const metadata_saved&) mutable { promise.deliver(offsets_committed{}); },
-          [=](const caf::error& why) mutable {
-            promise.deliver(make_error(
-              errc::io_error,
-              "group " + self->state.parts.group.value
-                + " was reset, but a crash would undo the reset until its offsets are written: "
-                + sentence(why)));
-          });
+    .then(confirm, [=](const caf::error& why) mutable {
+      promise.deliver(make_error(
+        errc::io_error,
+        "group " + self->state.parts.group.value
+          + " was reset, but a crash would undo the reset until its offsets are written: "
+          + sentence(why)));
+    });
 }
 
 } // namespace

@@ -41,6 +41,7 @@ void take_tick(pointer self) {
   tend_delays(self);
   tend_transactions(self);
   tend_drain(self);
+  tend_settings(self);
   self->delayed_send(self, tick_interval(self->state.config), tick{});
 }
 
@@ -136,7 +137,8 @@ caf::result<retention_done> pass_to_log(pointer self, const run_retention& reque
   return self->delegate(caf::actor_cast<retaining_log>(self->state.parts.commit_log), request);
 }
 
-inbox::behavior_type broker_handlers(pointer self) {
+template <class... Others>
+inbox::behavior_type broker_handlers(pointer self, Others... others) {
   return {
     [=](send_batch& batch) { return take_send(self, batch); },
     [=](send_oneway& oneway) { take_oneway(self, oneway); },
@@ -177,16 +179,6 @@ inbox::behavior_type broker_handlers(pointer self) {
     [=](const get_traffic&) { return self->state.parts.counters->topics.all(); },
     [=](const get_settings&) { return settings_in_force(self->state); },
     [=](access_request& request) { return take_access(self, request); },
-    [=](const follow_log& request) { return serve_copy<followed_log>(self, request); },
-    [=](const copy_log& request) { return serve_copy<log_piece>(self, request); },
-    [=](const get_records& request) { return serve_copy<log_piece>(self, request); },
-    [=](const copy_metadata& request) { return serve_metadata(self, request); },
-    [=](const end_acting& request) { return pass_to_keeper(self, request); },
-    [=](const return_groups& request) { return pass_to_keeper(self, request); },
-    [=](const force_master& request) { return pass_to_keeper(self, request); },
-    [=](const change_duty& wanted) { return take_duty(self, wanted); },
-    [=](const take_metadata& request) { return take_copy(self, request); },
-    [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },
     [=](const watch_topics& wanted) { take_watch(self, wanted); },
     [=](const topic_route_changed& news) { take_route(self, news.route); },
     while_serving(self, service::writing, take_due),
@@ -203,14 +195,34 @@ inbox::behavior_type broker_handlers(pointer self) {
     [=](prepare_stop) { return count_owed(self); },
     [=](const open_tunnel& request) { return pass_to_tunnel_host(self, request); },
     [=](accept_tunnels) { adopt_tunnel_host(self); },
+    [=](const producer_group_empty& idle) { end_producer_group(self, idle); },
     [=](tick) { take_tick(self); },
+    others...,
   };
 }
 
 inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {
   make_safe(self);
   begin(self, config, parts);
-  return broker_handlers(self);
+  return broker_handlers(
+    self, // with those for replication
+    [=](const follow_log& request) { return serve_copy<followed_log>(self, request); },
+    [=](const copy_log& request) { return serve_copy<log_piece>(self, request); },
+    [=](const get_records& request) { return serve_copy<log_piece>(self, request); },
+    [=](const copy_metadata& request) { return serve_metadata(self, request); },
+    [=](const end_acting& request) { return pass_to_keeper(self, request); },
+    [=](const return_groups& request) { return pass_to_keeper(self, request); },
+    [=](const force_master& request) { return pass_to_keeper(self, request); },
+    [=](const change_duty& wanted) { return take_duty(self, wanted); },
+    [=](const take_metadata& request) { return take_copy(self, request); },
+    [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },
+    [=](metadata_learned& learned) { learn(self, std::move(learned)); },
+    [=](const follow_metadata_log& request) { return take_copy(self, request); },
+    [=](const retention_applied& done) { self->send(history_of(self->state), done); },
+    [=](const describe_election&) { return own_election(self->state); },
+    [=](const describe_log& request) -> caf::result<log_description> {
+      return self->delegate(history_of(self->state), request);
+    });
 }
 
 } // namespace

@@ -54,6 +54,9 @@ struct broker_parts {
   /// Where a queue ends with the messages that wait for replicas. Null: none does.
   std::function<queue_offset(const local_queue&)> stored_end;
 
+  /// Whether the log has held anything but metadata. Null: unknown.
+  std::function<bool()> has_messages;
+
   // From config/*.json.
   store_identity identity;
   data_version topics_version;
@@ -70,6 +73,8 @@ struct broker_parts {
   std::function<consumer_group_handle(caf::actor_system&, group_progress stored,
                                       group_host_handle host)>
     make_consumer_group;
+  /// The broker sets it for `make_consumer_group`, as in `consumer_group_parts`. May be null.
+  std::shared_ptr<std::optional<wall_time_ms>> lossy_takeover;
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;
   /// Called when the broker becomes a master: those that deliver delayed messages. The last one has
   /// the timers.

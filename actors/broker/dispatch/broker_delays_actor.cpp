@@ -116,6 +116,7 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
   constexpr std::int32_t copies_max = 64;
   deliver_due due;
   due.batch.topic.value = timer_topic;
+  due.batch.needs_replicas = true;
   due.batch.drafts = byte_block{recall_of(waiting)};
   const auto fail = [promise](caf::error& why) mutable { promise.deliver(std::move(why)); };
   auto fail_for = [promise](const std::string& what) mutable {
@@ -158,6 +159,7 @@ void recall_by_name(pointer self, const recall_message& wish,
   }
   deliver_due due;
   due.batch.topic.value = timer_topic;
+  due.batch.needs_replicas = true;
   due.batch.drafts =
     byte_block{recall_of(wish.topic.value, wish.unique_key, wish.due + margin, now)};
   tell_used(self, timer_level);

@@ -102,6 +102,7 @@ caf::result<send_receipt> move_timers(pointer self, deliver_due& due) {
 caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved) {
   const auto& broker = self->state;
   deliver_due due{std::move(moved.batch)};
+  due.batch.needs_replicas = true;
   const auto topic = due.batch.topic;
   if (!broker.config.drain_to.empty())
     return make_error(errc::service_not_available,

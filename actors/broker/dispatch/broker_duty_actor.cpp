@@ -5,6 +5,7 @@
 #include <deque>
 #include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
@@ -13,6 +14,7 @@
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/change_text.hpp"
@@ -29,7 +31,7 @@ struct duty_desk {
     caf::typed_response_promise<duty_changed> promise;
   };
   struct copy {
-    take_metadata request;
+    std::variant<take_metadata, follow_metadata_log> request;
     caf::typed_response_promise<metadata_taken> promise;
   };
 
@@ -41,6 +43,7 @@ struct duty_desk {
   std::vector<copy> copies;   ///< came while groups had their own progress here
   std::optional<caf::actor_clock::time_point> groups_ended;
   tunnel_host_handle tunnel_host; ///< null until it has started
+  bool was_forced = false;        ///< since its start, as a master without controllers
 };
 
 namespace {
@@ -113,23 +116,45 @@ void set_duty(pointer self, const change_duty& wanted) {
   tell_tunnel_host(self);
 }
 
+/// The metadata store has told what it knows when `then` is called.
+void tell_role(pointer self, broker_duty duty,
+               const std::function<void(metadata_role_changed&)>& then) {
+  const auto role = duty == broker_duty::acting ? metadata_role::acting
+                    : duty == broker_duty::leading || duty == broker_duty::pausing
+                      ? metadata_role::leading
+                      : metadata_role::following;
+  make_request(self, history_of(self->state), caf::infinite, change_metadata_role{role})
+    .then(then, [](const caf::error& why) { // and its end stops the broker
+      log::error("offsets-unknown", "the metadata store did not respond: ", sentence(why));
+    });
+}
+
+void note_takeover(state& broker, const change_duty& wanted) {
+  const auto& parts = broker.parts;
+  if (!parts.lossy_takeover) return;
+  parts.lossy_takeover->reset();
+  if (wanted.may_lack_confirmed && parts.has_messages()) *parts.lossy_takeover = parts.clock();
+}
+
 /// What came as a copy counts from now on. It is behind all that is on its way to the disk.
 void begin_groups(pointer self, const change_duty& wanted) {
-  auto begin = [=](const all_progress& known) {
+  auto begin = [=](const std::vector<group_name>& groups) {
     self->state.duty->leads_groups = true;
+    note_takeover(self->state, wanted);
     set_duty(self, wanted);
-    for (const auto& one : known.groups)
-      if (settings_of(self->state, one.group) == nullptr && !is_tools_group(one.group)
-          && !was_deleted(self->state, one.group))
-        remember_group(self, one.group);
+    for (const auto& group : groups)
+      if (settings_of(self->state, group) == nullptr && !is_tools_group(group)
+          && !was_deleted(self->state, group))
+        remember_group(self, group);
     make_stored_topics(self);
+    save_topics_when_due(self);
+    share_settings(self, {}, [](const caf::error&) {}); // the configuration may have ended some
     end_change(self);
   };
-  make_request(self, self->state.parts.metadata_store, caf::infinite, get_all_progress{})
-    .then(begin, [=](const caf::error& why) {
-      log::error("offsets-unknown", "the metadata store did not respond: ", sentence(why));
-      begin({});
-    });
+  tell_role(self, wanted.duty, [=](metadata_role_changed& known) {
+    self->state.shared_settings = std::move(known.settings);
+    apply_learned_settings(self, [=, groups = std::move(known.groups)] { begin(groups); });
+  });
 }
 
 void begin_change(pointer self) {
@@ -137,34 +162,39 @@ void begin_change(pointer self) {
   const auto wanted = desk.changes.front().wanted;
   if (is_for_groups(wanted.duty) && !desk.leads_groups) return begin_groups(self, wanted);
   set_duty(self, wanted);
-  if (is_for_groups(wanted.duty) || !desk.leads_groups) return end_change(self);
+  const auto finish = [=] {
+    tell_role(self, wanted.duty, [=](metadata_role_changed&) { end_change(self); });
+  };
+  if (is_for_groups(wanted.duty) || !desk.leads_groups) return finish();
   // Later sends are refused from now on, and must not reach the new master before the held ones.
   if (wanted.duty == broker_duty::following) release_sends(self);
   gather_commits(self, [=] {
     self->state.duty->leads_groups = false;
     close_groups(self, not_the_master(self->state), [=] {
       self->state.duty->groups_ended = self->clock().now();
-      end_change(self);
+      finish();
     });
   });
 }
 
-void learn(pointer self, const metadata_copy& copy) {
-  if (!copy.topics.empty())
-    if (auto topics = read_topics_json(copy.topics)) learn_topics(self, std::move(*topics));
-  if (!copy.groups.empty())
-    if (auto groups = read_groups_json(copy.groups)) learn_groups(self, std::move(groups->groups));
+void store_copy(pointer self, duty_desk::copy& one) {
+  if (auto* whole = std::get_if<take_metadata>(&one.request))
+    one.promise.delegate(self->state.parts.metadata_store, std::move(*whole));
+  else
+    one.promise.delegate(history_of(self->state), std::get<follow_metadata_log>(one.request));
 }
 
-void store_copy(pointer self, const take_metadata& request,
-                caf::typed_response_promise<metadata_taken> promise) {
-  make_request(self, self->state.parts.metadata_store, caf::infinite, request)
-    .then(
-      [=](const metadata_taken& taken) mutable {
-        if (!self->state.duty->leads_groups) learn(self, request.copy);
-        promise.deliver(taken);
-      },
-      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+caf::result<metadata_taken> admit_copy(pointer self, duty_desk::copy one) {
+  const auto promise = one.promise = self->make_response_promise<metadata_taken>();
+  if (duty_of(self->state) == broker_duty::leading)
+    one.promise.deliver(make_error(errc::no_permission,
+                                   "broker " + self->state.config.broker_name
+                                     + " is the master and does not accept replicated metadata"));
+  else if (keeps_progress(self))
+    self->state.duty->copies.push_back(std::move(one));
+  else
+    store_copy(self, one);
+  return promise;
 }
 
 template <class Reply, class Request>
@@ -186,8 +216,9 @@ void begin_duty(pointer self) {
   if (!broker.parts.make_duty_keeper) {
     desk.now.duty = broker.config.broker_id == 0 ? broker_duty::leading : broker_duty::following;
     desk.leads_groups = broker.config.broker_id == 0;
-    return;
   }
+  tell_role(self, desk.now.duty, [](metadata_role_changed&) {});
+  if (!broker.parts.make_duty_keeper) return;
   desk.keeper =
     broker.parts.make_duty_keeper(self->system(), caf::actor_cast<duty_host_handle>(self));
   self->monitor(desk.keeper);
@@ -215,7 +246,7 @@ void tend_duty(pointer self) {
   expire_held_sends(self, not_the_master(self->state));
   if (keeps_progress(self)) return;
   for (auto& one : std::exchange(desk.copies, {}))
-    store_copy(self, one.request, one.promise);
+    store_copy(self, one);
 }
 
 broker_duty duty_of(const state& broker) { return broker.duty->now.duty; }
@@ -247,17 +278,32 @@ caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted) {
 }
 
 caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request) {
-  auto& desk = *self->state.duty;
-  auto promise = self->make_response_promise<metadata_taken>();
-  if (duty_of(self->state) == broker_duty::leading)
-    promise.deliver(make_error(errc::no_permission,
-                               "broker " + self->state.config.broker_name
-                                 + " is the master, and does not accept replicated metadata"));
-  else if (keeps_progress(self))
-    desk.copies.push_back({request, promise});
-  else
-    store_copy(self, request, promise);
-  return promise;
+  return admit_copy(self, {request, {}});
+}
+
+caf::result<metadata_taken> take_copy(pointer self, const follow_metadata_log& request) {
+  return admit_copy(self, {request, {}});
+}
+
+void learn(pointer self, metadata_learned learned) {
+  if (std::exchange(self->state.log_id, learned.log_id) != learned.log_id) announce_topics(self);
+  if (learned.all_topics) learn_topics(self, std::move(*learned.all_topics));
+  if (learned.all_groups) learn_groups(self, std::move(*learned.all_groups));
+  for (const auto& changes : learned.topics)
+    learn_topics(self, changes);
+  for (const auto& changes : learned.groups)
+    learn_groups(self, changes);
+  for (auto& [key, value] : learned.settings)
+    self->state.learned_settings.insert_or_assign(key, std::move(value));
+  tend_settings(self);
+}
+
+bool is_forced_master(const state& broker) {
+  return broker.duty->now.is_forced || broker.config.controller_addr.empty();
+}
+
+election_description own_election(const state& broker) {
+  return {.is_forced = broker.duty->was_forced};
 }
 
 caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request) {
@@ -274,6 +320,7 @@ caf::result<reign> pass_to_keeper(pointer self, const force_master& request) {
   const auto& keeper = self->state.duty->keeper;
   if (!keeper || !self->state.config.controller_addr.empty())
     return make_error(errc::not_supported, "this broker does not support promotion");
+  self->state.duty->was_forced |= request.member == 0 && self->state.config.broker_id == 0;
   return self->delegate(caf::actor_cast<overruling_handle>(keeper), request);
 }
 

@@ -30,6 +30,12 @@ caf::error check_duty(const state& broker, service wanted);
 
 caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted);
 caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request);
+caf::result<metadata_taken> take_copy(pointer self, const follow_metadata_log& request);
+void learn(pointer self, metadata_learned learned);
+/// As in `register_replica`.
+bool is_forced_master(const state& broker);
+/// For the slaves of a master without controllers.
+election_description own_election(const state& broker);
 
 // Between the members of a broker name and the keeper.
 

@@ -1,6 +1,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <utility>
 
+#include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/support/log.hpp"
@@ -33,7 +34,7 @@ void drop(pointer self, const delete_group& request, deletion promise) {
         if (was_known)
           log::info("group-deleted", "consumer group ", group, " was deleted",
                     keeps_offsets ? "; its offsets are kept" : " with its offsets");
-        promise.deliver(group_deleted{});
+        confirm_definitions(self, deliver_if_confirmed(promise, group_deleted{}));
       },
       [=](caf::error& why) mutable {
         self->state.groups->entries[group].is_closed = false;

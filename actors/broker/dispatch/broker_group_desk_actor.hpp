@@ -11,12 +11,19 @@
 
 namespace cafmq::front_door {
 
+/// Groups of one kind that a broker knows; each is an actor and a line on disk.
+inline constexpr std::size_t groups_max = 100'000;
+
+/// Error: system_busy.
+caf::error too_many(const state& broker, const std::string& what);
+
 /// The groups that a broker knows, and their actors.
 struct group_desk {
   /// A consumer or producer group of this broker. Its actors are made when they are first needed.
   struct entry {
     consumer_group_handle consumers; ///< null: none yet, or it died
     producer_group_handle producers;
+    std::uint64_t producer_joins = 0; ///< that `producers` was given
     bool is_loading = false;
     bool is_closed = false;        ///< it is being deleted: nothing new reaches it
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended

@@ -3,6 +3,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <utility>
 
+#include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -43,7 +44,7 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
       [=](const metadata_saved&) mutable {
         end_write();
         self->state.groups->on_disk.insert_or_assign(change.group, answer.settings);
-        promise.deliver(answer);
+        confirm_definitions(self, deliver_if_confirmed(promise, answer));
       },
       [=](caf::error& why) mutable {
         end_write();
@@ -67,6 +68,26 @@ group_config config_of(const state& broker, const group_name& group) {
 
 void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
   self->state.groups->set_groups(std::move(groups));
+}
+
+void learn_groups(pointer self, const group_changes& changes) {
+  auto& groups = *self->state.groups;
+  const auto erase = [&](const group_name& group) {
+    groups.on_disk.erase(group);
+    groups.deleted.erase(group);
+  };
+  for (const auto& group : changes.removed) {
+    erase(group);
+    groups.send_backs.erase(group);
+    self->state.parts.counters->topics.forget(group);
+  }
+  for (const auto& [group, settings] : changes.changed) {
+    erase(group);
+    if (settings.is_deleted)
+      groups.deleted.insert(group);
+    else
+      groups.on_disk.emplace(group, settings);
+  }
 }
 
 /// Also to the store: it has those groups that nobody needs here now.

@@ -16,6 +16,7 @@ group_config config_of(const state& broker, const group_name& group);
 /// A slave: these are the master's groups, on disk here.
 
 void learn_groups(pointer self, std::map<group_name, group_settings> groups);
+void learn_groups(pointer self, const group_changes& changes);
 /// What groups have done at another member of this broker's name meanwhile.
 void merge_into_groups(pointer self, const merge_progress& theirs);
 

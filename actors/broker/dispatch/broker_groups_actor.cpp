@@ -23,14 +23,6 @@ namespace cafmq::front_door {
 
 namespace {
 
-/// Groups of one kind that a broker knows; each is an actor and a line on disk.
-constexpr std::size_t groups_max = 100'000;
-
-caf::error too_many(const state& broker, const std::string& what) {
-  return make_error(errc::system_busy,
-                    "broker " + broker.config.broker_name + " has too many " + what);
-}
-
 /// The group's offsets were read, or cannot be read: those who waited go on.
 void loaded(pointer self, const group_name& group, const caf::expected<group_progress>& stored) {
   auto& broker = self->state;
@@ -138,6 +130,11 @@ std::int32_t deliveries_max_of(const group_settings& group) {
 }
 
 } // namespace
+
+caf::error too_many(const state& broker, const std::string& what) {
+  return make_error(errc::system_busy,
+                    "broker " + broker.config.broker_name + " has too many " + what);
+}
 
 caf::error no_group(const state& broker, const group_name& group) {
   return make_error(errc::group_not_exist,
@@ -329,26 +326,6 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   if (settings_of(self->state, request.group) == nullptr)
     return no_group(self->state, request.group);
   return to_group<locked_queues>(self, request);
-}
-
-caf::result<group_joined> join_producers(pointer self, const join_producer_group& request) {
-  auto& broker = self->state;
-  if (auto named = check_name(request.group); !named) return named.error();
-  if (!broker.groups->entries.contains(request.group)
-      && broker.groups->entries.size() >= groups_max)
-    return too_many(broker, "groups");
-  auto& producers = broker.groups->entries[request.group].producers;
-  if (!producers) {
-    producers = broker.parts.make_producer_group(self->system(), request.group);
-    self->monitor(producers);
-  }
-  return self->delegate(producers, request);
-}
-
-caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request) {
-  auto found = self->state.groups->entries.find(request.group);
-  if (found == self->state.groups->entries.end() || !found->second.producers) return group_left{};
-  return self->delegate(found->second.producers, request);
 }
 
 caf::result<group_description> describe(pointer self, const describe_group& request) {

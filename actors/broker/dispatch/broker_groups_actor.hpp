@@ -27,6 +27,7 @@ caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request);
 caf::result<group_updated> take_group_configuration(pointer self, const configure_group& request);
 caf::result<group_joined> join_producers(pointer self, const join_producer_group& request);
 caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request);
+void end_producer_group(pointer self, const producer_group_empty& idle);
 caf::result<group_description> describe(pointer self, const describe_group& request);
 /// Unless forced, not while it has members. After an error the group is still there, maybe without
 /// its offsets, and can be deleted again.

@@ -20,6 +20,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
+#include "messages/names.hpp"
 #include "messages/send_user.hpp"
 
 namespace cafmq::front_door {
@@ -103,6 +104,8 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
     if (auto refused = take_room(broker, batch)) return refused;
   batch.type = type_of(batch);
   batch.was_accepted = false;
+  // RocketMQ's clients send retries and dead letters this way, too, and do not read the status.
+  batch.needs_replicas = is_retry_topic(topic.topic) || is_dead_letter_topic(topic.topic);
   if (is_reply_topic(topic.topic, broker.config)) pass_replies(self, batch);
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;

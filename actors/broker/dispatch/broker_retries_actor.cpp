@@ -68,6 +68,13 @@ message_counts count_send_backs(pointer self, const group_name& group, const top
   return found->second.at(topic).counts(self->clock().now());
 }
 
+void forget_send_backs(pointer self, const topic_name& topic) {
+  auto& groups = self->state.groups->send_backs;
+  for (auto& [group, topics] : groups)
+    topics.erase(topic);
+  std::erase_if(groups, [](const auto& one) { return one.second.empty(); });
+}
+
 caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
   const auto& broker = self->state;
   const auto* settings = settings_of(broker, returned.group);
@@ -81,6 +88,8 @@ caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
   const auto bytes_max = std::min(batch_bytes, broker.config.store.mapped_file_size_commit_log / 4);
   auto batches = retry_batches(returned, plan, broker.levels, static_cast<std::size_t>(bytes_max));
   if (!batches) return std::move(batches.error());
+  for (auto& batch : *batches)
+    batch.needs_replicas = true;
   if (plan.delay_level > 0) tell_used(self, broker.levels.capped(plan.delay_level) - 1);
   if (plan.due > 0) tell_used(self, timer_level);
   note_send_backs(self, returned);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
@@ -22,6 +23,9 @@ struct route_desk {
   struct link {
     name_server_handle handle;
     std::uint64_t generation = 0;
+    bool takes_changes = false;
+    std::optional<data_version> told{}; ///< of the topics; nullopt: it needs all
+    std::set<topic_name> changed{};     ///< since then
   };
 
   registration_table registrations;
@@ -38,6 +42,7 @@ struct route_desk {
   caf::actor_clock::time_point next_poll{};
   std::int64_t registered_as = 0;             ///< the broker id of the last registration
   std::int64_t refused_as = 0;                ///< and of the last one that was refused
+  bool had_messages = false;                  ///< at the last registration
   std::map<std::string, std::string> masters; ///< of this name, as each linked name server says
 };
 
@@ -151,7 +156,8 @@ void do_one(pointer self, const dial_name_server& what) {
         if (is_joining(self->state)) return; // it will ask again
         auto& desk = *self->state.routes;
         log::info("name-server-linked", "connected to name server ", log::as{"address", address});
-        desk.name_servers[address] = {link.handle, desk.next_generation++};
+        desk.name_servers[address] = {link.handle, desk.next_generation++,
+                                      link.capabilities.has(capability::replica_registration)};
         self->monitor(link.handle);
         carry_out(self, desk.registrations.linked(address, self->clock().now()));
       },
@@ -162,26 +168,46 @@ void do_one(pointer self, const dial_name_server& what) {
       });
 }
 
-register_broker registration(const state& broker) {
+bool has_messages(const state& broker) {
+  return broker.parts.has_messages && broker.parts.has_messages();
+}
+
+/// With the topics that this name server lacks.
+register_replica registration(const state& broker, const route_desk::link& to) {
   const auto& topics = topics_of(broker);
   const auto allowed =
     broker.config.broker_permission
     & (has_left_write_routes(broker) ? permission::read : permission::read_write);
-  auto shown = topics.all();
-  for (auto& topic : shown)
-    topic = with_broker_permission(std::move(topic), allowed);
   auto version = topics.version(); // a name server reads the topics only if it differs
   version.timestamp += permission::read_write - allowed;
-  return {{broker.config.broker_cluster_name},
-          {broker.config.broker_name},
-          registered_id(broker),
-          broker.parts.address,
-          version,
-          std::move(shown),
-          broker.parts.identity.id,
-          epoch_of(broker),
-          is_master(broker) && topics.adopts_topics(),
-          duty_of(broker) == broker_duty::acting};
+  register_replica result{{{broker.config.broker_cluster_name},
+                           {broker.config.broker_name},
+                           registered_id(broker),
+                           broker.parts.address,
+                           version,
+                           to.told ? std::vector<topic_config>{} : topics.all(),
+                           broker.parts.identity.id,
+                           epoch_of(broker),
+                           is_master(broker) && topics.adopts_topics(),
+                           duty_of(broker) == broker_duty::acting},
+                          broker.log_id,
+                          has_messages(broker),
+                          is_forced_master(broker),
+                          to.told.has_value(),
+                          to.told.value_or(data_version{})};
+  for (const auto& name : to.changed)
+    if (const auto* topic = topics.find(name))
+      result.replica.topics.push_back(*topic);
+    else
+      result.removed.push_back(name);
+  for (auto& topic : result.replica.topics)
+    topic = with_broker_permission(std::move(topic), allowed);
+  return result;
+}
+
+void forget_told(route_desk::link& link) {
+  link.told.reset();
+  link.changed.clear();
 }
 
 /// A name server that has just started knows the other brokers within a period, so a new one asks
@@ -201,17 +227,30 @@ void do_one(pointer self, const announce_broker& what) {
   auto address = what.address;
   auto generation = link->second.generation;
   desk.registered_as = registered_id(self->state);
-  make_request(self, link->second.handle, caf::infinite, registration(self->state))
+  auto& to = link->second;
+  auto request = registration(self->state, to);
+  desk.had_messages = request.has_messages;
+  to.changed.clear();
+  if (to.takes_changes) to.told = request.replica.version;
+  // The cluster's topics come with heartbeats, and not with each change.
+  const bool is_change = request.has_only_changes && request.since != request.replica.version;
+  request.replica.is_new &= !is_change;
+  (to.takes_changes ? make_request(self, caf::actor_cast<replica_registry_handle>(to.handle),
+                                   caf::infinite, std::move(request))
+                    : make_request(self, to.handle, caf::infinite, std::move(request.replica)))
     .then(
       [=](const broker_registered& answer) {
         if (!is_current(*self->state.routes, address, generation)) return;
-        take_cluster_topics(self, answer.cluster_topics);
+        if (!is_change) take_cluster_topics(self, answer.cluster_topics);
         hear_of_master(self, address, answer.master_address);
         carry_out(self, self->state.routes->registrations.answered(address, self->clock().now()));
         follow_routes(self, address);
       },
       [=, id = desk.registered_as](const caf::error& failure) {
         if (!is_current(*self->state.routes, address, generation)) return;
+        forget_told(self->state.routes->name_servers.at(address));
+        if (code_of(failure) == errc::topic_not_exist)
+          return do_one(self, announce_broker{address});
         self->state.routes->refused_as = id;
         if (code_of(failure) == errc::broker_name_taken)
           be_refused(self, address, sentence(failure));
@@ -281,10 +320,19 @@ void renew_registration(pointer self) {
 
 void keep_registered(pointer self) {
   if (is_joining(self->state)) return;
+  if (self->state.routes->had_messages != has_messages(self->state)) announce_topics(self, {});
   carry_out(self, self->state.routes->registrations.tick(self->clock().now()));
 }
 
 void announce_topics(pointer self) {
+  for (auto& [address, link] : self->state.routes->name_servers)
+    forget_told(link);
+  announce_topics(self, {});
+}
+
+void announce_topics(pointer self, const std::vector<topic_name>& changed) {
+  for (auto& [address, link] : self->state.routes->name_servers)
+    if (link.told) link.changed.insert(changed.begin(), changed.end());
   carry_out(self, self->state.routes->registrations.topics_changed(self->clock().now()));
 }
 

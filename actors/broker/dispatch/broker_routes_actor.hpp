@@ -15,6 +15,8 @@ std::shared_ptr<route_desk> make_route_desk(const broker_config& config);
 void keep_registered(pointer self);
 /// The table of topics has changed: name servers are told.
 void announce_topics(pointer self);
+/// The same, where only these topics have changed.
+void announce_topics(pointer self, const std::vector<topic_name>& changed);
 /// The duty has changed: the broker registers as what it is now. While it finds that out, it is not
 /// registered.
 void renew_registration(pointer self);

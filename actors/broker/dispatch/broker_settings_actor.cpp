@@ -1,13 +1,16 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/support/audit_actor.hpp"
+#include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
+#include "config/settings_overlay.hpp"
 
 namespace cafmq::front_door {
 
@@ -33,14 +36,17 @@ void obey_settings(pointer self, const std::function<void()>& then) {
 }
 
 template <class Request>
-caf::result<settings_changed> ask_settings_keeper(pointer self, const Request& wanted) {
+caf::result<settings_changed> ask_settings_keeper(pointer self, const Request& wanted,
+                                                  const change_settings& named) {
   const auto& keeper = self->state.parts.settings_keeper;
   if (!keeper) return make_error(errc::not_supported, "the settings of this broker are fixed");
   auto promise = self->make_response_promise<settings_changed>();
   make_request(self, keeper, caf::infinite, wanted)
     .then(
       [=](const settings_changed& done) {
-        obey_settings(self, [answer = promise, done]() mutable { answer.deliver(done); });
+        const auto respond = deliver_if_confirmed(promise, done);
+        obey_settings(
+          self, [=] { named.only_checks ? respond({}) : share_settings(self, named, respond); });
       },
       [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
   return promise;
@@ -63,11 +69,52 @@ broker_settings settings_in_force(const state& broker) {
 caf::result<settings_changed> take_settings(pointer self, const change_settings& wanted) {
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
-  return ask_settings_keeper(self, wanted);
+  return ask_settings_keeper(self, wanted, wanted);
 }
 
 caf::result<settings_changed> take_settings(pointer self, const reload_settings& wanted) {
-  return ask_settings_keeper(self, wanted);
+  return ask_settings_keeper(self, wanted, {});
+}
+
+void apply_learned_settings(pointer self, const std::function<void()>& then) {
+  auto& broker = self->state;
+  const auto learned = std::exchange(broker.learned_settings, {});
+  if (!broker.parts.settings_keeper) return then();
+  // Also without any, so that `then` follows those that are being stored.
+  change_settings wanted;
+  for (const auto& [key, value] : learned)
+    if (is_shared_key(key))
+      value ? wanted.assignments.push_back(key + "=" + *value) : wanted.resets.push_back(key);
+  make_request(self, broker.parts.settings_keeper, caf::infinite, std::move(wanted))
+    .then([=](const settings_changed&) { obey_settings(self, then); },
+          [=](const caf::error& why) {
+            log::warn("settings-not-applied",
+                      "this replica cannot use the settings of its master: ", sentence(why));
+            if (code_of(why) == errc::io_error)
+              self->state.learned_settings.insert(learned.begin(), learned.end());
+            then();
+          });
+}
+
+void tend_settings(pointer self) {
+  if (!self->state.learned_settings.empty()) apply_learned_settings(self, [] {});
+}
+
+void share_settings(pointer self, const change_settings& wanted, const confirmation& then) {
+  auto& broker = self->state;
+  // Settings that could not be stored here must not be taken back from the others.
+  if (check_duty(broker, service::writing) || !broker.parts.settings_keeper
+      || !broker.learned_settings.empty())
+    return then({});
+  const auto append = [=](const shared_settings& now) {
+    if (std::exchange(self->state.shared_settings, now.values) == now.values) return then({});
+    const auto confirm = [=](const auto&) { confirm_definitions(self, then); };
+    make_request(self, history_of(self->state), caf::infinite, save_shared_settings{now})
+      .then(confirm, confirm);
+  };
+  make_request(self, broker.parts.settings_keeper, caf::infinite,
+               get_shared_settings{broker.shared_settings, wanted})
+    .then(append, then);
 }
 
 } // namespace cafmq::front_door

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <caf/actor_cast.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <memory>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/broker/metadata_messages.hpp"
+#include "actors/broker/producer_group_messages.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/message_carrier.hpp"
@@ -43,7 +46,9 @@ using inbox = extended_handle<
   retention_done(run_retention), group_config(get_group_config), settings_changed(change_settings),
   settings_changed(reload_settings), drain_status(get_drain_status), send_receipt(adopt_messages),
   group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
-  tunnel_opened(open_tunnel), void(accept_tunnels), void(tick)>;
+  tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
+  metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
+  election_description(describe_election), void(producer_group_empty), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
@@ -64,6 +69,10 @@ struct state {
   wall_time_ms started_at = 0;
 
   bool stops_owing = false; ///< as `prepare_stop` has found
+  std::string log_id;
+  /// As the log has them, and those of the master that are not in force here yet.
+  std::map<std::string, std::string> shared_settings;
+  std::map<std::string, std::optional<std::string>> learned_settings;
 
   rate_meter messages_in, messages_out;
   std::shared_ptr<topic_desk> topics;
@@ -77,6 +86,10 @@ struct state {
 };
 
 using pointer = inbox::stateful_pointer<state>;
+
+inline metadata_history_handle history_of(const state& broker) {
+  return caf::actor_cast<metadata_history_handle>(broker.parts.metadata_store);
+}
 
 /// Ends all that the broker owns, and itself.
 void stop(pointer self, caf::error why);

@@ -4,10 +4,12 @@
 #include <map>
 #include <set>
 
+#include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_permission.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_retries_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/support/audit_actor.hpp"
@@ -42,16 +44,23 @@ void settle(pointer self, const std::vector<topic_journal::outcome>& outcomes) {
   }
 }
 
-void end_save(pointer self, const data_version& before, const caf::error& failure) {
+void announce(pointer self, const topic_changes& changes) {
+  std::vector<topic_name> names = changes.removed;
+  for (const auto& topic : changes.changed)
+    names.push_back(topic.topic);
+  for (const auto& topic : names)
+    topic_became(self, topic);
+  for (const auto& topic : changes.removed)
+    forget_send_backs(self, topic);
+  announce_topics(self, names);
+}
+
+void end_save(pointer self, const topic_changes& changes, const caf::error& failure) {
   auto& journal = self->state.topics->journal;
-  if (failure)
-    log::error("topics-not-saved", "config/topics.json was not written: ", sentence(failure));
+  if (failure) log::error("topics-not-saved", "the topics were not stored: ", sentence(failure));
+  const auto before = journal.table().version();
   auto outcomes = journal.end_save(failure);
-  if (journal.table().version() != before) {
-    for (const auto& outcome : outcomes)
-      if (outcome.topic) topic_became(self, outcome.topic->topic);
-    announce_topics(self);
-  }
+  if (journal.table().version() != before) announce(self, changes);
   settle(self, outcomes);
   if (!failure) save_topics_when_due(self); // a failed one is tried again with the next tick
 }
@@ -95,25 +104,23 @@ void save_topics_when_due(pointer self) {
   if (!journal.is_due() || check_duty(broker, service::groups)) return;
   auto save = journal.begin_save(broker.parts.clock());
   settle(self, save.outcomes);
-  if (!save.table) return;
-  auto before = journal.table().version();
-  make_request(self, broker.parts.metadata_store, caf::infinite,
-               save_topics{save.table->version(), save.table->all()})
-    .then(
-      [=, desk = broker.topics](const metadata_saved&) {
-        if (self->state.topics == desk) end_save(self, before, {});
-      },
-      [=, desk = broker.topics](const caf::error& failure) {
-        if (self->state.topics == desk) end_save(self, before, failure);
-      });
+  if (!save.changes) return;
+  const auto end = [self, desk = broker.topics, changes = *save.changes](const caf::error& why) {
+    if (self->state.topics == desk) end_save(self, changes, why);
+  };
+  (save.whole ? make_request(self, broker.parts.metadata_store, caf::infinite,
+                             save_topics{save.changes->version, std::move(*save.whole)})
+              : make_request(self, history_of(broker), caf::infinite,
+                             save_topic_changes{std::move(*save.changes)}))
+    .then([end](const metadata_saved&) { end({}); }, end);
 }
 
 caf::result<topic_changed> change_topic(pointer self, const update_topic& request) {
   audit::native_change(self->system(), self->current_sender(), change_text(request));
   auto promise = self->make_response_promise<topic_changed>();
-  auto done = [promise](const topic_journal::outcome& outcome) mutable {
+  auto done = [self, promise](const topic_journal::outcome& outcome) mutable {
     if (outcome.topic)
-      promise.deliver(topic_changed{*outcome.topic});
+      confirm_definitions(self, deliver_if_confirmed(promise, topic_changed{*outcome.topic}));
     else
       promise.deliver(outcome.topic.error());
   };
@@ -219,6 +226,17 @@ void learn_topics(pointer self, topics_document topics) {
   announce_topics(self);
 }
 
+void learn_topics(pointer self, const topic_changes& changes) {
+  const auto& table = topics_of(self->state);
+  for (const auto& topic : changes.removed)
+    end_queues(self, topic);
+  for (const auto& topic : changes.changed)
+    if (const auto* known = table.find(topic.topic); known && known->created != topic.created)
+      end_queues(self, topic.topic);
+  self->state.topics->journal.learn(changes);
+  announce(self, changes);
+}
+
 void make_stored_topics(pointer self) {
   auto& broker = self->state;
   if (!broker.parts.stored_queues) return;
@@ -273,7 +291,7 @@ caf::result<topic_deleted> remove_topic(pointer self, const delete_topic& reques
   auto dropped = [self, promise, topic, fail](const topic_journal::outcome& outcome) mutable {
     if (!outcome.topic) return fail(outcome.topic.error());
     self->state.topics->deleting.erase(topic);
-    promise.deliver(topic_deleted{});
+    confirm_definitions(self, deliver_if_confirmed(promise, topic_deleted{}));
   };
   auto remove = [=](const topic_journal::outcome& renewed) mutable {
     if (!renewed.topic) return fail(renewed.topic.error());

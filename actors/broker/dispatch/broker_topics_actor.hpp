@@ -33,6 +33,7 @@ void adopt_topics(pointer self, const std::vector<topic_config>& topics, bool is
 void abandon_topic_changes(pointer self, const caf::error& why);
 /// A slave: these are the master's topics, on disk here.
 void learn_topics(pointer self, topics_document topics);
+void learn_topics(pointer self, const topic_changes& changes);
 /// The log may have messages of topics whose creation was not copied any more: they are made.
 void make_stored_topics(pointer self);
 /// Makes the topic of a group's failed messages; `done` gets it, or the reason why not, once that

@@ -4,6 +4,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/support/log.hpp"
@@ -104,7 +105,14 @@ caf::error no_transactions(const state& broker) {
 caf::result<transactions_ended> take_endings(pointer self, end_transactions& request) {
   const auto& ends = self->state.transactions->ends;
   if (!ends) return no_transactions(self->state);
-  return self->delegate(ends, std::move(request));
+  auto promise = self->make_response_promise<transactions_ended>();
+  make_request(self, ends, caf::infinite, std::move(request))
+    .then(
+      [=](transactions_ended& ended) {
+        confirm_records(self, deliver_if_confirmed(promise, std::move(ended)));
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
 }
 
 caf::result<open_transactions> list_open(pointer self, const list_transactions& request) {

@@ -34,14 +34,21 @@ public:
     caf::expected<topic_config> topic; ///< as it stands now, or why not
   };
   struct save {
-    std::optional<topic_table> table; ///< write this, then call `end_save`; nothing to write: none
-    std::vector<outcome> outcomes;    ///< of changes that need no write
+    /// Write these, then call `end_save`; nothing to write: none.
+    std::optional<topic_changes> changes;
+    /// Instead of them, if the disk has another table than they count on.
+    std::optional<std::vector<topic_config>> whole;
+    std::vector<outcome> outcomes; ///< of changes that need no write
   };
-  /// Carries out all that wait, on a copy. Does nothing while a save is under way.
+  /// Carries out all that wait, on a copy of the topics that they concern. Does nothing while a
+  /// save is under way.
   save begin_save(wall_time_ms now);
 
   /// The copy is on disk and takes the table's place; or it is not, and nothing changed.
   std::vector<outcome> end_save(const caf::error& failure);
+
+  /// A slave: the master has made these changes. Pre: no save is in progress.
+  void learn(const topic_changes& changes) { table_.apply(changes); }
 
   /// Is there something to save and nothing under way?
   bool is_due() const { return !staged_ && (!waiting_.empty() || !is_saved_); }
@@ -49,7 +56,8 @@ public:
 private:
   topic_table table_;
   bool is_saved_ = true;
-  std::optional<topic_table> staged_;
+  std::optional<topic_table> staged_; ///< an excerpt
+  topic_changes staged_changes_;
   ticket next_ticket_ = 1;
   std::vector<std::pair<ticket, topic_change>> waiting_;
   std::vector<outcome> settled_; ///< of the save under way

@@ -107,6 +107,45 @@ caf::expected<topic_config> topic_table::apply(const topic_change& change, wall_
   return std::visit([&](const auto& one) { return apply_one(one, now); }, change);
 }
 
+topic_table topic_table::excerpt(const std::vector<topic_change>& changes) const {
+  topic_table result;
+  result.config_ = config_;
+  result.version_ = version_;
+  const auto add = [&](const topic_name& name) {
+    if (const auto* topic = find(name)) result.topics_.emplace(name, *topic);
+  };
+  add({auto_create_topic_key});
+  for (const auto& topic : system_topics(config_))
+    add(topic.topic);
+  for (const auto& change : changes)
+    std::visit(
+      [&](const auto& one) {
+        if constexpr (requires { one.topic; }) add(one.topic);
+        if constexpr (requires { one.config.topic; }) add(one.config.topic);
+      },
+      change);
+  return result;
+}
+
+topic_changes topic_table::changes_since(const topic_table& before) const {
+  topic_changes result{version_};
+  for (const auto& [name, topic] : topics_)
+    if (const auto* former = before.find(name); former == nullptr || *former != topic)
+      result.changed.push_back(topic);
+  for (const auto& [name, topic] : before.topics_)
+    if (!topics_.contains(name)) result.removed.push_back(name);
+  return result;
+}
+
+void topic_table::apply(const topic_changes& changes) {
+  version_ = changes.version;
+  for (const auto& topic : changes.removed)
+    topics_.erase(topic);
+  for (const auto& topic : changes.changed)
+    topics_.insert_or_assign(topic.topic, topic).first->second.created =
+      std::max(topic.created, created_before_records);
+}
+
 std::vector<topic_config> topic_table::all() const {
   std::vector<topic_config> result;
   result.reserve(topics_.size());

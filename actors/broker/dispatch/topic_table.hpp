@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "config/broker_config.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/topic.hpp"
 
@@ -75,6 +76,14 @@ public:
   /// the topic, and one that is made again has a later one, whatever the clock says. Errors:
   /// invalid_parameter, topic_exist_already, topic_not_exist, no_permission (a system topic).
   caf::expected<topic_config> apply(const topic_change& change, wall_time_ms now);
+
+  /// A table with only the topics that these changes can read or write.
+  topic_table excerpt(const std::vector<topic_change>& changes) const;
+  /// What leads from `before` to this table.
+  topic_changes changes_since(const topic_table& before) const;
+  void apply(const topic_changes& changes);
+  /// Takes the settings of an excerpt, to which `use_settings` may have been applied.
+  void take_settings(const topic_table& excerpt) { config_ = excerpt.config_; }
 
   const data_version& version() const { return version_; }
   std::size_t size() const { return topics_.size(); }

@@ -70,6 +70,11 @@ caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
   make_request(self, operations_of_target(self->state), request_limit, std::move(timers))
     .then(
       [=](const send_receipt& receipt) mutable {
+        if (const auto refused = refusal_in(receipt)) {
+          self->state.refusal = sentence(refused);
+          promise.deliver(later(sentence(refused)));
+          return;
+        }
         self->state.status.moved += count;
         promise.deliver(receipt);
       },

@@ -47,7 +47,7 @@ void send_records(pointer self, const pulled_messages& found, const step& then) 
     one.batch.drafts = byte_block{std::move(draft)};
     one.batch.repeated = true;
     make_request(self, operations_of_target(self->state), request_limit, std::move(one))
-      .then([=](const send_receipt&) { open.finish(); }, open);
+      .then([=](const send_receipt& receipt) { open(refusal_in(receipt)); }, open);
   });
 }
 
@@ -151,7 +151,7 @@ void settle(pointer self, log_position end_before, const step& then) {
     status.delayed = now.delayed;
     status.open_transactions = now.transactions;
     const bool has_counted = now.replication.duty == broker_duty::leading; // others report none
-    status.is_settled = has_counted && now.store.log_max == end_before && now.delayed == 0
+    status.is_settled = has_counted && now.store.messages_end == end_before && now.delayed == 0
                         && now.transactions == 0 && status.parked_transactions == 0;
     then();
   });
@@ -162,18 +162,20 @@ void settle(pointer self, log_position end_before, const step& then) {
 void work_off_backlog(pointer self, const step& then) {
   const auto& host = self->state.host;
   ask(self, host, get_broker_status{}, [=](const broker_status& before) {
-    ask(self, host, get_topic_configs{}, [=, end = before.store.log_max](const topic_configs& all) {
-      const step count = [=] {
-        count_parked(self, {}, std::make_shared<parked_set::element_type>(),
-                     [=] { count_unread(self, all, [=] { settle(self, end, then); }); });
-      };
-      ask(self, host, list_groups{}, [=](const group_list& groups) {
-        in_turn(
-          queues_to_move(all, groups),
-          [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-          count);
+    ask(
+      self, host, get_topic_configs{},
+      [=, end = before.store.messages_end](const topic_configs& all) {
+        const step count = [=] {
+          count_parked(self, {}, std::make_shared<parked_set::element_type>(),
+                       [=] { count_unread(self, all, [=] { settle(self, end, then); }); });
+        };
+        ask(self, host, list_groups{}, [=](const group_list& groups) {
+          in_turn(
+            queues_to_move(all, groups),
+            [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
+            count);
+        });
       });
-    });
   });
 }
 

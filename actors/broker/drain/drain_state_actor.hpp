@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/broker/drain/drain_actor.hpp"
+#include "actors/rules/confirmation.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_list.hpp"
 

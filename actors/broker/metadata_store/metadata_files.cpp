@@ -21,6 +21,8 @@ caf::expected<Document> load_one(const metadata_files& files, const std::string&
     auto document = parse(**text);
     if (document) {
       result.found.insert(name);
+      for (const auto which : checkpoint_files::all)
+        if (name == name_of(which)) result.checkpoints.note_stored(which, **text);
       if (generation != name) result.only_as_backup.emplace(name, **text);
       if (generation != name && remarks.size() == former_remarks)
         remarks.push_back("config/" + name + " is missing, and is restored from " + generation);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/metadata_store/checkpoint_files.hpp"
 #include "actors/broker/metadata_store/metadata_tables.hpp"
 
 namespace cafmq {
@@ -18,6 +19,11 @@ inline constexpr const char* delays_file = "delayOffset.json";
 inline constexpr const char* groups_file = "subscriptionGroup.json";
 
 inline constexpr const char* identity_file = "storeIdentity.json";
+
+inline const char* name_of(checkpoint_files::file which) {
+  using enum checkpoint_files::file;
+  return which == topics ? topics_file : which == groups ? groups_file : offsets_file;
+}
 
 /// The small files of a store's config/ directory, by their bare names. Blocking.
 struct metadata_files {
@@ -36,6 +42,7 @@ struct loaded_metadata {
   std::vector<std::string> remarks; ///< a sentence for each file that could not be read
   std::set<std::string> found{};    ///< the files that were read, or whose .bak was
   std::map<std::string, std::string> only_as_backup{}; ///< the texts, by the names of their files
+  checkpoint_files checkpoints{};
 };
 
 /// Reads all of them, as RocketMQ's ConfigManager does: the file; where it is missing or cannot be

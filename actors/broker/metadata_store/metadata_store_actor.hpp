@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
+#include "actors/broker/metadata_store/metadata_history.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/handles.hpp"
 
@@ -27,14 +28,18 @@ struct metadata_store_parts {
   bool is_new_identity = false;
   /// For offsets that are kept while the log begins another epoch.
   log_past past{};
+  metadata_history history{}; ///< opened with `tables`; by default there is no log
+  checkpoint_files checkpoints{};
+  shared_settings applied_settings{}; ///< as the files have them: these are in force
+  bool is_synchronous = false;        ///< SYNC_MASTER
 };
 
-/// Starts the writer of config/*.json. Topics and groups are on disk when it answers; offsets
-/// within the flush interval, on `flush_metadata`, and when it ends by an exit message. While the
-/// log cannot be synced, the file keeps the offsets that it has.
+/// Starts the owner of a broker's topics, groups, their progress and the shared settings. A master
+/// appends each change to the log, and a slave applies what its log gets. The files in config/ are
+/// checkpoints, which also keep what the log cannot take, as on a full disk or an acting slave.
 ///
-/// Slaves copy all this (`copy_metadata`). A change of topics is answered when those that do have
-/// it, too, but half a second later at the latest.
+/// Topics and groups are on disk when it responds. Progress is in the log within 20 ms, and on disk
+/// within the flush interval, on `flush_metadata`, and when it ends by an exit message.
 metadata_store_handle spawn_metadata_store(caf::actor_system& system, placement where,
                                            metadata_store_parts parts);
 

@@ -4,13 +4,15 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <vector>
 
-#include "actors/broker/metadata_store/metadata_revisions.hpp"
+#include "actors/broker/metadata_messages.hpp"
+#include "actors/broker/metadata_store/legacy/copy_state_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "messages/message_carrier.hpp"
@@ -19,74 +21,94 @@
 namespace cafmq::metadata_store {
 
 // Reminders to itself.
-struct write_offsets {}; ///< the flush interval is over
-struct write_groups {};  ///< behind all new groups that wait in the mailbox now
-struct tell_news {};     ///< to those that copy: changes have gathered
-struct end_waiting {     ///< a member has waited for news as long as it wanted to
-  std::int64_t member = 0;
-  std::uint64_t ticket = 0;
-};
-struct end_topic_wait { ///< some slave does not take the topics of this revision
-  std::int64_t revision = 0;
-};
+struct write_offsets {};  ///< the flush interval is over
+struct write_groups {};   ///< behind all new groups that wait in the mailbox now
+struct append_changes {}; ///< progress has gathered
 
 } // namespace cafmq::metadata_store
 
 CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::write_offsets)
 CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::write_groups)
-CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::tell_news)
-CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::end_waiting)
-CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::end_topic_wait)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::append_changes)
 
 namespace cafmq::metadata_store {
 
 using inbox =
-  extended_handle<metadata_store_handle, void(write_offsets), void(write_groups), void(tell_news),
-                  void(end_waiting), void(end_topic_wait), retention_facts(get_consumer_positions)>;
+  extended_handle<metadata_store_handle::extend_with<metadata_history_handle>, void(write_offsets),
+                  void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
+                  void(end_topic_wait), retention_facts(get_consumer_positions)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;
 
-/// Members that copy the metadata, and who waits for them.
-struct copy_state {
-  struct waiting_member {
-    caf::typed_response_promise<metadata_copy> promise;
-    std::uint64_t ticket = 0;
-  };
-  struct topic_change {
-    std::int64_t revision = 0;
-    saved_promise promise;
-  };
-
-  metadata_revisions revisions;
-  std::map<std::int64_t, waiting_member> waiting; ///< for news, by their ids
-  std::uint64_t next_ticket = 1;
-  std::multimap<std::int64_t, caf::typed_response_promise<copy_complete>> awaited;
-  std::vector<topic_change> topic_changes;  ///< on the disk here
-  caf::actor_clock::time_point next_news{}; ///< until then changes gather
-  bool is_news_due = false;                 ///< a reminder is under way
-};
-
-/// The inside of the metadata store. metadata_store_actor.cpp writes the files, metadata_copying_
-/// actor.cpp speaks with the other members of the broker's name.
+/// The inside of the metadata store. metadata_store_actor.cpp takes the changes,
+/// metadata_log_actor.cpp appends them or follows the log, checkpoint_writer_actor.cpp writes the
+/// files, and legacy/ serves replicas of earlier releases.
 struct metadata_store_state {
   static inline const char* name = "metadata_store";
 
   metadata_store_parts parts;
   copy_state copies;
-  bool offsets_changed = false;
-  bool is_flushing = false;                ///< offsets wait for the log
+
+  metadata_role role = metadata_role::following;
+  metadata_listener_handle listener; ///< the broker; null until it has named the role
+  bool is_appending = false;         ///< no other message is handled meanwhile
+  std::deque<std::function<void()>> next_appends;
+  bool is_append_scheduled = false;
+  bool is_handing_over = false; ///< progress waits, because the successor has the whole log
+  caf::actor_clock::time_point next_append{};
+  bool has_unsynced = false; ///< records
+  /// Followers that came before this replica knew that it leads.
+  std::vector<caf::typed_response_promise<log_description>> early_followers;
+
+  bool is_flushing = false;                ///< files wait for the log
   std::vector<flush_waiter> flush_waiters; ///< for the flush under way
   std::vector<flush_waiter> next_waiters;  ///< for the one after it: they may have more to write
-  std::set<group_name> new_groups;         ///< in the tables, and not on disk yet
+  std::uint64_t direct_writes = 0;         ///< calls of `write_file`
+  std::set<group_name> new_groups;         ///< not stored yet
   std::vector<saved_promise> group_waiters;
   std::optional<caf::error> ending; ///< why this actor ends, once it is asked to
 };
 
 using pointer = inbox::stateful_pointer<metadata_store_state>;
 
-/// Answers when all offsets that are known now are on the disk.
+inline void answer(saved_promise promise, const caf::error& problem) {
+  if (problem)
+    promise.deliver(problem);
+  else
+    promise.deliver(metadata_saved{});
+}
+
+// -- metadata_log_actor.cpp -----------------------------------------------------------------------
+
+/// Applies a change that nobody waits for, and appends it soon.
+void change(pointer self, metadata_entry entry);
+/// Stores a change of topics or groups, and applies it only then. Error: io_error.
+void define(pointer self, const metadata_entry& entry, const flush_waiter& then);
+/// The tables were changed without an entry, in the progress of these groups.
+void note_unlogged(pointer self, const std::vector<group_name>& groups);
+/// Appends what is due. `then` follows also if the log has refused it.
+void append_due(pointer self, const std::function<void()>& then);
+/// The log may have begun a new epoch since: offsets that counted lost messages are set back.
+void keep_epoch(pointer self);
+/// Tells the broker the whole tables.
+void announce_tables(pointer self);
+/// A slave applies the new records of its log.
+void catch_up(pointer self);
+/// The same, before the tables are changed here.
+void apply_rest(pointer self);
+metadata_role_changed take_role(pointer self, metadata_role role);
+caf::result<log_description> describe(pointer self, const describe_log& request);
+void refuse_early_followers(pointer self);
+caf::result<send_receipt> confirm(pointer self);
+
+// -- checkpoint_writer_actor.cpp ------------------------------------------------------------------
+
+/// Brings everything that is known now to the disk, in the log or in the files.
+void flush(pointer self);
+void after_flush(pointer self, flush_waiter then);
 caf::result<metadata_saved> flush_all(pointer self);
-void after_flush(pointer self, std::function<void(const caf::error&)> then);
+/// Writes one file at once, as the state at the log's present end. Error: io_error.
+caf::expected<void> write_file(pointer self, checkpoint_files::file which, const std::string& text);
 
 } // namespace cafmq::metadata_store

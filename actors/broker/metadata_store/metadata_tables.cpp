@@ -14,21 +14,9 @@ namespace cafmq {
 
 namespace {
 
-std::map<topic_name, topic_config> by_name(const save_topics& all) {
-  std::map<topic_name, topic_config> result;
-  for (const auto& topic : all.topics)
-    result.emplace(topic.topic, topic);
-  return result;
-}
-
 /// Of the log that all offsets of a group belong to; 0: unknown.
 std::int64_t epoch_of(const group_progress& progress) {
   return progress.offsets.empty() ? 0 : progress.offsets.front().history.log_epoch;
-}
-
-/// Whether two topics of one name are not the same; where one time is unknown, they may be.
-bool is_other_topic(wall_time_ms created, wall_time_ms other) {
-  return created != 0 && other != 0 && created != other;
 }
 
 /// A replica that has restarted no longer knows that consumers were with it; its pops show it.
@@ -54,7 +42,8 @@ metadata_tables::metadata_tables(topics_document topics, offsets_document offset
                                  groups_document groups)
     : topics_(std::move(topics)), groups_(std::move(groups)), offsets_version_(offsets.version),
       offsets_others_(std::move(offsets.others)), log_epoch_(offsets.log_epoch),
-      popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)) {
+      popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)),
+      log_id_(std::move(offsets.log_id)), settings_{std::move(offsets.shared_settings)} {
   for (auto& [owner, queues] : offsets.offsets)
     offsets_[owner.group][owner.topic] = std::move(queues);
 }
@@ -74,6 +63,7 @@ std::size_t metadata_tables::settle(const log_past& past) {
       unlisted_.emplace(topic, time);
   // Without any topic, not even the broker's own, topics.json was lost, and says nothing.
   const auto knows_topics = !topics_.topics.empty();
+  has_unlisted_offsets_ |= !unlisted_.empty() || (!knows_topics && !offsets_.empty());
   auto has_gone = [&](const auto& entry) {
     auto then_created = created.find(entry.first);
     if (unlisted_.contains(entry.first)) return false;
@@ -105,14 +95,6 @@ std::size_t metadata_tables::settle(const log_past& past) {
   }
   std::erase_if(popped_, [](const auto& one) { return one.second.empty(); });
   return changed;
-}
-
-std::string metadata_tables::topics_text(const save_topics& all) const {
-  return write_topics_json({all.version, by_name(all), topics_.others});
-}
-
-bool metadata_tables::set_topics(const save_topics& all) {
-  return take_topics({all.version, by_name(all), std::move(topics_.others)});
 }
 
 bool metadata_tables::take_topics(topics_document topics) {
@@ -165,6 +147,10 @@ bool metadata_tables::set_popped(const save_popped& changed) {
 }
 
 bool metadata_tables::forget(const forget_offsets& what) {
+  if (what.topic.value.empty()) {
+    const bool has_more = owners_.contains(what.group) || popped_.contains(what.group);
+    return forget_group(what.group) || has_more;
+  }
   if (!what.group.value.empty()) {
     auto found = offsets_.find(what.group);
     return found != offsets_.end() && found->second.erase(what.topic) > 0;
@@ -173,34 +159,6 @@ bool metadata_tables::forget(const forget_offsets& what) {
   for (auto& [group, topics] : offsets_)
     dropped += topics.erase(what.topic);
   return dropped > 0;
-}
-
-bool metadata_tables::add_group(const group_name& group, wall_time_ms now) {
-  const auto [known, is_new] = groups_.groups.try_emplace(group);
-  if (!is_new && !std::exchange(known->second.is_deleted, false)) return false;
-  ++groups_.version.counter;
-  groups_.version.timestamp = now;
-  return true;
-}
-
-std::optional<group_settings> metadata_tables::set_group(const group_name& group,
-                                                         const group_settings& settings,
-                                                         wall_time_ms now) {
-  const auto known = groups_.groups.find(group);
-  const auto former = known == groups_.groups.end() ? std::nullopt : std::optional{known->second};
-  groups_.groups.insert_or_assign(group, settings);
-  ++groups_.version.counter;
-  groups_.version.timestamp = now;
-  return former;
-}
-
-std::optional<group_settings> metadata_tables::remove_group(const group_name& group,
-                                                            wall_time_ms now) {
-  auto known = groups_.groups.extract(group);
-  if (known.empty()) return std::nullopt;
-  ++groups_.version.counter;
-  groups_.version.timestamp = now;
-  return known.mapped();
 }
 
 std::vector<queue_position> metadata_tables::offsets_of(const group_name& group) const {
@@ -316,7 +274,8 @@ std::string metadata_tables::delays_text() const {
 std::string metadata_tables::offsets_text(wall_time_ms now) {
   ++offsets_version_.counter;
   offsets_version_.timestamp = now;
-  offsets_document document{offsets_version_, {}, offsets_others_, log_epoch_, unlisted_, popped_};
+  offsets_document document{offsets_version_, {},      offsets_others_, log_epoch_,
+                            unlisted_,        popped_, log_id_,         settings_.values};
   for (const auto& [group, topics] : offsets_)
     for (const auto& [topic, queues] : topics) {
       document.offsets.emplace(group_topic{topic, group}, queues);

@@ -3,10 +3,12 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/broker/log_past.hpp"
 #include "messages/codec/metadata_json.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"
 #include "messages/storing.hpp"
 
@@ -33,15 +35,42 @@ public:
   std::map<topic_name, std::chrono::milliseconds> retentions() const;
   const std::map<group_name, group_settings>& groups() const { return groups_.groups; }
 
-  /// The file for this table of topics.
-  std::string topics_text(const save_topics& all) const;
-  /// Replaces all topics: their file is written. The offsets in those that went are forgotten,
-  /// since the queues of a topic that comes again begin anew. True when there were such offsets.
-  bool set_topics(const save_topics& all);
+  const data_version& groups_version() const { return groups_.version; }
+  const std::string& log_id() const { return log_id_; }
+  const shared_settings& settings() const { return settings_; }
+  const log_expiry& expiry() const { return expiry_; }
+
+  // Entries of the log: metadata_tables_changes.cpp.
+
+  /// False when nothing changed. The offsets in a topic that is removed or made again are
+  /// forgotten, since its queues begin anew.
+  bool apply(const metadata_entry& entry);
+  /// Whether a change of topics or groups has changed the offsets' file, too, since the last call.
+  bool take_offsets_to_save() { return std::exchange(has_offsets_to_save_, false); }
+  /// The entries that were applied last were written in this epoch.
+  void set_log_epoch(std::int64_t epoch) { log_epoch_ = epoch; }
+  /// Applied to empty tables, it gives these.
+  metadata_change snapshot() const;
+  topic_changes changes_to(const save_topics& all) const;
+  pop_changes changes_to(const save_popped& wanted, wall_time_ms now) const;
+  /// With the next version, and no groups yet.
+  group_changes next_group_changes(wall_time_ms now) const;
+  /// The files as they would be after these changes.
+  std::string topics_text(const topic_changes& changes) const;
+  std::string groups_text(const group_changes& changes) const;
+
+  struct parts {
+    bool topics = true;
+    bool groups = true;
+    bool progress = true; ///< with the settings and the expiry
+  };
+  /// These parts of `other` take the place of those here.
+  void take(metadata_tables other, parts taken);
+
   /// Merges; the last writer wins, unless it speaks of an earlier topic of that name. False when
   /// nothing changed.
   bool set_offsets(const save_offsets& changed);
-  /// False when there were none.
+  /// Without a topic, all progress of the group. False when there was none.
   bool forget(const forget_offsets& what);
   /// All offsets of a group. False when there were none.
   bool forget_group(const group_name& group) {
@@ -52,17 +81,6 @@ public:
   /// False when nothing changed; likewise the next.
   bool set_owners(const save_owners& changed);
   bool set_popped(const save_popped& changed);
-  /// False when it is known already.
-  bool add_group(const group_name& group, wall_time_ms now);
-  /// Returns what it was set before; nothing when it is new.
-  std::optional<group_settings> set_group(const group_name& group, const group_settings& settings,
-                                          wall_time_ms now);
-  /// Takes it out of the table. Nothing when it is not there.
-  std::optional<group_settings> remove_group(const group_name& group, wall_time_ms now);
-  /// Puts it back: the table could not be written without it.
-  void restore_group(const group_name& group, const group_settings& settings) {
-    groups_.groups.insert_or_assign(group, settings);
-  }
 
   /// All offsets of a group, sorted by queue.
   std::vector<queue_position> offsets_of(const group_name& group) const;
@@ -74,7 +92,7 @@ public:
 
   // What comes from another member of the broker's name.
 
-  /// A slave: the master's topics take the place of these, as in `set_topics`.
+  /// A slave: the master's topics take the place of these. True when offsets have changed.
   bool take_topics(topics_document topics);
   /// Likewise; groups that it does not have any more go with all that was known of them.
   void take_groups(groups_document groups);
@@ -96,6 +114,21 @@ public:
 private:
   using group_offsets = std::map<topic_name, std::map<queue_id, queue_offset>>;
 
+  /// Whether two topics of one name are not the same; where one time is unknown, they may be.
+  static bool is_other_topic(wall_time_ms created, wall_time_ms other) {
+    return created != 0 && other != 0 && created != other;
+  }
+
+  bool apply_one(const topic_changes& changes);
+  bool apply_one(const group_changes& changes);
+  bool apply_one(const pop_changes& changes);
+  bool apply_one(const save_offsets& changed) { return set_offsets(changed); }
+  bool apply_one(const forget_offsets& what) { return forget(what); }
+  bool apply_one(const save_owners& changed) { return set_owners(changed); }
+  bool apply_one(const shared_settings& now) { return std::exchange(settings_, now) != now; }
+  bool apply_one(const log_expiry& now) { return std::exchange(expiry_, now) != now; }
+  bool apply_one(const log_identity& now) { return std::exchange(log_id_, now.id) != now.id; }
+
   wall_time_ms created_at(const topic_name& topic) const; ///< 0: unknown
   bool merge_one(const group_progress& theirs, bool is_newer, const log_past& past);
 
@@ -110,6 +143,11 @@ private:
   std::map<topic_name, wall_time_ms> offsets_created_;     ///< until `settle`: as the file says
   /// Topics with offsets that are newer than the table, until the broker has found them in the log.
   std::map<topic_name, wall_time_ms> unlisted_;
+  bool has_unlisted_offsets_ = false; ///< of such topics, or of a table that was lost
+  bool has_offsets_to_save_ = false;
+  std::string log_id_;
+  shared_settings settings_;
+  log_expiry expiry_; ///< in no file
 };
 
 } // namespace cafmq

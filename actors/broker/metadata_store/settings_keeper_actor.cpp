@@ -58,6 +58,9 @@ settings_keeper(settings_keeper_handle::pointer self,
       auto outcome = next.reload(*wanted.configured);
       return put_in_force(*parts, std::move(next), std::move(outcome), false);
     },
+    [=](const get_shared_settings& query) {
+      return shared_settings{parts->stored.overlay.shared(query.before, query.wanted)};
+    },
   };
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "actors/broker/producer_group/producer_table.hpp"
+#include "actors/broker/producer_group_messages.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"
@@ -27,7 +28,7 @@ namespace cafmq {
 namespace {
 
 using producer_group::expire_silent;
-using inbox = extended_handle<producer_group_handle, void(expire_silent)>;
+using inbox = extended_handle<producer_group_handle, void(expire_silent), void(report_when_empty)>;
 
 struct producer_group_state {
   static inline const char* name = "producer_group";
@@ -36,6 +37,8 @@ struct producer_group_state {
   std::map<caf::actor_addr, producer_table::process> tickets; ///< monitored
   std::map<producer_table::process, producer_member_handle> processes;
   producer_table::process next_ticket = 1;
+  caf::actor_addr broker; ///< hears when the group is empty
+  std::uint64_t joins = 0;
 };
 
 using pointer = inbox::stateful_pointer<producer_group_state>;
@@ -65,6 +68,7 @@ caf::result<group_joined> join(pointer self, const join_producer_group& request,
                                const broker_config& config) {
   auto& state = self->state;
   auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  ++state.joins;
   if (!address) return make_error(errc::invalid_parameter, "a join request needs a sender");
   auto known = sender_of(self);
   auto sender = known == 0 ? state.next_ticket : known;
@@ -100,6 +104,9 @@ void expire(pointer self, const group_name& group) {
   for (const auto& client : silent)
     log::info("producer-expired", "producer ", client, " of group ", group, " timed out");
   if (!silent.empty()) release_strangers(self);
+  const auto broker = caf::actor_cast<typed_handle<void(producer_group_empty)>>(self->state.broker);
+  if (broker && self->state.tickets.empty())
+    self->send(broker, producer_group_empty{group, self->state.joins});
 }
 
 inbox::behavior_type producer_group_actor(pointer self, const broker_config& config,
@@ -140,6 +147,9 @@ inbox::behavior_type producer_group_actor(pointer self, const broker_config& con
       summary.members = static_cast<std::int32_t>(self->state.members.size());
       summary.clients = self->state.members.clients();
       return summary;
+    },
+    [=](report_when_empty) {
+      self->state.broker = caf::actor_cast<caf::actor_addr>(self->current_sender());
     },
     [=](expire_silent) {
       expire(self, group);

@@ -12,6 +12,7 @@
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
 #include "actors/rules/replica_standing.hpp"
+#include "actors/support/countdown.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -37,7 +38,9 @@ void change_to(
   const auto epoch = state.now.epoch;
   state.duty = duty;
   const auto master = duty == broker_duty::following ? state.now.address : std::string{};
-  make_request(self, state.parts.host, caf::infinite, change_duty{duty, epoch, master})
+  const change_duty wanted{duty, epoch, master, !state.election.is_lossless,
+                           state.election.is_forced};
+  make_request(self, state.parts.host, caf::infinite, wanted)
     .then(
       [=](const duty_changed&) {
         if (self->state.now.epoch == epoch && self->state.duty == duty) then();
@@ -96,19 +99,37 @@ void lead_log_now(pointer self) {
       });
 }
 
+/// Without a response, only synchronous replication and a log that this process has verified show
+/// that nothing is lost.
+void ask_about_election(pointer self, const countdown& open) {
+  auto& state = self->state;
+  state.election = {state.is_verified && rule_of(state.config) == copy_rule::all_copies};
+  const auto& to = state.controllers[state.leading];
+  if (!to.handle || !to.describes_elections) return open.finish();
+  make_request(self, caf::actor_cast<election_handle>(to.handle), state.lease / 4,
+               describe_election{state.now.broker, state.now.epoch})
+    .then(
+      [=, epoch = state.now.epoch](const election_description& told) {
+        if (self->state.now.epoch == epoch) self->state.election = told;
+        open.finish();
+      },
+      open);
+}
+
 /// Other members may have what is damaged at the end of this log.
 void lead(pointer self, std::map<std::int64_t, std::string> peers) {
   auto& state = self->state;
   state.members.begin(state.now, state.parts.identity.copy_id(), self->clock().now() + state.lease);
   state.duty = broker_duty::joining;
   self->send(state.follower, stop_following{});
-  auto go_on = [=, epoch = state.now.epoch] {
-    if (self->state.now.epoch == epoch) lead_log_now(self);
-  };
+  const countdown open{2, [=, epoch = state.now.epoch](const caf::error&) {
+                         if (self->state.now.epoch == epoch) lead_log_now(self);
+                       }};
+  ask_about_election(self, open);
   self
     ->request(caf::actor_cast<caf::actor>(state.parts.cold_reader), caf::infinite,
               restore_log_end{std::move(peers)})
-    .then([=](damage_restored) { go_on(); }, [=](const caf::error&) { go_on(); });
+    .then([=](damage_restored) { open.finish(); }, [=](const caf::error&) { open.finish(); });
 }
 
 void order_following(pointer self) {
@@ -179,6 +200,7 @@ void resume(pointer self, const std::string& why) {
   log::warn("hand-over-failed", "replica ", state.successor, " of ",
             log::as{"broker", state.config.broker_name}, " cannot become the master: ", why);
   state.successor = 0;
+  state.election.is_lossless = true; // it follows itself
   if (state.duty == broker_duty::pausing)
     change_to(self, broker_duty::leading, [=] { settle_members(self); });
 }
@@ -229,14 +251,15 @@ void begin_hand_over(pointer self, const hand_over& order) {
   if (!is_possible) return;
   state.successor = order.successor;
   auto resign_when_copied = [=] {
-    await_successor(self, self->state.parts.metadata_store, pause_limit, false, [=] {
+    await_successor(self, self->state.parts.source, pause_limit, false, [=] {
       self->state.hand_over_end = self->clock().now() + hand_over_limit;
       resign_now(self);
     });
   };
   await_successor(self, state.parts.source, rehearsal_limit, true, [=] {
     change_to(self, broker_duty::pausing, [=] {
-      await_successor(self, self->state.parts.source, pause_limit, false, resign_when_copied);
+      await_successor(self, self->state.parts.metadata_store, pause_limit, false,
+                      resign_when_copied);
     });
   });
 }

@@ -28,6 +28,7 @@ struct controlled_keeper_state {
     std::int64_t moment = 0;   ///< of its last answer
     std::int64_t log_seen = 0; ///< the same, when `log` was asked for
     bool is_removed = false;   ///< it keeps its place, because responses name controllers by it
+    bool describes_elections = false;
   };
 
   broker_config config;
@@ -49,8 +50,9 @@ struct controlled_keeper_state {
   sync_members members; ///< while it leads
   std::string problem;  ///< why it cannot lead
   follow_news followed;
-  bool is_verified = false; ///< as in `replica_standing`
-  bool may_discard = false; ///< in this reign, as in `follow_member`
+  bool is_verified = false;      ///< as in `replica_standing`
+  election_description election; ///< of this replica, while it is the master
+  bool may_discard = false;      ///< in this reign, as in `follow_member`
 
   std::int64_t successor = 0; ///< 0: no hand-over is under way
   time_point hand_over_end;

@@ -22,10 +22,12 @@ report_member make_report(const controlled_keeper_state& state, std::size_t to) 
   report.epoch = state.now.epoch;
   // Damage decides only between logs of one length. It may be old, with acknowledged messages after
   // it, and a new master first repairs it from the other replicas.
-  report.log_end = state.log->end + (state.log->doubtful_bytes > 0 ? -1 : 0);
+  // A log with only metadata counts as empty: every master writes some.
+  if (state.log->has_messages)
+    report.log_end = state.log->end + (state.log->doubtful_bytes > 0 ? -1 : 0);
   // A start can begin an epoch that nothing was written in.
   for (const auto& epoch : state.log->epochs)
-    if (epoch.start < state.log->end) report.last_epoch = epoch;
+    if (epoch.start < state.log->end && state.log->has_messages) report.last_epoch = epoch;
   report.waits_for_copies = rule_of(config) == copy_rule::all_copies;
   report.life = state.life;
   report.log_seen = state.controllers[to].log_seen;
@@ -73,8 +75,10 @@ void link(pointer self, std::size_t to) {
     .then(
       [=](const controller_link& found) {
         auto& linked = self->state.controllers[to];
-        linked = {
-          .address = linked.address, .handle = found.handle, .is_removed = linked.is_removed};
+        linked = {.address = linked.address,
+                  .handle = found.handle,
+                  .is_removed = linked.is_removed,
+                  .describes_elections = found.capabilities.has(capability::elections)};
         self->monitor(found.handle);
         report_to(self, to);
       },

@@ -40,6 +40,9 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
   if (mode == follow_mode::catch_up) {
     if (is_empty(other.log)) return {nothing_more};
     if (is_empty(own)) return {begin_anew};
+    // Of two unrelated logs, one with only metadata gives way.
+    if (other.common_end.value < 0 && own.has_messages != other.log.has_messages)
+      return {own.has_messages ? nothing_more : begin_anew};
     // This master began with an empty disk while the slave was away. Its own log is set aside.
     if (other.common_end.value < 0 && other.log.end > own.end) return {begin_anew};
     // This log is so old that the slave has expired the records that would continue it.
@@ -54,11 +57,12 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
   if (is_empty(own) || own.epochs.empty()) return {begin_anew};
   if (have_common) return {go_on, {}, has_all_sound(own, other.log)};
   if (is_outlived(own, other)) return {begin_anew, {}, other.common_end == own.end};
-  if (reigns || other.common_end.value > 0) return {begin_anew};
+  if (reigns || other.common_end.value > 0 || !own.has_messages) return {begin_anew};
   return {refuse, "this slave's log and its master's have nothing in common: the master started "
                   "with an empty disk, or it is a different broker. If you need the slave's "
                   "messages and its log is longer, restart the master: it replicates them and sets "
-                  "its own aside. Otherwise, delete the slave's store"};
+                  "its own aside. Otherwise, run `cafmq cluster promote BROKER 0 --force`: this "
+                  "slave then sets its log aside, and you can resend its messages"};
 }
 
 bool can_replace_damaged_end(const log_extent& own, const followed_log& other) {

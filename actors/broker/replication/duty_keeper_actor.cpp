@@ -8,7 +8,6 @@
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
-#include "actors/broker/retention_messages.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -20,7 +19,10 @@ namespace duty_keeping {
 void change(pointer self, broker_duty duty, std::function<void()> then) {
   auto& state = self->state;
   state.duty = duty;
-  make_request(self, state.parts.host, caf::infinite, change_duty{duty, 0, state.master})
+  const bool may_lack_confirmed =
+    duty == broker_duty::acting ? !state.is_waited_for : state.parts.identity.lacks_messages;
+  make_request(self, state.parts.host, caf::infinite,
+               change_duty{duty, 0, state.master, may_lack_confirmed})
     .then(
       [=](const duty_changed&) {
         if (then) then();
@@ -47,15 +49,6 @@ void follow(pointer self) {
   self->send(state.follower, follow_member{state.master, 0, follow_mode::follow});
 }
 
-/// The master may have pops that this slave has not copied. If their messages expired here, groups
-/// would pass them while this slave acts, and the master would take that for their completion.
-void keep_expired(pointer self, bool is_without_master) {
-  const auto& state = self->state;
-  if (!state.config.enable_slave_acting_master) return;
-  self->send(caf::actor_cast<retention_switch_handle>(state.parts.commit_log),
-             suspend_retention{is_without_master});
-}
-
 bool may_stand_in(const keeper_state& state) {
   return state.config.enable_slave_acting_master && state.duty == broker_duty::following
          && state.is_lost && !state.has_other_log;
@@ -68,7 +61,7 @@ void stand_in(pointer self) {
     .then(
       [=](const log_extent& log) {
         auto& now = self->state;
-        if (!may_stand_in(now) || log.end <= log.begin) return;
+        if (!may_stand_in(now) || !log.has_messages) return;
         log::info("slave-stands-in",
                   "the master is down; this slave serves its consumers until it is back");
         self->send(now.parts.commit_log, copies_advanced{everything, false});
@@ -107,12 +100,12 @@ void return_to_master(pointer self) {
 void hear_master(pointer self, const follow_news& news) {
   auto& state = self->state;
   const auto now = self->clock().now();
-  keep_expired(self, news.state == follow_state::lost);
   if (news.state == follow_state::following) {
     self->send(state.parts.metadata_store, log_completed{});
     remember_master(self, state.parts.metadata_store, 0, news.address);
     state.is_lost = false;
     state.follows = true;
+    state.is_waited_for = news.is_waited_for;
     state.has_other_log = false;
     state.may_act = {};
     if (state.duty == broker_duty::acting) return_to_master(self);
@@ -174,7 +167,6 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
 
 void begin_slave(pointer self) {
   auto& state = self->state;
-  keep_expired(self, true);
   self->send(state.parts.source, require_copies{0, copy_rule::none, {}, true});
   change(self, broker_duty::following);
 }

@@ -58,6 +58,7 @@ struct keeper_state {
   time_point lost_since{};
   bool follows = false; ///< the master's log comes in
   bool is_lost = false;
+  bool is_waited_for = false; ///< as in `follow_news`
   bool has_other_log = false; ///< than its master; until it follows again
   time_point may_act{};       ///< not before: the master is just coming back
 };

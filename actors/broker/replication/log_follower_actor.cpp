@@ -6,6 +6,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <utility>
 
+#include "actors/broker/metadata_store/legacy/metadata_fetch_actor.hpp"
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/broker/retention_messages.hpp"
@@ -53,7 +54,6 @@ struct log_follower_state {
   caf::actor_clock::time_point heard{};
   caf::actor_clock::time_point next_attempt{};
   std::chrono::milliseconds retry{retry_first};
-  std::int64_t metadata_revision = 0;
   bool wants_metadata = false; ///< catching up: what is here must be taken first
   follow_news last;
   /// Of this order: the master lacks what this log must keep, or the two logs differ where their
@@ -64,6 +64,8 @@ struct log_follower_state {
   std::optional<log_position> catches_up_at; ///< where the master's log ended when copying began
 
   // Of this attempt.
+  log_description other; ///< the default for a replica of an earlier release
+  bool describes_log = false;
   log_position received;    ///< the next piece begins here
   log_position appended;    ///< all that a fetch may acknowledge
   std::int32_t fetches = 0; ///< sent, and their pieces not appended yet
@@ -186,21 +188,36 @@ void begin_fetching(follower_pointer self, log_position from) {
     open_more_fetches(self);
 }
 
-void copy_next_metadata(follower_pointer self) {
+void copy_metadata_beside_log(follower_pointer self) {
   const auto& state = self->state;
-  ask<metadata_copy>(self, state.master,
-                     copy_metadata{state.config.broker_id, state.metadata_revision,
-                                   state.config.ha_send_heartbeat_interval},
-                     [=](const metadata_copy& copy) {
-                       self->state.heard = self->clock().now();
-                       ask<metadata_taken>(self, self->state.parts.host, take_metadata{copy},
-                                           [=, revision = copy.revision](const metadata_taken&) {
-                                             self->state.metadata_revision = revision;
-                                             self->state.wants_metadata = false;
-                                             if (self->state.order.mode == follow_mode::follow)
-                                               copy_next_metadata(self);
-                                           });
-                     });
+  const auto is_current = [self, attempt = state.attempt] {
+    if (attempt == self->state.attempt) self->state.heard = self->clock().now();
+    return attempt == self->state.attempt;
+  };
+  const auto taken = [self] {
+    self->state.wants_metadata = false;
+    return self->state.order.mode == follow_mode::follow;
+  };
+  fetch_metadata(std::make_shared<metadata_fetch>(metadata_fetch{
+    self, state.master, state.parts.host,
+    copy_metadata{state.config.broker_id, 0, state.config.ha_send_heartbeat_interval}, is_current,
+    taken, [self](const caf::error& why) { give_up(self, follow_state::lost, sentence(why)); }}));
+}
+
+/// A returning master applies what it has copied when it takes over.
+void follow_metadata(follower_pointer self) {
+  auto& state = self->state;
+  if (state.order.mode != follow_mode::follow) {
+    if (state.wants_metadata) copy_metadata_beside_log(self);
+    return;
+  }
+  if (!state.describes_log) return copy_metadata_beside_log(self);
+  ask<log_description>(self, caf::actor_cast<metadata_log_handle>(state.master),
+                       describe_log{state.config.broker_id}, [=](const log_description& master) {
+                         ask<metadata_taken>(
+                           self, caf::actor_cast<metadata_listener_handle>(self->state.parts.host),
+                           follow_metadata_log{master.snapshot}, [](const metadata_taken&) {});
+                       });
 }
 
 /// D23: the pending records of segments that the master has deleted come before its log.
@@ -239,8 +256,9 @@ copy_plan choose_plan(log_follower_state& state, const log_extent& own, const fo
       loses_to_stale_master(own, other, state.config.broker_role == broker_role_type::sync_master);
     if (state.is_master_stale) return {copy_plan::how::refuse, stale_master_problem(state.config)};
   }
-  if (order.may_discard && state.logs_differ) return {copy_plan::how::begin_anew};
-  return plan_copy(own, other, order.mode, order.reign > 0);
+  if ((order.may_discard || !own.has_messages) && state.logs_differ)
+    return {copy_plan::how::begin_anew};
+  return plan_copy(own, other, order.mode, order.reign > 0 || order.may_discard);
 }
 
 void introduce_sound_part(follower_pointer self, const log_extent& own);
@@ -270,8 +288,8 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
     how.begin = other.log.begin;
     how.queue_starts = other.queue_starts;
   }
-  state.wants_metadata =
-    (is_anew || state.parts.is_replaced) && state.order.mode == follow_mode::catch_up;
+  state.wants_metadata = (is_anew || state.parts.is_replaced) && state.other.snapshot == no_offset
+                         && state.order.mode == follow_mode::catch_up;
   ask<log_extent>(self, state.parts.commit_log, std::move(how), [=](const log_extent& kept) {
     if (own.doubtful_bytes == 0 && replaces_damaged_end(self->state, kept, other))
       return introduce_sound_part(self, kept);
@@ -285,7 +303,7 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
       if (follows) tell(self, follow_state::following);
       if (follows && kept.end < other.log.end) self->state.catches_up_at = other.log.end;
       begin_fetching(self, kept.end);
-      if (follows || self->state.wants_metadata) copy_next_metadata(self);
+      follow_metadata(self);
     });
   });
 }
@@ -302,8 +320,10 @@ void ask_to_follow(follower_pointer self, const log_extent& known,
                                state.order.reign,
                                config.store.mapped_file_size_commit_log,
                                known},
-                    [=](const followed_log& other) {
+                    [=](followed_log other) {
                       self->state.heard = self->clock().now();
+                      other.log.has_messages =
+                        !self->state.describes_log || self->state.other.has_messages;
                       then(other);
                     });
 }
@@ -325,18 +345,42 @@ void introduce(follower_pointer self, const log_extent& own) {
   });
 }
 
+void compare_logs(follower_pointer self, const log_description& other) {
+  self->state.other = other;
+  self->state.last.is_waited_for = other.waits_for_only_slave;
+  ask<log_extent>(self, self->state.parts.commit_log, get_log_extent{},
+                  [=](const log_extent& own) { introduce(self, own); });
+}
+
+/// Without controllers, a slave that has refused its master asks whether an operator has forced it.
+void ask_if_forced(follower_pointer self, const log_description& other) {
+  auto& state = self->state;
+  if (state.order.reign > 0 || state.order.mode != follow_mode::follow)
+    return compare_logs(self, other);
+  state.order.may_discard = false;
+  if (state.last.state != follow_state::refused) return compare_logs(self, other);
+  using elected_handle = typed_handle<election_description(describe_election)>;
+  ask<election_description>(self, caf::actor_cast<elected_handle>(state.master),
+                            describe_election{{state.config.broker_name}},
+                            [=](const election_description& master) {
+                              self->state.order.may_discard = master.is_forced;
+                              compare_logs(self, other);
+                            });
+}
+
 void dial(follower_pointer self) {
   auto& state = self->state;
   state.is_under_way = true;
-  state.metadata_revision = 0;
   state.heard = self->clock().now();
-  ask<broker_link>(self, state.parts.connector, connect_broker{state.order.address},
-                   [=](const broker_link& link) {
-                     self->state.master = link.handle;
-                     self->monitor(link.handle);
-                     ask<log_extent>(self, self->state.parts.commit_log, get_log_extent{},
-                                     [=](const log_extent& own) { introduce(self, own); });
-                   });
+  ask<broker_link>(
+    self, state.parts.connector, connect_broker{state.order.address}, [=](const broker_link& link) {
+      self->state.master = link.handle;
+      self->state.describes_log = link.capabilities.has(capability::metadata_log);
+      self->monitor(link.handle);
+      if (!self->state.describes_log) return compare_logs(self, {});
+      ask<log_description>(self, caf::actor_cast<metadata_log_handle>(link.handle), describe_log{},
+                           [=](const log_description& other) { ask_if_forced(self, other); });
+    });
 }
 
 void obey(follower_pointer self, const follow_member& order) {

@@ -5,7 +5,6 @@
 
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
-#include "actors/broker/retention_messages.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -109,7 +108,6 @@ void begin_reunion(pointer self, std::map<std::int64_t, std::string> slaves) {
   state.slaves = std::move(slaves);
   state.slaves.erase(state.config.broker_id);
   if (state.slaves.empty()) return lead(self);
-  self->send(caf::actor_cast<retention_switch_handle>(state.parts.commit_log), suspend_retention{});
   log::info("master-returns", "asking ", state.slaves.size(),
             state.slaves.size() == 1 ? " slave" : " slaves",
             " for records that this master may lack");

@@ -5,6 +5,7 @@
 
 #include "actors/broker/store/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -57,7 +58,7 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
     const bool is_intact = !contents_.damage.covers(unit.position)
                            && is_record_of(unit, *queue, offset, record.bytes, body_check::skip)
                            && file.add(unit.position, record.bytes);
-    ++(is_intact ? counted.carried : counted.damaged);
+    if (queue->topic.value != metadata_topic) ++(is_intact ? counted.carried : counted.damaged);
   }
   if (!file.empty())
     if (auto written = contents_.retained.put(begin, end, file); !written) return written.error();

@@ -35,6 +35,12 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   }
   if (const auto why = replica_shortage(); why && !batch.was_accepted && !earlier)
     return make_error(errc::service_not_available, "the broker is not accepting messages: " + *why);
+  // Its sender keeps the message and tries again, so each attempt would leave a duplicate.
+  if (batch.needs_replicas && !earlier && !copies.can_acknowledge()
+      && !planted(bug::confirm_unreplicated))
+    return make_error(errc::service_not_available,
+                      "the broker is not accepting retries, dead letters, recalls or moves: "
+                        + replica_shortage().value_or("no slave is in sync; start one"));
   // What a crash has left of a batch is completed, so that nothing of it is stored twice.
   auto receipt =
     store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, parts.clock());
@@ -46,8 +52,9 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   }
   if (earlier) *receipt = earlier->receipt;
   auto promise = self->make_response_promise<send_receipt>();
-  sends.add(store().burst_end(), wants_sync ? log_safety::synced : log_safety::written,
-            {promise, *receipt, store().burst_end(), batch.wait_store, batch.taken});
+  sends.add(
+    store().burst_end(), wants_sync ? log_safety::synced : log_safety::written,
+    {promise, *receipt, store().burst_end(), batch.wait_store, batch.taken, batch.needs_replicas});
   note(batch);
   sync_asked |= wants_sync;
   open_burst();
@@ -60,7 +67,8 @@ caf::result<send_receipt> commit_log_state::confirm(const earlier_send& earlier,
   const bool is_synced = !wants_sync || store().synced_end() >= store().end();
   if (is_synced || (!store().is_broken() && store().sync())) {
     auto promise = self->make_response_promise<send_receipt>();
-    acknowledge({promise, earlier.receipt, earlier.end, batch.wait_store, batch.taken});
+    acknowledge(
+      {promise, earlier.receipt, earlier.end, batch.wait_store, batch.taken, batch.needs_replicas});
     return promise;
   }
   tell_change();
@@ -241,7 +249,8 @@ store_status commit_log_state::status() {
                       store().problems_of(store().damage().all()),
                       store().disk_used_percent(),
                       alerts.all(now()),
-                      store().retained_bytes()};
+                      store().retained_bytes(),
+                      store().messages_end()};
   for (const auto& alert : result.alerts)
     if (!alert.sentence.empty()) result.problems.push_back(alert.sentence);
   return result;
@@ -346,7 +355,8 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->state.retention_tick();
       self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
     },
-    [=](suspend_retention order) { self->state.is_retention_suspended = order.is_suspended; },
+    [=](const append_metadata& records) { return self->state.append_records(records); },
+    [=](const confirm_log& request) { return self->state.confirm_all(request); },
     [=](continue_cleaning) {
       if (!self->state.was_suspended()) self->state.clean();
     },
@@ -369,11 +379,12 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
 
 void log_home::expect(const caf::mailbox_element& message) {
   const auto& what = message.content();
-  const bool is_quick = what.match_elements<send_batch>() || what.match_elements<commit_burst>()
-                        || what.match_elements<send_oneway>() || what.match_elements<watch_queue>()
-                        || what.match_elements<get_store_status>()
-                        || what.match_elements<append_copy>()
-                        || what.match_elements<copies_advanced>();
+  const bool is_quick =
+    what.match_elements<send_batch>() || what.match_elements<commit_burst>()
+    || what.match_elements<send_oneway>() || what.match_elements<watch_queue>()
+    || what.match_elements<get_store_status>() || what.match_elements<append_copy>()
+    || what.match_elements<copies_advanced>() || what.match_elements<append_metadata>()
+    || what.match_elements<confirm_log>();
   if (!is_quick) expect_file_work();
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/broker/store/log_home.hpp"
+#include "actors/rules/confirmation.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/record.hpp"
@@ -59,7 +60,13 @@ void commit_log_state::answer(waiting_send& send, copy_verdict verdict) {
   }
   if (verdict == copy_verdict::no_copy) send.receipt.status = send_status::slave_not_available;
   if (verdict == copy_verdict::late) send.receipt.status = send_status::flush_slave_timeout;
+  if (send.needs_replicas && verdict != copy_verdict::acknowledge
+      && !planted(bug::confirm_unreplicated)) {
+    send.promise.deliver(refusal_in(send.receipt));
+    return;
+  }
   send.promise.deliver(send.receipt);
+  if (!send.is_send) return;
   const auto took = now() - send.taken;
   if (parts.counters) parts.counters->sends.count(took);
   if (slow_sends.is_slow(took)) tell_slow(send);
@@ -111,7 +118,8 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
       return saved;
     if (auto begun = store().lead(epoch); !begun) return begun;
     if (consumers.is_known()) store().find_starts(consumers, parts.clock());
-    is_copy = is_retention_suspended = false;
+    is_copy = false;
+    has_led = true;
     copies.set_rule(order.rule);
     store().hold_back(order.rule == copy_rule::all_copies);
     if (order.rule != copy_rule::all_copies) tell_advanced(store().confirm(store().end()));
@@ -123,17 +131,21 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
 caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
   return change_log([=, this]() -> caf::expected<void> {
     const auto end = store().end();
-    if (auto begun = store().begin_copy(how); !begun) return begun;
+    const auto messages_end = store().messages_end();
+    const auto begun = store().begin_copy(how);
+    tell_metadata_store();
+    if (!begun) return begun.error();
     // Without controllers the lease never ends, and a master acknowledges all that it stores. The
     // manifest must say so, because its position may be a minute old after a crash.
     if (parts.lease && parts.lease->holds(now() + std::chrono::days{1}))
       if (auto saved = store().set_acknowledges_all(true); !saved) return saved;
-    if (const auto cut = end - store().end(); cut > 0)
+    if (const auto cut = end - store().end(); cut > 0 && messages_end > store().end())
       log::warn("log-cut-to-master", "the last ", cut, " bytes of this log are ",
                 how.is_redundant ? "replicated again, because some of them are corrupt"
                                  : "truncated, because the master's log does not have them; they "
                                    "are set aside in the store's directory truncated");
     is_copy = true;
+    has_led = false;
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
     return caf::unit;
@@ -143,6 +155,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
 /// Also a piece that does not fit is taken up to where it stops to fit.
 caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
   if (!is_copy) return make_error(errc::is_slave, "this log is not following a master");
+  const auto former_metadata_end = metadata_end();
   auto done = store().copy_deletions(piece.deletions);
   if (done) done = store().append_copy(piece, parts.clock());
   if (store().has_burst() && !store().is_broken()) {
@@ -152,6 +165,7 @@ caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
     if (!written) done = written;
   }
   tell_advanced(store().confirm(piece.confirmed));
+  if (metadata_end() != former_metadata_end) tell_metadata_store();
   tell_source(); // a master that has lost messages may come for them
   if (store().is_disk_filling()) clean();
   tell_change();

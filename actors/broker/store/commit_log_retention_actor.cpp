@@ -1,3 +1,4 @@
+#include <caf/actor_cast.hpp>
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
@@ -38,11 +39,22 @@ void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin)
 
 } // namespace
 
+get_consumer_positions commit_log_state::positions_query() {
+  if (!has_led) return {};
+  const auto time = parts.clock();
+  return {store().next_begin(time, cleans_at_any_hour ? any_delete_hour : parts.local_hour(time))};
+}
+
+void commit_log_state::take_facts(retention_facts& facts) {
+  consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics)};
+  master_expiry = facts.expiry;
+}
+
 void commit_log_state::fetch_positions(bool then_clean) {
-  make_request(self, position_source, caf::infinite, get_consumer_positions{})
+  make_request(self, position_source, caf::infinite, positions_query())
     .then(
       [=, this](retention_facts& facts) {
-        consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics)};
+        take_facts(facts);
         if (!then_clean) return;
         awaits_positions = false;
         if (!was_suspended()) clean();
@@ -71,7 +83,7 @@ void commit_log_state::start_cleaning() {
                              && !store().view()->damage().empty();
   if (!position_source)
     clean();
-  else if ((awaits_repair || is_retention_suspended) && !store().refusal())
+  else if (awaits_repair && !store().refusal())
     fetch_positions(false);
   else if (!std::exchange(awaits_positions, true))
     fetch_positions(true);
@@ -85,8 +97,9 @@ void commit_log_state::watch_clock() {
 
 caf::result<retention_done> commit_log_state::clean_now(const run_retention& request) {
   auto promise = self->make_response_promise<retention_done>();
+  cleans_at_any_hour |= request.at_any_hour;
   auto run = [=, this]() mutable {
-    cleans_at_any_hour |= request.at_any_hour;
+    cleans_at_any_hour |= request.at_any_hour; // a round in between may have ended it
     if (auto problem = clean())
       promise.deliver(std::move(problem));
     else
@@ -96,10 +109,10 @@ caf::result<retention_done> commit_log_state::clean_now(const run_retention& req
     run();
     return promise;
   }
-  make_request(self, position_source, caf::infinite, get_consumer_positions{})
+  make_request(self, position_source, caf::infinite, positions_query())
     .then(
       [=, this](retention_facts& facts) mutable {
-        consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics)};
+        take_facts(facts);
         run();
       },
       [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
@@ -113,12 +126,21 @@ caf::error commit_log_state::clean() {
   watch_clock();
   const auto time = parts.clock();
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(time);
-  const auto done = store().clean(time, hour, consumers);
+  // D23: only the master knows all pops, so only it decides what expires.
+  const bool decides = has_led || !position_source;
+  const auto done =
+    store().clean(time, hour, consumers, decides ? std::nullopt : std::optional{master_expiry});
   if (!done) log::error("clean-failed", sentence(done.error()));
   const auto& cleaned = store().cleaned();
   if (cleaned.segments == 0 && !cleaned.has_more && !store().wants_thorough_flush())
     cleans_at_any_hour = false;
   tell_cleaned(cleaned, store().begin());
+  if (has_led && position_source
+      && (cleaned.has_expired || master_expiry.begin < store().begin())) {
+    master_expiry = {store().begin(), time};
+    self->send(caf::actor_cast<metadata_history_handle>(position_source),
+               retention_applied{store().begin(), time});
+  }
   if (!is_copy) // the master reports them
     drop(cleaned.dropped);
   if (cleaned.has_more && !ending) self->send(self, continue_cleaning{});

@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
@@ -27,10 +28,11 @@ CAFMQ_LOCAL_MESSAGE(cafmq::writing::continue_cleaning)
 
 namespace cafmq::writing {
 
-using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
-                              void(clean_store), void(expire_copies), void(continue_cleaning),
-                              void(use_position_source), copy_appended(append_retained),
-                              retention_done(run_retention), void(suspend_retention)>;
+using inbox =
+  extended_handle<commit_log_handle, void(commit_burst), void(flush_store), void(clean_store),
+                  void(expire_copies), void(continue_cleaning), void(use_position_source),
+                  copy_appended(append_retained), retention_done(run_retention),
+                  metadata_saved(append_metadata), send_receipt(confirm_log)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -49,6 +51,8 @@ struct commit_log_state {
     log_position end;                                     // of its last record
     bool wants_copy = false;                              // false: with WAIT=false
     caf::actor_clock::time_point taken{};                 // at the front door
+    bool needs_replicas = false;                          // as in `send_batch`
+    bool is_send = true;                                  // false: for `confirm_log`
     std::optional<caf::actor_clock::time_point> stored{}; // of one that waits for copies
   };
 
@@ -75,6 +79,7 @@ struct commit_log_state {
   std::map<local_queue, message_queue_handle> watchers;
   slow_requests slow_sends;
   bool is_copy = false;              // of a master's log
+  bool has_led = false;              // since it was a copy last, or since the start
   copy_waiters<waiting_send> copies; // sends that are stored, and not acknowledged yet
   bool expiry_due = false;           // a reminder is under way
   log_source_handle source;          // lets slaves copy; null: there are none
@@ -90,7 +95,7 @@ struct commit_log_state {
   position_source_handle position_source; // null: nothing is known of consumers
   consumer_positions consumers;
   bool awaits_positions = false;
-  bool is_retention_suspended = false;
+  log_expiry master_expiry; // as the metadata has it
   std::int64_t retention_rounds = 0;
   caf::actor_clock::time_point last_retention_tick;
   bool skips_retention_round = false;
@@ -130,6 +135,8 @@ struct commit_log_state {
   void flusher_ended(const caf::error& why);
 
   // Retention: commit_log_retention_actor.cpp.
+  get_consumer_positions positions_query();
+  void take_facts(retention_facts& facts);
   void fetch_positions(bool then_clean);
   bool was_suspended() const;
   bool is_tick_overdue() const;
@@ -140,6 +147,12 @@ struct commit_log_state {
   caf::result<retention_done> clean_now(const run_retention& request);
   void drop(const std::vector<store_alert>& dropped);
   void search_stalls();
+
+  // Metadata records: commit_log_metadata_actor.cpp.
+  caf::result<metadata_saved> append_records(const append_metadata& records);
+  caf::result<send_receipt> confirm_all(const confirm_log& request);
+  queue_offset metadata_end();
+  void tell_metadata_store();
 
   // Others who count on the log.
   caf::result<log_synced> sync_now();

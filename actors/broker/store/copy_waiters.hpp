@@ -54,6 +54,11 @@ public:
   /// D20: no message is acknowledged now.
   bool lacks_replicas() const { return replicas_ < replicas_min_; }
 
+  /// Whether a record that is stored now can get the replicas that SEND_OK needs.
+  bool can_acknowledge() const {
+    return !lacks_replicas() && (rule_ != copy_rule::one_copy || has_copies_);
+  }
+
   /// `has_lease`: nobody else can be the master now.
   copy_verdict judge(log_position end, std::chrono::nanoseconds waited, bool has_lease) const {
     if (lacks_replicas()) return has_lease ? copy_verdict::no_copy : copy_verdict::unknown;

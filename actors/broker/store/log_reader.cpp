@@ -82,6 +82,7 @@ log_extent extent_of(const store_contents& contents) {
   log_extent result{contents.log.read_begin(),
                     {contents.copy_end.load(std::memory_order_acquire)},
                     contents.epochs.all()};
+  result.has_messages = contents.has_messages();
   for (const auto& gap : contents.damage.all())
     if (gap.begin < result.end && result.end - gap.begin <= doubtful_bytes_max)
       result.doubtful_bytes = std::max(result.doubtful_bytes, result.end - gap.begin);

@@ -69,6 +69,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   clock_.start(recovered_.newest_time != 0 ? recovered_.newest_time : checkpoint->log_time);
   visible_ = recovered_.end;
   writer_.start_at(visible_);
+  find_messages_end();
   synced_ = checkpoint_end_ = exit == last_exit::crash ? recovered_.checked_from : visible_;
   // Consumers are about to see what the process had written and not synced yet when it died.
   if (contents_->config.flush_disk == flush_disk_type::sync_flush)

@@ -24,6 +24,7 @@
 #include "actors/broker/store/store_recovery.hpp"
 #include "actors/broker/store/store_repair.hpp"
 #include "actors/broker/store/store_view.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"
 #include "messages/producing.hpp"
 
@@ -78,7 +79,9 @@ public:
   /// Puts the records of another copy of the log in the place of damaged ones. Pre: no burst is
   /// open. Errors: as the function of this name.
   caf::expected<log_position> heal(log_position at, std::span<const std::uint8_t> records) {
-    return cafmq::heal(*contents_, at, records);
+    auto healed = cafmq::heal(*contents_, at, records);
+    find_messages_end();
+    return healed;
   }
 
   /// Consumers that read more than `bytes` behind the end of the log are sent to this member. Pre:
@@ -140,8 +143,12 @@ public:
   bool wants_thorough_flush() const { return retention_waits_ || checkpoint_due_; }
   bool retention_waits() const { return retention_waits_; }
   /// Applies retention, and first copies pending records out of the segments that it deletes.
-  /// `hour` is the local hour. Pre: no burst is open.
-  caf::expected<void> clean(wall_time_ms now, int hour, const consumer_positions& consumers = {});
+  /// `hour` is the local hour. With `limit`, nothing expires that the master has kept, unless the
+  /// disk is full. Pre: no burst is open.
+  caf::expected<void> clean(wall_time_ms now, int hour, const consumer_positions& consumers = {},
+                            std::optional<log_expiry> limit = {});
+  /// Where the log would begin after `clean`; 0: where it does.
+  log_position next_begin(wall_time_ms now, int hour) const;
   /// Lets each queue begin where its topic's retention has it, and reports nothing as dropped. For
   /// a store that begins to serve.
   void find_starts(const consumer_positions& consumers, wall_time_ms now);
@@ -152,6 +159,7 @@ public:
     std::vector<store_alert> dropped;
     bool has_more = false;       ///< call `clean` again soon
     std::size_t short_lived = 0; ///< so many were mostly of topics with a shorter retention
+    bool has_expired = false;    ///< anything, also within a segment or a retained file
   };
   /// What the last `clean` did, also when it ended in an error.
   const cleaned_log& cleaned() const { return cleaned_; }
@@ -202,6 +210,8 @@ public:
 
   log_position begin() const { return contents_->log.begin(); }
   log_position end() const { return visible_; }
+  /// Only metadata records follow.
+  log_position messages_end() const { return {contents_->messages_end.load()}; }
   log_position burst_end() const { return writer_.end(); }
   log_position synced_end() const { return synced_; }
   log_progress progress() const { return {writer_.written(), synced_, visible_}; }
@@ -218,6 +228,9 @@ private:
   caf::expected<void> cut_back(log_position end, bool is_redundant);
   caf::expected<void> begin_anew(const cafmq::begin_copy& how);
   void go_on_at(log_position end);
+  void find_messages_end();
+  /// Whether there is only metadata from here on.
+  bool is_metadata_from(log_position position) const;
   void show_published(std::vector<advanced_queue>& advanced);
   caf::expected<void> append_record(const record_view& record, std::span<const std::uint8_t> bytes,
                                     wall_time_ms now);
@@ -232,7 +245,8 @@ private:
   derived_files take_derived_files();
 
   // message_store_retention.cpp
-  retention_decision expired_segments(wall_time_ms now, int hour);
+  retention_decision due_segments(wall_time_ms now, int hour) const;
+  void keep_unchecked(retention_decision& decision);
   caf::expected<void> expire(const retention_decision& decision,
                              const consumer_positions& consumers, wall_time_ms now);
   caf::expected<void> remove_segments(const retention_decision& decision, carry_forward& steps);

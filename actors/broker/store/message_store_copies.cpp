@@ -7,6 +7,7 @@
 #include "actors/broker/store/store_inventory.hpp"
 #include "actors/broker/store/truncated_records.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/metadata_log.hpp"
 
 // A store whose log has copies on other members, or is one itself.
 
@@ -112,7 +113,7 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
 /// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
 caf::expected<void> message_store::cut_back(log_position end, bool is_redundant) {
   if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
-  if (!is_redundant || has_replaced_message(*contents_, end))
+  if ((!is_redundant || has_replaced_message(*contents_, end)) && !is_metadata_from(end))
     if (auto kept = set_aside_end(*contents_, end, visible_, end < acknowledged_); !kept)
       return kept;
   if (auto prepared = prepare_truncation(end); !prepared) return prepared;
@@ -134,7 +135,7 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   const auto own_epochs = contents_->epochs.all();
   const bool is_resumed = visible_ == begin() && begin() <= how.begin && !own_epochs.empty()
                           && std::ranges::count(how.epochs, own_epochs.back()) > 0;
-  if (!is_resumed && !how.is_redundant)
+  if (!is_resumed && !how.is_redundant && contents_->has_messages())
     if (auto kept = set_aside_all(*contents_, visible_, acknowledged_.value > 0); !kept)
       return kept;
   manifest_.begin = std::max(begin(), how.begin);
@@ -172,11 +173,29 @@ void message_store::go_on_at(log_position end) {
   contents_->copy_end.store(end.value, std::memory_order_release);
   contents_->log_end.store(end.value, std::memory_order_release);
   contents_->checked_from.store(std::min(contents_->checked_from.load(), end.value));
+  find_messages_end();
+}
+
+/// The messages of expired segments and of deleted topics count, too.
+void message_store::find_messages_end() {
+  auto end = begin();
+  for (const auto& queue : contents_->queues.all())
+    if (queue->name.topic.value != metadata_topic) end = std::max(end, queue->units.end_position());
+  for (const auto& [topic, log_end] : contents_->deletions.all().log_ends)
+    end = std::max(end, log_end);
+  contents_->messages_end = std::min(end, visible_).value;
+}
+
+bool message_store::is_metadata_from(log_position position) const {
+  return messages_end() <= position
+         && std::ranges::none_of(contents_->damage.all(),
+                                 [=](const log_gap& gap) { return gap.end > position; });
 }
 
 log_extent message_store::extent() const {
   auto result = extent_of(*contents_);
-  result.acknowledged = acknowledged_;
+  result.acknowledged =
+    is_metadata_from(messages_end()) ? std::min(acknowledged_, messages_end()) : acknowledged_;
   return result;
 }
 

@@ -18,6 +18,17 @@ namespace {
 /// How often finished records are removed from the retained files.
 constexpr wall_time_ms review_interval = 3'600'000;
 
+/// Takes the segments out of a decision that do not end before `position`.
+void keep_from(retention_decision& decision, const segmented_log& log, log_position position) {
+  std::size_t removable = 0;
+  while (removable < decision.segments_to_remove
+         && log.first_of(removable) + log.segment_bytes() <= position.value)
+    ++removable;
+  decision.unexpired -= std::min(decision.unexpired, decision.segments_to_remove - removable);
+  decision.short_lived -= std::min(decision.short_lived, decision.segments_to_remove - removable);
+  decision.segments_to_remove = removable;
+}
+
 } // namespace
 
 std::optional<clock_jump>
@@ -27,8 +38,7 @@ message_store::observe_clock(wall_time_ms wall, std::chrono::steady_clock::time_
   return jump;
 }
 
-/// The oldest segments that may be deleted now.
-retention_decision message_store::expired_segments(wall_time_ms now, int hour) {
+retention_decision message_store::due_segments(wall_time_ms now, int hour) const {
   const auto& log = contents_->log;
   std::vector<wall_time_ms> modified;
   for (std::size_t i = 0; i < log.segment_count(); ++i)
@@ -42,29 +52,38 @@ retention_decision message_store::expired_segments(wall_time_ms now, int hour) {
                                   static_cast<std::size_t>(config.delete_file_batch_max));
       decision.unexpired == 0 && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
-  // A queue must know on the disk how far it got before the last trace of that goes.
-  std::size_t removable = 0;
-  while (
-    removable < decision.segments_to_remove
-    && (!keeps_messages || log.first_of(removable) + log.segment_bytes() <= checkpoint_end_.value))
-    ++removable;
-  retention_waits_ = removable < decision.segments_to_remove;
-  decision.unexpired -= std::min(decision.unexpired, decision.segments_to_remove - removable);
-  decision.short_lived -= std::min(decision.short_lived, decision.segments_to_remove - removable);
-  decision.segments_to_remove = removable;
   return decision;
 }
 
-caf::expected<void> message_store::clean(wall_time_ms now, int hour,
-                                         const consumer_positions& consumers) {
+log_position message_store::next_begin(wall_time_ms now, int hour) const {
+  const auto count = due_segments(now, hour).segments_to_remove;
+  return {count == 0 ? 0 : contents_->log.first_of(count)};
+}
+
+/// A queue must know on the disk how far it got before the last trace of that goes.
+void message_store::keep_unchecked(retention_decision& decision) {
+  const auto due = decision.segments_to_remove;
+  if (contents_->directory.keeps_messages()) keep_from(decision, contents_->log, checkpoint_end_);
+  retention_waits_ = decision.segments_to_remove < due;
+}
+
+caf::expected<void> message_store::clean(wall_time_ms wall, int hour,
+                                         const consumer_positions& consumers,
+                                         std::optional<log_expiry> limit) {
   cleaned_ = {};
-  const auto decision = expired_segments(now, hour);
+  auto decision = due_segments(wall, hour);
+  if (decision.refuse_sends || decision.unexpired > 0 || refusal()) limit.reset();
+  if (limit) keep_from(decision, contents_->log, limit->begin);
+  keep_unchecked(decision);
+  // Ages count until the master's last round, whose pops and offsets this replica has.
+  const auto now = limit ? std::min(wall, limit->time) : wall;
   repair_.set_disk_full(decision.refuse_sends);
-  if (!review_from_ && (now >= next_review_ || now < next_review_ - review_interval)) {
-    next_review_ = now + review_interval;
+  if (!review_from_ && (wall >= next_review_ || wall < next_review_ - review_interval)) {
+    next_review_ = wall + review_interval;
     if (!contents_->retained.files().empty()) review_from_ = log_position{};
-    remove_unacknowledged(now);
+    remove_unacknowledged(wall);
   }
+  if (now == 0) return caf::unit; // the master has expired nothing so far
   caf::expected<void> removed = caf::unit;
   if (decision.segments_to_remove > 0 || review_from_) removed = expire(decision, consumers, now);
   // Even when nothing went now: a former round may have failed here.
@@ -125,6 +144,7 @@ caf::expected<void> message_store::remove_segments(const retention_decision& dec
   const auto segments = log.segment_count();
   if (auto removed = log.remove_oldest(count); !removed) result = removed;
   cleaned_.segments = segments - log.segment_count();
+  cleaned_.has_expired = true;
   const auto of_age = decision.segments_to_remove - decision.unexpired - decision.short_lived;
   (decision.unexpired > 0 ? cleaned_.unexpired : cleaned_.short_lived) =
     cleaned_.segments - std::min(cleaned_.segments, of_age);
@@ -140,6 +160,7 @@ caf::expected<void> message_store::review_retained(carry_forward& steps) {
     if (files.is_needed) {
       if (auto saved = save_manifest(files.begin, files.end); !saved) return saved;
       if (auto rewritten = steps.rewrite(files); !rewritten) return rewritten;
+      cleaned_.has_expired = true;
       if (auto saved = save_manifest(); !saved) return saved;
     }
     review_from_ = files.end;
@@ -173,9 +194,11 @@ caf::expected<void> message_store::expire_derived(const consumer_positions& cons
     const auto former_start = first_kept(*queue);
     move_start(*contents_, *queue, consumers, jumps_, now);
     if (auto expired = queue->units.expire(begin()); !expired) return expired;
-    if (const auto start = first_kept(*queue); start > former_start)
+    if (const auto start = first_kept(*queue); start > former_start) {
+      cleaned_.has_expired = true;
       for (auto& unread : find_unread(consumers, queue->name, former_start, start))
         cleaned_.dropped.push_back(std::move(unread));
+    }
     const auto min = queue->units.min();
     if (min == former) continue;
     is_manifest_due_ = true;

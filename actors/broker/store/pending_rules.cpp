@@ -10,6 +10,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
 #include "messages/codec/timer_mark.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
 #include "messages/transactions.hpp"
 
@@ -87,6 +88,7 @@ const pending_rule* pending_rules::of(const local_queue& queue) {
 std::optional<pending_rule> pending_rules::by_topic(const local_queue& queue) const {
   const auto& topic = queue.topic.value;
   if (topic == timer_topic || topic == timer_marks_topic) return of_timers(topic != timer_topic);
+  if (topic == metadata_topic) return of_metadata(queue);
   if (topic == schedule_topic) return of_level(queue);
   if (topic == half_topic || topic == half_ends_topic) return of_transactions(queue);
   if (topic == parked_topic) return of_parked(queue);
@@ -94,6 +96,17 @@ std::optional<pending_rule> pending_rules::by_topic(const local_queue& queue) co
   if (!is_retry_topic(queue.topic)) return of_young(queue);
   const auto from = consumers_.committed(topic.substr(retry_topic_prefix.size()), queue);
   return from ? std::optional{pending_rule{*from}} : std::nullopt;
+}
+
+/// A replay begins at the newest snapshot.
+pending_rule pending_rules::of_metadata(const local_queue& queue) const {
+  queue_offset from;
+  offer_newest(contents_, queue, [&](const record_view& record) {
+    const auto part = decode_metadata_part(record.body);
+    if (part) from = std::max(part->snapshot, from);
+    return part.has_value();
+  });
+  return {from};
 }
 
 pending_rule pending_rules::of_timers(bool marks) const {

@@ -68,6 +68,7 @@ public:
 
 private:
   std::optional<pending_rule> by_topic(const local_queue& queue) const;
+  pending_rule of_metadata(const local_queue& queue) const;
   pending_rule of_timers(bool marks) const;
   pending_rule of_level(const local_queue& queue) const;
   pending_rule of_transactions(const local_queue& queue) const;

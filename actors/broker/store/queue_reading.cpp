@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/store/log_gaps.hpp"
+
 namespace cafmq {
 
 /// The log comes first: a record is retained before its segment is deleted.
@@ -30,6 +32,23 @@ std::optional<stored_record> read_record(const store_contents& contents, const l
       return false;
     }));
   return found;
+}
+
+std::optional<std::pair<log_position, std::string>>
+read_body(const store_contents& contents, const local_queue& queue, queue_offset offset) {
+  std::optional<std::pair<log_position, std::string>> result;
+  const auto read = [&](queue_offset first, const queue_unit& unit) {
+    if (first != offset || contents.damage.covers(unit.position)) return false;
+    const auto found = read_bytes(contents, unit.position);
+    if (found.bytes.empty()) return false;
+    if (is_record_of(unit, queue, offset, found.bytes, body_check::crc))
+      result.emplace(unit.position, check_record(found.bytes).record.body);
+    else if (is_damaged_record(unit, found.bytes))
+      contents.damage.add({unit.position, unit.position + unit.size});
+    return false;
+  };
+  static_cast<void>(for_each_unit(contents, queue, offset, read));
+  return result;
 }
 
 caf::expected<void>

@@ -28,6 +28,10 @@ std::optional<stored_record> read_record(const store_contents& contents, log_pos
 std::optional<stored_record> read_record(const store_contents& contents, const local_queue& queue,
                                          queue_offset offset);
 
+/// The position and the checked body of a record. A corrupt one is entered into the damage table.
+std::optional<std::pair<log_position, std::string>>
+read_body(const store_contents& contents, const local_queue& queue, queue_offset offset);
+
 /// When the first readable message from `from` on was stored; 0: there is none.
 wall_time_ms first_store_time(const store_contents& contents, const local_queue& queue,
                               queue_offset from);

@@ -91,6 +91,9 @@ struct store_contents {
     return retained.files().empty() ? log.begin() : std::min(retained.begin(), log.begin());
   }
 
+  /// Whether the log holds, or has held, anything but metadata.
+  bool has_messages() const { return messages_end > 0 || damage.any(); }
+
   store_directory& directory;
   store_config config;            ///< the writer's, as it is in force
   const store_config opened_with; ///< for readers, which need no key that can change
@@ -101,10 +104,11 @@ struct store_contents {
   key_index index;
   deleted_topics deletions; ///< the writer's
   log_epochs epochs;
-  std::atomic<std::int64_t> log_end{0};     ///< behind the last record that consumers may see
-  std::atomic<std::int64_t> copy_end{0};    ///< behind the last record that slaves may copy
-  std::atomic<wall_time_ms> newest_time{0}; ///< its store time
-  std::atomic<bool> is_copy{false};         ///< of a master's log, which may be longer
+  std::atomic<std::int64_t> log_end{0};      ///< behind the last record that consumers may see
+  std::atomic<std::int64_t> copy_end{0};     ///< behind the last record that slaves may copy
+  std::atomic<std::int64_t> messages_end{0}; ///< only metadata records follow
+  std::atomic<wall_time_ms> newest_time{0};  ///< its store time
+  std::atomic<bool> is_copy{false};          ///< of a master's log, which may be longer
   /// Whoever reads further behind the end of the log is sent to another member; 0: nobody is.
   std::int64_t old_reads_behind = 0;
   std::int64_t old_reads_member = 0; ///< which one; set before anybody reads

@@ -5,6 +5,7 @@
 
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/duration_text.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
 #include "messages/transactions.hpp"
 
@@ -143,7 +144,7 @@ bool outlives_segments(const topic_name& topic) {
   const auto& name = topic.value;
   return is_retry_topic(topic) || is_dead_letter_topic(topic) || name == timer_topic
          || name == timer_marks_topic || name == schedule_topic || name == half_topic
-         || name == half_ends_topic || name == parked_topic;
+         || name == half_ends_topic || name == parked_topic || name == metadata_topic;
 }
 
 } // namespace cafmq

@@ -14,6 +14,7 @@
 #include "config/planted_bug.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/filter/property_filter.hpp"
+#include "messages/metadata_log.hpp"
 
 namespace cafmq {
 
@@ -183,6 +184,13 @@ wall_time_ms store_view::store_time(const local_queue& queue, queue_offset offse
   return found ? found->record.store_timestamp : 0;
 }
 
+std::optional<std::pair<log_position, std::string>>
+store_view::read_body(const local_queue& queue, queue_offset offset) const {
+  return cafmq::read_body(*contents_, queue, offset);
+}
+
+bool store_view::has_messages() const { return contents_->has_messages(); }
+
 queue_bounds store_view::offsets(const local_queue& queue) const {
   queue_bounds result;
   if (auto found = contents_->queues.find(queue.topic.value, queue.id)) {
@@ -331,6 +339,7 @@ caf::expected<found_messages> store_view::view_message(log_position position) co
     contents_->damage.add({position, position + framed.size});
     return damaged;
   }
+  if (checked.record.topic == metadata_topic) return missing;
   if (checked.record.born_timestamp == lost_born_time) return damaged;
   if (const auto queue = contents_->queues.find(checked.record.topic, checked.record.queue);
       queue && checked.record.offset.value < queue->first_readable)

@@ -53,6 +53,12 @@ public:
   queue_offset search(const local_queue& queue, wall_time_ms time, time_boundary boundary) const;
   /// When a message was stored; 0 where there is none, or where the disk has damaged it.
   wall_time_ms store_time(const local_queue& queue, queue_offset offset) const;
+  /// The position and the body of a record, also of one that consumers cannot see yet. nullopt: it
+  /// has expired or is corrupt.
+  std::optional<std::pair<log_position, std::string>> read_body(const local_queue& queue,
+                                                                queue_offset offset) const;
+  /// False: the log has never held anything but metadata. Cheap.
+  bool has_messages() const;
   /// The record that begins at `position`. Error: message_not_found.
   caf::expected<found_messages> view_message(log_position position) const;
   /// Records whose key has the hash of `query.key`, ascending. Error: io_error.

@@ -6,6 +6,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "config/planted_bug.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -106,6 +108,7 @@ void queue_consumer::choose(queue_offset start, time_point now, consumer_effects
 void queue_consumer::run_from(queue_offset start, time_point now, consumer_effects& out) {
   enter(running);
   located_ = true;
+  repeat_from_.reset();
   history_ = start_.history;
   drop_fetched(start);
   pull(now, out);
@@ -141,10 +144,10 @@ void queue_consumer::answer(std::int64_t ticket, const committed_offsets& commit
   bool is_news = commits_.told(told.offset);
   // What we know of already may be from before a seek of ours, and our own progress may not have
   // been committed; what another member committed may be beyond it.
-  if (!located_ || (is_news && told.offset > messages_.committable()))
+  if (!located_ || (is_news && told.offset > own_position()))
     start_ = told;
   else
-    start_ = {messages_.committable(), history_};
+    start_ = {own_position(), history_};
   locate(now, out);
 }
 
@@ -156,8 +159,18 @@ bool queue_consumer::is_made_again(const queue_place& committed) const {
   return context_.shares_queues() && committed.offset == no_offset; // from a broker that cannot say
 }
 
+/// D27: the broker's log has a group's offset behind the retries that it depends on. So only
+/// retries beyond that offset can have been lost with a former master.
+void queue_consumer::doubt_retries(queue_offset committed) {
+  if (!returned_ || returned_->second < committed || planted(bug::trust_carried_offsets)) return;
+  if (const auto from = std::max(committed, returned_->first); from < own_position())
+    repeat_from_ = from;
+}
+
 void queue_consumer::assigned(queue_place committed, time_point now, consumer_effects& out) {
-  confirmed_ = linked_;
+  if (!std::exchange(confirmed_, linked_) && linked_) doubt_retries(committed.offset);
+  if (repeat_from_ && state_ == running)
+    restart({*repeat_from_, history_}, unfinished::repeat, now, out);
   bool is_news = context_.shares_queues() && commits_.told(committed.offset);
   if (state_ == leaving || state_ == returning) {
     start_ = committed;
@@ -276,7 +289,7 @@ void queue_consumer::settle(time_point now, consumer_effects& out) {
   if (state_ == leaving) return enter(left);
   auto at = start_;
   if (state_ == restarting) {
-    if (rest_ == unfinished::repeat) at.offset = std::min(at.offset, messages_.committable());
+    if (rest_ == unfinished::repeat) at.offset = std::min(at.offset, own_position());
     return begin(at, at.offset == no_offset ? committed_offset::ask : committed_offset::known, now,
                  out);
   }
@@ -285,8 +298,10 @@ void queue_consumer::settle(time_point now, consumer_effects& out) {
     located_ = false;
     messages_ = process_queue{};
     commits_ = {};
-  } else if (located_ && messages_.committable() >= at.offset) {
-    at = {messages_.committable(), history_};
+    returned_.reset();
+    repeat_from_.reset();
+  } else if (located_ && own_position() >= at.offset) {
+    at = {own_position(), history_};
   }
   begin(at, committed_offset::known, now, out);
 }
@@ -327,7 +342,7 @@ std::optional<queue_consumer::time_point> queue_consumer::next_event(time_point 
 std::optional<queue_offset> queue_consumer::committable() const {
   // Whoever gets a queue again may be told to go on elsewhere.
   if (!located_ || state_ == returning) return std::nullopt;
-  return messages_.committable();
+  return own_position();
 }
 
 consumed_queue queue_consumer::status() const {

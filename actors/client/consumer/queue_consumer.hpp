@@ -214,6 +214,11 @@ private:
   void report_failing(time_point now, consumer_effects& out);
   bool may_consume(time_point now) const;
   void account();
+  /// Where this member would go on.
+  queue_offset own_position() const {
+    return std::min(messages_.committable(), repeat_from_.value_or(queue_offset{INT64_MAX}));
+  }
+  void doubt_retries(queue_offset committed);
 
   consumer_context& context_;
   message_queue queue_;
@@ -233,6 +238,10 @@ private:
   queue_history history_; ///< the life of the queue that its offsets belong to
   process_queue messages_;
   commit_ledger commits_;
+
+  /// The first and the last message that the broker has taken back for a retry.
+  std::optional<std::pair<queue_offset, queue_offset>> returned_;
+  std::optional<queue_offset> repeat_from_; ///< the new master may lack the retries from here on
 
   local_retry retry_;
   /// Failed messages that are to go back to the broker. Those that fail while a letter is under

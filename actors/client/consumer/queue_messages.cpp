@@ -278,6 +278,10 @@ void queue_consumer::finish_return(queue_offset failed, bool is_taken, time_poin
                                    consumer_effects& out) {
   --under_way_;
   --context_.returning;
+  if (is_taken) {
+    const auto [first, last] = returned_.value_or(std::pair{failed, failed});
+    returned_ = {std::min(first, failed), std::max(last, failed)};
+  }
   if (context_.config.orderly) {
     head_under_way_ = false;
     if (!is_taken) return;

@@ -150,6 +150,13 @@ struct broker_session_state {
   caf::actor_id direct_session = 0; ///< that this tunnel's session passes its input to
 };
 
+/// Before its first heartbeat any client may.
+inline bool may_be_push_consumer(const broker_session_state& session, const group_name& group) {
+  const auto member = session.consumers.find(group);
+  return member == session.consumers.end() ? session.client.value.empty()
+                                           : member->second.style.is_push();
+}
+
 void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
             std::string_view body = {});
 void refuse(session_pointer self, const answer_slip& to, const caf::error& why);

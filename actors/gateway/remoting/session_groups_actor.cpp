@@ -51,6 +51,7 @@ join_consumer_group joining_of(const client_id& client, remoting::heartbeat::con
   letter.from = wanted.from;
   letter.subscriptions = std::move(wanted.subscriptions);
   letter.sharing.strategy = choosing_strategy;
+  letter.is_push_client = wanted.style.is_push();
   return letter;
 }
 
@@ -164,10 +165,10 @@ void find_committed(session_pointer self, const command& request, const request_
   const group_name group{std::string{fields.text("consumerGroup")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
   const auto found = [=](queue_offset offset) {
+    self->state.queues.offset_fetched(group, {queue, offset});
     if (offset.value < 0)
       return answer(self, to,
                     {response_code::query_not_found, "the group has no committed offset here"});
-    self->state.queues.offset_fetched(group, {queue, offset});
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   };
   if (fields.text_or("setZeroIfNotFound", "true") != "false")
@@ -187,6 +188,7 @@ void take_commit(session_pointer self, const command& request, const request_con
   if (!is_permitted(self, to, letter)) return;
   if (!self->state.queues.may_commit(letter.group, position)) return answer(self, to, {});
   letter.positions = {self->state.queues.with_generation(letter.group, position)};
+  letter.may_be_carried = may_be_push_consumer(self->state, letter.group);
   ask_broker(self, to, std::move(letter), [=](const offsets_committed&) { answer(self, to, {}); });
 }
 

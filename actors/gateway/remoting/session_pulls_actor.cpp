@@ -46,8 +46,10 @@ bool awaits_heartbeat(session_pointer self) {
 
 void commit(session_pointer self, const request_context& to, const group_name& group,
             const queue_position& position) {
-  commit_offsets letter{
-    group, self->state.client, {self->state.queues.with_generation(group, position)}};
+  commit_offsets letter{group,
+                        self->state.client,
+                        {self->state.queues.with_generation(group, position)},
+                        may_be_push_consumer(self->state, group)};
   self->state.broker.request(
     to.who, std::move(letter), [](const offsets_committed&) {}, [](const caf::error&) {});
 }
@@ -90,7 +92,12 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
-        self->state.queues.granted(letter.group, queue, self->clock().now());
+        auto& queues = self->state.queues;
+        if (answer.is_recreated && letter.from.value > 0
+            && may_be_push_consumer(self->state, letter.group)
+            && queues.is_position_carried(letter.group, queue))
+          return take_move(self, {letter.group, {{queue, {0}}}});
+        queues.granted(letter.group, queue, self->clock().now());
         start_pull(self, letter, to);
       },
       [=](const caf::error&) { // the group's actor has ended, or this client's standby
@@ -135,6 +142,8 @@ void take_pull(session_pointer self, const command& request, const request_conte
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
   const auto group = session.groups.find(letter.group);
+  // Its last heartbeat may have come while this broker was a slave.
+  if (group == session.groups.end()) rejoin(self, letter.group);
   if (member == session.consumers.end() || broadcasts || group == session.groups.end())
     return start_pull(self, letter, to);
   if (session.queues.pull(letter.group, queue, self->clock().now(),

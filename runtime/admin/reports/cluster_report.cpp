@@ -113,6 +113,17 @@ std::string aligned(const std::vector<std::vector<std::string>>& rows) {
   return text;
 }
 
+/// By their versions, because clients with a user cannot ask brokers for their capabilities.
+std::string history_of(const cluster_report& report, const broker_name& name) {
+  std::string earlier;
+  for (const auto& [broker, status] : report.brokers)
+    if (broker.name == name && status && !logs_metadata(*status))
+      earlier += (earlier.empty() ? "" : ", ") + std::to_string(status->replication.member);
+  return earlier.empty()
+           ? "metadata in the log"
+           : "metadata copied beside the log until replica " + earlier + " is upgraded";
+}
+
 const char* branch(bool is_last) { return is_last ? "└─ " : "├─ "; }
 
 void draw_controllers(const cluster_report& report, std::vector<std::vector<std::string>>& rows) {
@@ -182,6 +193,10 @@ void add_controller_problems(const cluster_report& report, std::vector<std::stri
 
 } // namespace
 
+bool logs_metadata(const broker_status& status) {
+  return !status.version.starts_with("0.") && !status.version.starts_with("1.0.");
+}
+
 result<cluster_report> look_at(admin& cluster) {
   cluster_report report;
   const auto brokers = cluster.brokers();
@@ -232,7 +247,8 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now) 
       const auto id = std::to_string(member.id);
       if (member.is_master)
         rows.push_back({&member == &members.front() ? name.value : "", "master " + id,
-                        member.address, member.state});
+                        member.address, member.state,
+                        members.size() > 1 ? history_of(report, name) : ""});
       else
         rows.push_back({"", branch(is_last) + ("slave " + id), member.address, member.state});
     }

@@ -42,4 +42,7 @@ std::string way_back_of(const missing_broker& broker, const cluster_report& repo
 /// What else needs an operator, one sentence each, with the way out.
 std::vector<std::string> problems_of(const cluster_report& report);
 
+/// Whether this replica keeps its metadata in the log. Releases 1.0 and 1.1 both report 1.0.0.
+bool logs_metadata(const broker_status& status);
+
 } // namespace cafmq

@@ -96,6 +96,7 @@ std::string json_of(const broker_report& report) {
     .number("member", replication.member)
     .text("copiesFrom", replication.master)
     .number("behindBytes", replication.behind_bytes)
+    .flag("logsMetadata", logs_metadata(*status))
     .raw("slaves", json_of(replication.copies))
     .number("startedAt", status->started_at)
     .flag("acceptsMessages", status->store.accepts_messages)

@@ -133,7 +133,7 @@ TEST_CASE_FIXTURE(fixture, "M16 name_server: a living broker keeps its name from
     const auto& refused = **second.answer;
     REQUIRE_FALSE(refused);
     CHECK(code_of(refused.error()) == errc::broker_name_taken);
-    CHECK(sentence(refused.error()).find("127.0.0.1:1 ") != std::string::npos);
+    CHECK(sentence(refused.error()).find("127.0.0.1:1;") != std::string::npos);
     CHECK(sentence(refused.error()).find("127.0.0.1:2 ") != std::string::npos);
     // Its end takes nothing from the first.
     system.kill(second.self);

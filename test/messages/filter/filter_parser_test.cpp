@@ -17,7 +17,9 @@ std::string problem(const std::string& expression) {
   if (filter) return "none";
   CHECK(code_of(filter.error()) == errc::subscription_parse_failed);
   const auto text = sentence(filter.error());
-  return text.substr(std::min(text.find("' is invalid at column "), text.size() - 1) + 21);
+  const std::string lead = "' is invalid at column ";
+  const auto at = text.find(lead);
+  return at == std::string::npos ? text : text.substr(at + lead.size());
 }
 
 } // namespace

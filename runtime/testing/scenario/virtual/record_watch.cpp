@@ -8,6 +8,7 @@
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -54,6 +55,7 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
     const auto& record = checked.record;
     into.end = std::max(into.end, record.position.value + checked.size);
     if (!is_segment) into.retained.insert(record.position.value);
+    if (record.topic == metadata_topic) continue;
     const auto message = message_of(record.body);
     into.records[{record.position.value, record.store_timestamp, message}] = {
       .what = audit_entry::kind::destroyed,

@@ -67,6 +67,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
     };
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
+    else if (what.match_elements<register_replica>())
+      tell_if_new(duties_.registered(who, what.get_as<register_replica>(0).replica));
     else if (what.match_elements<copy_log>())
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
     else if (what.match_elements<followed_log>())

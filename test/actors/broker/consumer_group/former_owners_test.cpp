@@ -31,6 +31,7 @@ TEST_CASE_FIXTURE(fixture, "former_owners: each gets its queues back, and nobody
   CHECK(held.owners == owners{{q0, a}, {q1, b}, {q2, b}});
   CHECK(held.is_passing);
   CHECK(former.hold({a, b, c}, start + 2s).owners.empty()); // from now on all are shared out
+  former.end_lock(q2, b.client);
   CHECK(former.waiting().empty());
 }
 
@@ -44,6 +45,19 @@ TEST_CASE_FIXTURE(fixture, "O3 former_owners: a locked queue waits 60 s for its 
   CHECK(held.owners == owners{{q2, b}});
   CHECK(held.is_passing);
   CHECK(former.hold({a, b}, start + 59s).owners.empty());
+}
+
+TEST_CASE_FIXTURE(fixture, "O3 former_owners: a lock holds until its owner ends it, or for 60 s") {
+  former.hold({a, b, c}, start + 4s);
+  CHECK(former.is_locked_against(q2, c.client, start + 59s));
+  CHECK_FALSE(former.is_locked_against(q2, c.client, start + 60s));
+  CHECK_FALSE(former.is_locked_against(q2, b.client, start + 5s));
+  CHECK_FALSE(former.is_locked_against(q1, c.client, start + 5s));
+  former.end_lock(q2, c.client);
+  CHECK(former.waiting() == std::vector<queue_owner>{{q2, b.client, true}});
+  former.end_lock(q2, b.client);
+  CHECK_FALSE(former.is_locked_against(q2, c.client, start + 5s));
+  CHECK(former.waiting().empty());
 }
 
 TEST_CASE_FIXTURE(fixture, "former_owners: whoever stays away loses its queues") {

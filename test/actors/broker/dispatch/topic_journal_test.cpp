@@ -19,8 +19,10 @@ TEST_CASE("M1 topic_journal: a change is true only after its save") {
   auto journal = fresh_journal();
   auto id = journal.submit(change_to("orders"));
   auto save = journal.begin_save(journal_time);
-  REQUIRE(save.table);
-  CHECK(save.table->find({"orders"}));
+  REQUIRE(save.changes);
+  REQUIRE(save.changes->changed.size() == 1);
+  CHECK(save.changes->changed.front().topic.value == "orders");
+  CHECK_FALSE(save.whole);
   CHECK(save.outcomes.empty());
   CHECK_FALSE(journal.table().find({"orders"}));
   auto outcomes = journal.end_save({});
@@ -51,12 +53,12 @@ TEST_CASE("topic_journal: changes during a save go with the next one, together")
   journal.submit(change_to("b"));
   journal.submit(change_to("c"));
   CHECK_FALSE(journal.is_due());
-  CHECK_FALSE(journal.begin_save(journal_time).table);
+  CHECK_FALSE(journal.begin_save(journal_time).changes);
   CHECK(journal.end_save({}).size() == 1);
   REQUIRE(journal.is_due());
   auto save = journal.begin_save(journal_time);
-  REQUIRE(save.table);
-  CHECK(save.table->find({"b"}));
+  REQUIRE(save.changes);
+  CHECK(save.changes->changed.size() == 2);
   CHECK(journal.end_save({}).size() == 2);
   CHECK(journal.table().find({"a"}));
 }
@@ -66,7 +68,7 @@ TEST_CASE("topic_journal: what changes nothing needs no save") {
   auto refused = change_to("a b");
   journal.submit(refused);
   auto save = journal.begin_save(journal_time);
-  CHECK_FALSE(save.table);
+  CHECK_FALSE(save.changes);
   REQUIRE(save.outcomes.size() == 1);
   CHECK(code_of(save.outcomes.front().topic.error()) == errc::invalid_parameter);
   CHECK_FALSE(journal.is_due());
@@ -76,7 +78,7 @@ TEST_CASE("topic_journal: two that create the same topic both get it with one sa
   auto journal = fresh_journal();
   journal.submit(auto_create_topic{{"orders"}});
   journal.submit(auto_create_topic{{"orders"}});
-  CHECK(journal.begin_save(journal_time).table);
+  CHECK(journal.begin_save(journal_time).changes);
   auto outcomes = journal.end_save({});
   REQUIRE(outcomes.size() == 2);
   CHECK(outcomes[1].topic->write_queues == 4);
@@ -85,10 +87,10 @@ TEST_CASE("topic_journal: two that create the same topic both get it with one sa
 TEST_CASE("topic_journal: a table that differs from the disk is saved first, until it succeeds") {
   topic_journal journal{topic_table{broker_config{}, {}, {}, journal_time}, false};
   CHECK(journal.is_due());
-  CHECK(journal.begin_save(journal_time).table);
+  CHECK(journal.begin_save(journal_time).whole == journal.table().all());
   journal.end_save(make_error(errc::io_error));
   CHECK(journal.is_due());
-  CHECK(journal.begin_save(journal_time).table);
+  CHECK(journal.begin_save(journal_time).whole == journal.table().all());
   journal.end_save({});
   CHECK_FALSE(journal.is_due());
 }

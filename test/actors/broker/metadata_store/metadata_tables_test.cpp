@@ -11,6 +11,18 @@ topic_config topic(std::string name) {
   return result;
 }
 
+/// True when the offsets have to be saved.
+bool set_topics(metadata_tables& tables, const save_topics& all) {
+  tables.apply(tables.changes_to(all));
+  return tables.take_offsets_to_save();
+}
+
+void add_group(metadata_tables& tables, const group_name& group, wall_time_ms now) {
+  auto changes = tables.next_group_changes(now);
+  changes.changed.try_emplace(group);
+  tables.apply(changes);
+}
+
 save_offsets offset(std::string group, std::string name, std::int32_t id, std::int64_t value) {
   return {{std::move(group)}, {{{{std::move(name)}, {id}}, {value}}}};
 }
@@ -30,11 +42,10 @@ TEST_CASE("metadata_tables: offsets are merged, the last writer wins, lower valu
 
 TEST_CASE("metadata_tables: what is written is read again") {
   metadata_tables tables;
-  tables.set_topics({{3, 4}, {topic("orders")}});
+  set_topics(tables, {{3, 4}, {topic("orders")}});
   tables.set_offsets(offset("g", "orders", 2, 17));
-  CHECK(tables.add_group({"g"}, 5));
-  CHECK_FALSE(tables.add_group({"g"}, 6));
-  metadata_tables again{*read_topics_json(tables.topics_text({{3, 4}, {topic("orders")}})),
+  add_group(tables, {"g"}, 5);
+  metadata_tables again{*read_topics_json(tables.topics_text()),
                         *read_offsets_json(tables.offsets_text(6)),
                         *read_groups_json(tables.groups_text())};
   CHECK(again.topics() == tables.topics());
@@ -48,9 +59,9 @@ TEST_CASE("metadata_tables: a topic that goes takes its offsets along, an unknow
   tables.set_offsets(offset("g", "orders", 0, 5));
   tables.set_offsets(offset("g", "bills", 0, 6));
   // A lost topics.json must not cost offsets: neither topic is known yet.
-  CHECK_FALSE(tables.set_topics({{1, 0}, {topic("orders")}}));
+  CHECK_FALSE(set_topics(tables, {{1, 0}, {topic("orders")}}));
   CHECK(tables.offsets_of({"g"}).size() == 2);
-  CHECK(tables.set_topics({{2, 0}, {}}));
+  CHECK(set_topics(tables, {{2, 0}, {}}));
   CHECK(tables.offsets_of({"g"}) == std::vector<queue_position>{{{{"bills"}, {0}}, {6}}});
 }
 
@@ -78,7 +89,7 @@ log_past second_epoch() {
 TEST_CASE("C1 metadata_tables: a start sets offsets back that count what the log has lost") {
   const save_topics topics{{1, 0}, {topic("orders")}};
   metadata_tables tables;
-  tables.set_topics(topics);
+  set_topics(tables, topics);
   tables.settle({[] { return std::int64_t{1}; }});
   tables.set_offsets(offset("g", "orders", 3, 5));
   tables.set_offsets(offset("g", "orders", 7, 5));
@@ -94,7 +105,7 @@ TEST_CASE("C1 metadata_tables: a start sets offsets back that count what the log
 TEST_CASE("C1 metadata_tables: an offset beyond its queue is set back, whoever wrote the file") {
   const save_topics topics{{1, 0}, {topic("orders")}};
   metadata_tables tables;
-  tables.set_topics(topics);
+  set_topics(tables, topics);
   tables.set_offsets(offset("g", "orders", 0, 11));
   auto again = read_again(tables, topics);
   CHECK(again.settle(second_epoch()) == 1);
@@ -103,11 +114,11 @@ TEST_CASE("C1 metadata_tables: an offset beyond its queue is set back, whoever w
 
 TEST_CASE("metadata_tables: offsets of a topic that was made again are not those of the new one") {
   metadata_tables tables;
-  tables.set_topics({{1, 0}, {made("orders", 100), made("bills", 100)}});
+  set_topics(tables, {{1, 0}, {made("orders", 100), made("bills", 100)}});
   tables.set_offsets(offset("g", "orders", 0, 5));
   tables.set_offsets(offset("g", "bills", 0, 5));
   SUBCASE("while the broker runs") {
-    CHECK(tables.set_topics({{2, 0}, {made("orders", 200), made("bills", 100)}}));
+    CHECK(set_topics(tables, {{2, 0}, {made("orders", 200), made("bills", 100)}}));
     CHECK(tables.offsets_of({"g"}).size() == 1);
     // Of a member that was at work in the former one.
     CHECK_FALSE(tables.set_offsets({{"g"}, {{{{"orders"}, {0}}, {6}, {100, 0}}}}));
@@ -162,14 +173,14 @@ TEST_CASE("metadata_tables: who has which queue is kept until nobody has one") {
 
 TEST_CASE("M5 metadata_tables: what the master has takes the place of everything") {
   metadata_tables master;
-  master.set_topics({{3, 4}, {made("orders", 100)}});
-  master.add_group({"g"}, 5);
+  set_topics(master, {{3, 4}, {made("orders", 100)}});
+  add_group(master, {"g"}, 5);
   master.set_offsets(offset("g", "orders", 0, 5));
   master.set_owners({{"g"}, {{queue(0), {"c"}, false}}});
   metadata_tables slave;
-  slave.set_topics({{9, 9}, {made("orders", 50), made("bills", 50)}});
-  slave.add_group({"g"}, 1);
-  slave.add_group({"gone"}, 1);
+  set_topics(slave, {{9, 9}, {made("orders", 50), made("bills", 50)}});
+  add_group(slave, {"g"}, 1);
+  add_group(slave, {"gone"}, 1);
   slave.set_offsets(offset("g", "orders", 1, 70));
   slave.set_offsets(offset("g", "bills", 0, 8));
   slave.set_offsets(offset("gone", "bills", 0, 9));
@@ -185,7 +196,7 @@ TEST_CASE("M5 metadata_tables: what the master has takes the place of everything
 
 TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is newer or higher") {
   metadata_tables tables;
-  tables.set_topics({{1, 0}, {made("orders", 100)}});
+  set_topics(tables, {{1, 0}, {made("orders", 100)}});
   tables.take_progress(progress({5, 5, 5}, {{queue(0), {"here"}, false}}));
   const std::vector<queue_owner> theirs{{queue(1), {"there"}, false}};
   auto offsets = [&] {
@@ -247,7 +258,7 @@ TEST_CASE("M7 metadata_tables: what a group has done elsewhere counts if it is n
 
 TEST_CASE("metadata_tables: a topic table that is older than a topic does not drop its offsets") {
   metadata_tables tables;
-  tables.set_topics({{2, 200}, {made("bills", 100), made("orders", 200)}});
+  set_topics(tables, {{2, 200}, {made("bills", 100), made("orders", 200)}});
   tables.set_offsets(offset("g", "orders", 0, 5));
   for (const wall_time_ms written : {100, 300}) {
     auto again = read_again(tables, {{1, written}, {made("bills", 100)}});

@@ -141,7 +141,7 @@ TEST_CASE("a log without common messages is kept until an operator or a reign sa
   const auto other = other_log(log_of(0, 500, {{7, {0}}}), -1);
   const auto plan = plan_copy(own, other, follow_mode::follow, false);
   CHECK(plan.next == copy_plan::how::refuse);
-  CHECK(plan.problem.find("delete the slave's store") != std::string::npos);
+  CHECK(plan.problem.find("cluster promote BROKER 0 --force") != std::string::npos);
   CHECK(plan_copy(own, other, follow_mode::follow, true).next == copy_plan::how::begin_anew);
 }
 

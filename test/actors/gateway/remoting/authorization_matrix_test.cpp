@@ -8,6 +8,7 @@
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/native_operations.hpp"
+#include "actors/rules/name_rules.hpp"
 #include "actors/security/keeper_stage.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/base64.hpp"
@@ -37,6 +38,23 @@ access_entry on_group(std::uint8_t action) { return {"Group:pay", action}; }
 access_entry on_cluster(std::uint8_t action) { return {"Cluster:shop", action}; }
 permissions consuming() { return {on_topic(may_subscribe), on_group(may_subscribe)}; }
 
+/// Where each broker of this test has the message "private".
+log_position first_message() {
+  static const auto position = [] {
+    test::virtual_cluster cluster;
+    cluster.start_broker();
+    cluster.create_topic("wages", 1);
+    cluster.send("wages", 0, "private");
+    pull_messages pull;
+    pull.group.value = tools_group;
+    pull.topic.value = "wages";
+    pull.count_max = 1;
+    const auto pulled = cluster.system.ask<pulled_messages>(cluster.broker(), pull);
+    return check_record(pulled->records.span()).record.position;
+  }();
+  return position;
+}
+
 /// Enough for every request to be decoded.
 header usual_fields() {
   header result;
@@ -47,13 +65,14 @@ header usual_fields() {
   set({"topic", "b", "statsKey", "key"}, "wages");
   set({"producerGroup", "a", "consumerGroup", "group", "groupName", "srcGroup", "destGroup"},
       "pay");
-  set({"queueId", "e", "sysFlag", "f", "bornTimestamp", "g", "flag", "h", "queueOffset", "offset",
+  set({"queueId", "e", "sysFlag", "f", "bornTimestamp", "g", "flag", "h", "queueOffset",
        "commitOffset", "suspendTimeoutMillis", "beginTimestamp", "timestamp", "delayLevel",
        "pollTime", "tranStateTableOffset"},
       "0");
   set({"maxMsgNums", "maxNum", "endTimestamp", "readQueueNums", "writeQueueNums", "perm",
        "invisibleTime", "clientID", "clientId", "index", "count"},
       "6");
+  set({"offset"}, std::to_string(first_message().value));
   set({"commitOrRollback"}, "8");
   set({"brokerName"}, "broker-a");
   set({"statsName"}, "TOPIC_PUT_NUMS");
@@ -129,13 +148,17 @@ row row_of(const return_messages&) {
   message.topic = "other"; // only its position counts
   byte_block::bytes bytes;
   encode_draft(bytes, message);
+  for (std::size_t i = 0; i < 8; ++i) // the big-endian log position
+    bytes[35 - i] = static_cast<std::uint8_t>(first_message().value >> (8 * i));
   return native(return_messages{pay, byte_block{bytes}}, consuming());
 }
 row row_of(const end_transactions& x) { return native(x, {}); }
 row row_of(const recall_message&) {
   return native(recall_message{"later"}, {on_topic(may_publish)});
 }
-row row_of(const view_message&) { return native(view_message{{0}}, {on_topic(may_get)}); }
+row row_of(const view_message&) {
+  return native(view_message{first_message()}, {on_topic(may_get)});
+}
 row row_of(const query_messages&) {
   return native(query_messages{wages, "k"}, {on_topic(may_get)});
 }
@@ -306,6 +329,7 @@ std::vector<row> name_server_changes() {
 } // namespace
 
 TEST_CASE("authorization: each request of a broker, from each kind of client") {
+  first_message(); // before another cluster exists
   auto rows = remoting_rows();
   std::ranges::move(rows_of(gateway::native_operations{}), std::back_inserter(rows));
   std::set<std::int32_t> without_row;

@@ -145,7 +145,10 @@ TEST_CASE_FIXTURE(group_stage, "session_groups: a retry waits as the stored poli
   set_group(
     R"("groupRetryPolicy":{"type":"CUSTOMIZED","customizedRetryPolicy":{"next":[40000]}},)");
   restart();
-  REQUIRE(call(36, {{"offset", "0"}}).code == 0);
+  CHECK(call(36, {{"offset", "0"}}).code != 0); // the log begins with metadata
+  const auto pulled = call(11, {}).body;
+  const auto first = check_record(byte_block::bytes{pulled.begin(), pulled.end()}).record.position;
+  REQUIRE(call(36, {{"offset", std::to_string(first.value)}}).code == 0);
   system.advance(30s); // the first delay level of a retry is 10 s
   CHECK(call(11, {{"topic", "%RETRY%pay"}}).bodies().empty());
   system.advance(10s);

@@ -45,12 +45,19 @@ std::string all_problems(const cluster_report& report) {
 
 } // namespace
 
+TEST_CASE("cluster report: a replica of an earlier release is named") {
+  auto earlier = member(1, broker_duty::following);
+  earlier.status->version = "1.0.0";
+  CHECK(holds(replication_drawing({{member(0, broker_duty::leading), earlier}, {}}, now),
+              "metadata copied beside the log until replica 1 is upgraded"));
+}
+
 TEST_CASE("cluster report: slaves stand below their master, with how far behind they are") {
   const cluster_report report{{member(2, broker_duty::following, 3 << 20),
                                member(0, broker_duty::leading), member(1, broker_duty::following)},
                               {}};
   CHECK(replication_drawing(report, now)
-        == "broker-a  master 0    127.0.0.1:10910  accepting messages\n"
+        == "broker-a  master 0    127.0.0.1:10910  accepting messages  metadata in the log\n"
            "          ├─ slave 1  127.0.0.1:10911  in sync\n"
            "          └─ slave 2  127.0.0.1:10912  3.0 MiB behind\n");
   CHECK(is_well(report));

@@ -10,7 +10,7 @@
 
 namespace cafmq::scenario::virtual_operator_test {
 
-/// Ten messages in the first second, in segments of four.
+/// Ten messages in the first second, in segments of four. Metadata takes half of the first.
 read_story_result scenario_with(const std::string& producer, const std::string& consumer,
                                 const std::string& steps) {
   return read_story(
@@ -35,7 +35,7 @@ std::string balance(const read_story_result& read) {
 TEST_CASE("operator steps: skipped days expire the full segments") {
   CHECK(balance(scenario_with("", "",
                               R"({"at": "2s", "skip": "4d"}, {"at": "5s", "start": "billing-1"})"))
-        == "2 consumed, 8 expired");
+        == "4 consumed, 6 expired");
 }
 
 TEST_CASE("operator steps: recalled timers stay away, and the end waits for the others") {

@@ -1,4 +1,4 @@
-#include "actors/broker/metadata_store/metadata_copying_actor.hpp"
+#include "actors/broker/metadata_store/legacy/metadata_copying_actor.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -16,6 +16,8 @@ constexpr std::size_t file_bytes_per_ms = 10'000;
 
 /// How long a change of topics waits for slaves.
 constexpr std::chrono::milliseconds slave_patience{500};
+
+using file = checkpoint_files::file;
 
 caf::error stopping() { return make_error(errc::service_not_available, "the broker is stopping"); }
 
@@ -65,24 +67,24 @@ void settle(pointer self, std::int64_t member) {
 }
 
 caf::expected<void> take_topics(pointer self, const std::string& text) {
-  auto& state = self->state;
-  if (text == state.parts.tables.topics_text()) return caf::unit;
+  auto& parts = self->state.parts;
+  if (text == parts.tables.topics_text()) return caf::unit;
   auto read = read_topics_json(text);
   if (!read) return read.error();
-  if (auto written = state.parts.files.replace(topics_file, text); !written) return written;
-  state.offsets_changed |= state.parts.tables.take_topics(std::move(*read));
+  if (auto written = write_file(self, file::topics, text); !written) return written;
+  if (parts.tables.take_topics(std::move(*read))) parts.checkpoints.note_changed(file::offsets);
   topics_changed(self);
   return caf::unit;
 }
 
 caf::expected<void> take_groups(pointer self, const std::string& text) {
-  auto& state = self->state;
-  if (text == state.parts.tables.groups_text()) return caf::unit;
+  auto& parts = self->state.parts;
+  if (text == parts.tables.groups_text()) return caf::unit;
   auto read = read_groups_json(text);
   if (!read) return read.error();
-  if (auto written = state.parts.files.replace(groups_file, text); !written) return written;
-  state.parts.tables.take_groups(std::move(*read));
-  state.offsets_changed = true;
+  if (auto written = write_file(self, file::groups, text); !written) return written;
+  parts.tables.take_groups(std::move(*read));
+  parts.checkpoints.note_changed(file::offsets);
   groups_changed(self);
   return caf::unit;
 }
@@ -121,27 +123,39 @@ void progress_changed(pointer self, const group_name& group) {
   schedule_news(self);
 }
 
+void entry_applied(pointer self, const metadata_entry& entry) {
+  std::visit(
+    [self]<class Entry>(const Entry& one) {
+      if constexpr (std::is_same_v<Entry, topic_changes>) {
+        topics_changed(self);
+      } else if constexpr (std::is_same_v<Entry, group_changes>) {
+        for (const auto& group : one.removed)
+          self->state.copies.revisions.forget(group);
+        groups_changed(self);
+      } else if constexpr (requires { one.group; }) {
+        // Slaves that are told of a deleted topic forget the offsets in it themselves.
+        if (!one.group.value.empty()) progress_changed(self, one.group);
+      }
+    },
+    entry);
+}
+
+void tables_replaced(pointer self) {
+  topics_changed(self);
+  groups_changed(self);
+  for (const auto& group : self->state.parts.tables.known_groups())
+    progress_changed(self, group);
+}
+
 /// Else a slave that takes over could lack a topic whose messages it has.
-caf::result<metadata_saved> await_topics(pointer self) {
+void await_topics(pointer self, saved_promise promise) {
   auto& copies = self->state.copies;
   const auto revision = copies.revisions.newest();
   if (self->state.ending || copies.revisions.are_topics_everywhere(revision))
-    return metadata_saved{};
-  auto promise = self->make_response_promise<metadata_saved>();
+    return answer(promise, {});
   copies.topic_changes.push_back({revision, promise});
   schedule_news(self);
   self->delayed_send(self, slave_patience, end_topic_wait{revision});
-  return promise;
-}
-
-void keep_epoch(pointer self) {
-  auto& state = self->state;
-  auto& tables = state.parts.tables;
-  if (state.parts.past.epoch() == tables.log_epoch()) return;
-  if (tables.settle(state.parts.past) == 0) return;
-  state.offsets_changed = true;
-  for (const auto& group : tables.known_groups())
-    progress_changed(self, group);
 }
 
 caf::result<metadata_copy> copy(pointer self, const copy_metadata& request) {
@@ -164,17 +178,17 @@ caf::result<metadata_copy> copy(pointer self, const copy_metadata& request) {
   return promise;
 }
 
-caf::result<copy_complete> await_member(pointer self, const await_copy& request) {
+void await_member(pointer self, std::int64_t member,
+                  caf::typed_response_promise<copy_complete> promise) {
   auto& copies = self->state.copies;
-  if (self->state.ending) return stopping();
-  if (!copies.revisions.knows(request.member))
-    return make_error(errc::broker_not_exist, "replica " + std::to_string(request.member)
-                                                + " is not replicating the metadata");
-  if (copies.revisions.has_all(request.member)) return copy_complete{};
-  auto promise = self->make_response_promise<copy_complete>();
-  copies.awaited.emplace(request.member, promise);
-  schedule_news(self);
-  return promise;
+  if (self->state.ending) {
+    promise.deliver(stopping());
+  } else if (!copies.revisions.knows(member) || copies.revisions.has_all(member)) {
+    promise.deliver(copy_complete{});
+  } else {
+    copies.awaited.emplace(member, promise);
+    schedule_news(self);
+  }
 }
 
 void tell_waiting(pointer self) {
@@ -208,56 +222,23 @@ void give_up_slaves(pointer self, const end_topic_wait& reminder) {
 }
 
 caf::result<metadata_taken> take(pointer self, const metadata_copy& copy) {
-  auto& state = self->state;
+  auto& parts = self->state.parts;
+  parts.history.note_foreign();
   if (!copy.topics.empty())
     if (auto taken = take_topics(self, copy.topics); !taken) return taken.error();
   if (!copy.groups.empty())
     if (auto taken = take_groups(self, copy.groups); !taken) return taken.error();
   for (const auto& progress : copy.changed) {
-    if (!state.parts.tables.take_progress(progress)) continue;
-    state.offsets_changed = true;
+    if (!parts.tables.take_progress(progress)) continue;
+    parts.checkpoints.note_changed(file::offsets);
     progress_changed(self, progress.group);
   }
-  if (copy.topics.empty() || copy.groups.empty() || !state.offsets_changed) return metadata_taken{};
+  if (!copy.topics.empty() || !copy.groups.empty()) announce_tables(self);
+  if (copy.topics.empty() || copy.groups.empty()) return metadata_taken{};
   // The first copy is saved at once. A group without offsets would start at the end after a crash.
   auto promise = self->make_response_promise<metadata_taken>();
   after_flush(self, [promise](const caf::error&) mutable { promise.deliver(metadata_taken{}); });
   return promise;
-}
-
-caf::result<all_progress> list_progress(pointer self) {
-  keep_epoch(self);
-  return all_progress{self->state.parts.tables.progress()};
-}
-
-caf::result<metadata_saved> merge(pointer self, const merge_progress& theirs) {
-  auto& state = self->state;
-  keep_epoch(self);
-  const auto changed = state.parts.tables.merge(theirs, state.parts.past);
-  if (changed.empty()) return metadata_saved{};
-  state.offsets_changed = true;
-  for (const auto& group : changed)
-    progress_changed(self, group);
-  return flush_all(self);
-}
-
-caf::result<metadata_saved> keep_members(pointer self, const save_members& request) {
-  auto& parts = self->state.parts;
-  auto changed = parts.identity;
-  for (const auto& [member, address] : request.members)
-    changed.members.insert_or_assign(member, address);
-  if (changed.members == parts.identity.members) return metadata_saved{};
-  if (auto written = parts.files.replace(identity_file, write_identity_json(changed)); !written)
-    return written.error();
-  parts.identity = std::move(changed);
-  return metadata_saved{};
-}
-
-void complete_log(pointer self) {
-  auto& parts = self->state.parts;
-  parts.identity.is_replaced = false;
-  if (std::exchange(parts.identity.lacks_messages, false))
-    write_identity(parts.files, parts.identity);
 }
 
 } // namespace cafmq::metadata_store

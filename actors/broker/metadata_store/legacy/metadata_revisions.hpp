@@ -47,6 +47,8 @@ public:
 
   /// Has it ever asked?
   bool knows(std::int64_t member) const { return members_.contains(member); }
+  /// The member has been upgraded.
+  void forget_member(std::int64_t member) { members_.erase(member); }
   /// Whether all members that are waited for have the topics as of `revision`.
   bool are_topics_everywhere(std::int64_t revision) const;
   /// Waits no more for those that have not, until they ask again.

@@ -2,6 +2,9 @@
 
 #include "actors/broker/metadata_store/metadata_store_state_actor.hpp"
 
+// Releases before 1.2 replicate metadata beside the log, with `copy_metadata`. This folder serves
+// their slaves and follows their masters.
+
 namespace cafmq::metadata_store {
 
 void begin_copies(pointer self);
@@ -13,23 +16,20 @@ void end_copies(pointer self);
 void topics_changed(pointer self);
 void groups_changed(pointer self);
 void progress_changed(pointer self, const group_name& group);
+void entry_applied(pointer self, const metadata_entry& entry);
+void tables_replaced(pointer self);
 
 /// Pre: a change of topics is on the disk here. Answers when the slaves have it.
-caf::result<metadata_saved> await_topics(pointer self);
-
-/// The log may have begun a new epoch since: offsets that counted lost messages are set back.
-void keep_epoch(pointer self);
+void await_topics(pointer self, saved_promise promise);
 
 caf::result<metadata_copy> copy(pointer self, const copy_metadata& request);
-caf::result<copy_complete> await_member(pointer self, const await_copy& request);
+/// Responds when the member has all metadata, if it copies it this way.
+void await_member(pointer self, std::int64_t member,
+                  caf::typed_response_promise<copy_complete> promise);
 void tell_waiting(pointer self);
 void end_wait(pointer self, const end_waiting& reminder);
 void give_up_slaves(pointer self, const end_topic_wait& reminder);
 
 caf::result<metadata_taken> take(pointer self, const metadata_copy& copy);
-caf::result<all_progress> list_progress(pointer self);
-caf::result<metadata_saved> merge(pointer self, const merge_progress& theirs);
-caf::result<metadata_saved> keep_members(pointer self, const save_members& request);
-void complete_log(pointer self);
 
 } // namespace cafmq::metadata_store

@@ -1,4 +1,4 @@
-#include "actors/broker/metadata_store/metadata_revisions.hpp"
+#include "actors/broker/metadata_store/legacy/metadata_revisions.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 #include <string>
 
-#include "actors/broker/metadata_store/metadata_revisions.hpp"
+#include "actors/broker/metadata_store/legacy/metadata_revisions.hpp"
 
 namespace cafmq::metadata_revisions_test::metadata_revisions_test {
 namespace {

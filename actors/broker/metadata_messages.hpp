@@ -1,0 +1,115 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "messages/codec/metadata_json.hpp"
+#include "messages/codec/metadata_records.hpp"
+#include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
+
+namespace cafmq {
+
+// How the actors of one broker keep its metadata in its log. None of it leaves the process.
+
+// -- to the commit log ----------------------------------------------------------------------------
+
+/// Appends all of these records to `metadata_topic`, or none. Response: `metadata_saved`, when they
+/// are written. Errors: is_slave, service_not_available.
+struct append_metadata {
+  queue_offset first; ///< that the first of them must get
+  std::vector<std::string> bodies;
+};
+
+/// Response: `send_receipt` with the status that a send would get whose record ends the log now.
+/// Error: outcome_unknown.
+struct confirm_log {
+  bool lacks_change = false; ///< what is to be confirmed is only in this replica's files
+};
+
+using metadata_writer_handle =
+  typed_handle<metadata_saved(append_metadata), send_receipt(confirm_log)>;
+
+// -- to the metadata store ------------------------------------------------------------------------
+
+enum class metadata_role : std::uint8_t {
+  following, ///< changes come from the master
+  acting,    ///< changes are made here, and kept only in the files
+  leading,   ///< changes are made here, and appended to the log
+};
+
+/// The sender hears `metadata_learned` from now on, and has heard all of it before the response.
+struct change_metadata_role {
+  metadata_role role = metadata_role::following;
+};
+struct metadata_role_changed {
+  std::vector<group_name> groups; ///< all that have settings or progress
+  std::map<std::string, std::string> settings;
+};
+
+/// Response: `metadata_saved`. Error: io_error; nothing has changed then.
+struct save_topic_changes {
+  topic_changes changes;
+};
+
+/// Response: `metadata_saved`. Error: io_error.
+struct save_shared_settings {
+  shared_settings settings;
+};
+
+/// As `confirm_log`, for all changes that were saved before.
+struct confirm_metadata {};
+
+/// From the follower, through the broker: the master keeps its metadata in the log, as its
+/// `log_description` says. Response: `metadata_taken`.
+struct follow_metadata_log {
+  queue_offset snapshot;
+};
+
+/// From the commit log of a slave: it has new metadata records, or has lost some.
+struct metadata_log_changed {};
+
+/// Retention was applied at the master, which may be this broker.
+struct retention_applied {
+  log_position begin;
+  wall_time_ms time = 0; ///< 0: now
+};
+
+using metadata_history_handle =
+  typed_handle<metadata_role_changed(change_metadata_role), metadata_saved(save_topic_changes),
+               metadata_saved(save_shared_settings), send_receipt(confirm_metadata),
+               metadata_taken(follow_metadata_log), void(metadata_log_changed),
+               void(retention_applied), log_description(describe_log)>;
+
+// -- to the broker --------------------------------------------------------------------------------
+
+/// The metadata has changed without the broker's doing. Whole tables come before the changes.
+struct metadata_learned {
+  std::optional<topics_document> all_topics{};
+  std::optional<std::map<group_name, group_settings>> all_groups{};
+  std::vector<topic_changes> topics{};
+  std::vector<group_changes> groups{};
+  std::map<std::string, std::optional<std::string>> settings{}; ///< nullopt: it was reset
+  std::string log_id{};
+};
+
+using metadata_listener_handle =
+  typed_handle<void(metadata_learned), metadata_taken(follow_metadata_log),
+               void(retention_applied)>;
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::append_metadata)
+CAFMQ_LOCAL_MESSAGE(cafmq::confirm_log)
+CAFMQ_LOCAL_MESSAGE(cafmq::change_metadata_role)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_role_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_topic_changes)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_shared_settings)
+CAFMQ_LOCAL_MESSAGE(cafmq::confirm_metadata)
+CAFMQ_LOCAL_MESSAGE(cafmq::follow_metadata_log)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_log_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::retention_applied)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_learned)

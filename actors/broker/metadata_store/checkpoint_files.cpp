@@ -1,0 +1,75 @@
+#include "actors/broker/metadata_store/checkpoint_files.hpp"
+
+#include <cassert>
+#include <charconv>
+
+#include "messages/codec/crc32.hpp"
+#include "messages/codec/metadata_json.hpp"
+
+//   {"logCheckpoint":"<end> <position> <CRC of the record> <CRC of the rest of the file>",
+
+namespace cafmq {
+
+namespace {
+
+std::string mark_opening() { return std::string{"{\""} + checkpoint_key + "\":\""; }
+
+std::uint32_t crc_of_text(std::string_view text) {
+  return crc32({reinterpret_cast<const std::uint8_t*>(text.data()), text.size()});
+}
+
+/// Takes a number and the text behind it off the front of `text`.
+template <class Number>
+bool take_field(std::string_view& text, Number& number, std::string_view behind) {
+  const auto [rest, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
+  text.remove_prefix(static_cast<std::size_t>(rest - text.data()));
+  if (problem != std::errc{} || !text.starts_with(behind)) return false;
+  text.remove_prefix(behind.size());
+  return true;
+}
+
+} // namespace
+
+std::string with_mark(std::string_view text, const log_mark& mark) {
+  assert(text.starts_with('{'));
+  text.remove_prefix(1);
+  return (mark_opening() + std::to_string(mark.end.value) + ' '
+          + std::to_string(mark.position.value) + ' ' + std::to_string(mark.crc) + ' '
+          + std::to_string(crc_of_text(text)) + "\",")
+    .append(text);
+}
+
+std::optional<log_mark> mark_in(std::string_view text) {
+  const auto opening = mark_opening();
+  if (!text.starts_with(opening)) return std::nullopt;
+  text.remove_prefix(opening.size());
+  log_mark mark;
+  std::uint32_t crc = 0;
+  const bool is_read = take_field(text, mark.end.value, " ")
+                       && take_field(text, mark.position.value, " ")
+                       && take_field(text, mark.crc, " ") && take_field(text, crc, "\",");
+  return is_read && crc == crc_of_text(text) ? std::optional{mark} : std::nullopt;
+}
+
+void checkpoint_files::note_stored(file which, std::string_view text) {
+  auto& one = at(which);
+  one.bytes = text.size();
+  one.mark = mark_in(text);
+  one.logged_bytes = 0;
+}
+
+void checkpoint_files::note_logged(std::size_t bytes) {
+  for (auto& one : files_)
+    one.logged_bytes += bytes;
+}
+
+bool checkpoint_files::is_due(file which, urgency how, const std::optional<log_mark>& mark) const {
+  const auto& one = at(which);
+  // The next start goes by whether a file has a mark.
+  if (exists(which) && one.mark.has_value() != mark.has_value()) return true;
+  if (how == urgency::stopping && exists(which) && one.mark != mark) return true;
+  return one.is_changed
+         && (how != urgency::amortized || one.bytes <= small_bytes + one.logged_bytes);
+}
+
+} // namespace cafmq

@@ -1,0 +1,266 @@
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/metadata_store/legacy/metadata_copying_actor.hpp"
+#include "actors/broker/metadata_store/metadata_store_state_actor.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
+
+// The metadata store and the log: a master appends its changes, and a slave applies them.
+
+namespace cafmq::metadata_store {
+
+namespace {
+
+using changed_file = checkpoint_files::file;
+
+/// The progress of all groups gathers for this long between two records.
+constexpr std::chrono::milliseconds append_interval{20};
+/// While the log refuses, each attempt encodes a whole snapshot.
+constexpr std::chrono::milliseconds append_retry_interval{1'000};
+constexpr std::size_t early_followers_max = 100;
+
+metadata_writer_handle writer_of(pointer self) {
+  return caf::actor_cast<metadata_writer_handle>(self->state.parts.commit_log);
+}
+
+void note_applied(pointer self, const metadata_entry& entry) {
+  auto& parts = self->state.parts;
+  if (std::holds_alternative<topic_changes>(entry))
+    parts.checkpoints.note_changed(changed_file::topics);
+  else if (std::holds_alternative<group_changes>(entry))
+    parts.checkpoints.note_changed(changed_file::groups);
+  else if (!std::holds_alternative<save_owners>(entry)
+           && !std::holds_alternative<log_expiry>(entry))
+    parts.checkpoints.note_changed(changed_file::offsets);
+  if (parts.tables.take_offsets_to_save()) parts.checkpoints.note_changed(changed_file::offsets);
+  entry_applied(self, entry);
+}
+
+void note_replayed(pointer self) {
+  for (const auto which : checkpoint_files::all)
+    self->state.parts.checkpoints.note_changed(which);
+  tables_replaced(self);
+}
+
+void schedule_append(pointer self) {
+  auto& state = self->state;
+  if (!state.parts.history.is_append_due() || state.is_handing_over
+      || std::exchange(state.is_append_scheduled, true))
+    return;
+  const auto rest = state.next_append - self->clock().now();
+  if (rest.count() > 0)
+    self->delayed_send(self, rest, append_changes{});
+  else
+    self->send(self, append_changes{});
+}
+
+/// `then` hears whether the log has `more`. The tables must not change before it knows, so the
+/// actor takes no other message until the commit log has responded.
+void append(pointer self, const metadata_change& more, const std::function<void(bool)>& then) {
+  auto& state = self->state;
+  auto& history = state.parts.history;
+  if (state.is_appending) return state.next_appends.push_back([=] { append(self, more, then); });
+  if (!history.is_leading()) return then(false);
+  keep_epoch(self);
+  if (more.empty() && (!history.is_append_due() || state.is_handing_over)) return then(true);
+  const auto records =
+    std::make_shared<metadata_history::append>(history.begin_append(state.parts.tables, more));
+  const auto finish = [=](bool is_written) {
+    auto& now = self->state;
+    now.is_appending = false;
+    now.has_unsynced |= is_written;
+    now.parts.checkpoints.note_logged(now.parts.history.end_append(*records, is_written));
+    now.next_append = self->clock().now() + (is_written ? append_interval : append_retry_interval);
+    then(is_written);
+    for (const auto& next : std::exchange(now.next_appends, {}))
+      next();
+    schedule_append(self);
+  };
+  state.is_appending = true;
+  self->request(writer_of(self), caf::infinite, append_metadata{records->first, records->bodies})
+    .await([=](const metadata_saved&) { finish(true); },
+           [=](const caf::error& why) {
+             log::debug("metadata-not-logged",
+                        "metadata changes stay in the files for now: ", sentence(why));
+             finish(false);
+           });
+}
+
+caf::expected<void> write_instead(pointer self, const metadata_entry& entry) {
+  const auto& tables = self->state.parts.tables;
+  if (const auto* topics = std::get_if<topic_changes>(&entry))
+    return write_file(self, changed_file::topics, tables.topics_text(*topics));
+  return write_file(self, changed_file::groups, tables.groups_text(std::get<group_changes>(entry)));
+}
+
+void announce(pointer self, metadata_learned learned) {
+  auto& parts = self->state.parts;
+  if (!self->state.listener) return;
+  const auto& now = parts.tables.settings().values;
+  const auto before = std::exchange(parts.applied_settings.values, now);
+  for (const auto& [key, value] : before)
+    if (!now.contains(key)) learned.settings.emplace(key, std::nullopt);
+  for (const auto& [key, value] : now)
+    if (const auto known = before.find(key); known == before.end() || known->second != value)
+      learned.settings.emplace(key, value);
+  learned.log_id = parts.tables.log_id();
+  self->send(self->state.listener, std::move(learned));
+}
+
+log_description description_of(const metadata_store_parts& parts) {
+  return {parts.tables.log_id(), parts.history.has_messages(), parts.history.valid_snapshot(),
+          parts.is_synchronous && parts.identity.members.size() <= 1};
+}
+
+log_description admit_follower(pointer self) {
+  auto& history = self->state.parts.history;
+  history.require_replay();
+  auto result = description_of(self->state.parts);
+  if (history.is_append_due()) append_due(self, [] {});
+  return result;
+}
+
+} // namespace
+
+void change(pointer self, metadata_entry entry) {
+  auto& parts = self->state.parts;
+  if (!parts.tables.apply(entry)) return;
+  note_applied(self, entry);
+  parts.history.note(std::move(entry));
+  schedule_append(self);
+}
+
+void define(pointer self, const metadata_entry& entry, const flush_waiter& then) {
+  append(self, {entry}, [=](bool is_logged) {
+    auto& parts = self->state.parts;
+    if (!is_logged)
+      if (const auto written = write_instead(self, entry); !written) return then(written.error());
+    parts.tables.apply(entry);
+    const bool changes_offsets = parts.tables.take_offsets_to_save();
+    if (changes_offsets) parts.checkpoints.note_changed(changed_file::offsets);
+    if (is_logged) {
+      note_applied(self, entry);
+      // It stands even if the sync fails. `confirm` says so to an operator.
+      return after_flush(self, [=](const caf::error&) { then({}); });
+    }
+    entry_applied(self, entry);
+    parts.history.note_unlogged();
+    schedule_append(self);
+    if (changes_offsets) flush(self); // the two files disagree until then
+    then({});
+  });
+}
+
+void note_unlogged(pointer self, const std::vector<group_name>& groups) {
+  auto& parts = self->state.parts;
+  parts.checkpoints.note_changed(changed_file::offsets);
+  parts.history.note_unlogged();
+  for (const auto& group : groups)
+    progress_changed(self, group);
+  schedule_append(self);
+}
+
+void append_due(pointer self, const std::function<void()>& then) {
+  append(self, {}, [=](bool) { then(); });
+}
+
+void keep_epoch(pointer self) {
+  auto& parts = self->state.parts;
+  if (parts.past.epoch() != parts.tables.log_epoch() && parts.tables.settle(parts.past) > 0)
+    note_unlogged(self, parts.tables.known_groups());
+}
+
+void announce_tables(pointer self) {
+  const auto& tables = self->state.parts.tables;
+  announce(self, {topics_document{tables.topics_version(), tables.topics(), {}}, tables.groups()});
+}
+
+void catch_up(pointer self) {
+  auto& parts = self->state.parts;
+  if (self->state.role != metadata_role::following) return;
+  const bool had_mark = parts.history.mark().has_value();
+  auto done = parts.history.catch_up(parts.tables);
+  parts.checkpoints.note_logged(done.bytes);
+  if (done.is_replayed) {
+    note_replayed(self);
+    if (!had_mark) flush(self); // else the next start would take the files for newer than the log
+    return announce_tables(self);
+  }
+  metadata_learned learned;
+  for (auto& entry : done.entries) {
+    note_applied(self, entry);
+    if (auto* topics = std::get_if<topic_changes>(&entry))
+      learned.topics.push_back(std::move(*topics));
+    else if (auto* groups = std::get_if<group_changes>(&entry))
+      learned.groups.push_back(std::move(*groups));
+  }
+  if (!learned.topics.empty() || !learned.groups.empty()
+      || parts.applied_settings != parts.tables.settings())
+    announce(self, std::move(learned));
+}
+
+void apply_rest(pointer self) {
+  auto& parts = self->state.parts;
+  if (parts.history.take_over(parts.tables)) note_replayed(self);
+}
+
+metadata_role_changed take_role(pointer self, metadata_role role) {
+  auto& state = self->state;
+  auto& parts = state.parts;
+  const bool is_first = !state.listener;
+  state.listener = caf::actor_cast<metadata_listener_handle>(self->current_sender());
+  state.is_handing_over = false;
+  const auto former = std::exchange(state.role, role);
+  if (former == metadata_role::following && role != former) apply_rest(self);
+  parts.history.set_leading(role == metadata_role::leading);
+  keep_epoch(self);
+  // D29: only a log that nothing was ever written to gets an identity.
+  if (parts.history.is_leading() && parts.tables.topics().empty() && !parts.history.has_messages())
+    change(self, log_identity{parts.identity.id});
+  if (former != role && parts.history.has_log())
+    announce_tables(self);
+  else if (is_first)
+    announce(self, {});
+  if (role == metadata_role::leading)
+    for (auto& promise : std::exchange(state.early_followers, {}))
+      promise.deliver(admit_follower(self));
+  else
+    refuse_early_followers(self);
+  schedule_append(self);
+  return {parts.tables.known_groups(), parts.tables.settings().values};
+}
+
+caf::result<log_description> describe(pointer self, const describe_log& request) {
+  auto& state = self->state;
+  if (request.follower == 0) return description_of(state.parts);
+  state.copies.revisions.forget_member(request.follower);
+  if (state.role == metadata_role::leading) return admit_follower(self);
+  // The log source lets slaves in a moment before the broker leads.
+  if (state.early_followers.size() >= early_followers_max) refuse_early_followers(self);
+  return state.early_followers.emplace_back(self->make_response_promise<log_description>());
+}
+
+void refuse_early_followers(pointer self) {
+  for (auto& promise : std::exchange(self->state.early_followers, {}))
+    promise.deliver(make_error(errc::is_slave, "this replica is not the master"));
+}
+
+caf::result<send_receipt> confirm(pointer self) {
+  if (!self->state.parts.history.has_log()) return send_receipt{};
+  auto promise = self->make_response_promise<send_receipt>();
+  const auto ask_log = [=](const caf::error& problem) mutable {
+    const auto& history = self->state.parts.history;
+    // What the log lacks is in the files, whether the log can be synced or not.
+    if (problem && !history.is_ahead())
+      promise.deliver(make_error(errc::outcome_unknown,
+                                 "the change is made, but the disk fails: " + sentence(problem)));
+    else
+      promise.delegate(writer_of(self),
+                       confirm_log{history.is_ahead() || self->state.is_handing_over});
+  };
+  after_flush(self, ask_log);
+  return promise;
+}
+
+} // namespace cafmq::metadata_store

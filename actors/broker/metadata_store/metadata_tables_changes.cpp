@@ -1,0 +1,216 @@
+#include <algorithm>
+#include <cstdlib>
+#include <iterator>
+#include <utility>
+
+#include "actors/broker/metadata_store/metadata_tables.hpp"
+#include "actors/rules/lite_rules.hpp"
+
+// The tables as entries of the log. Master and slaves apply them with the same code.
+
+namespace cafmq {
+
+namespace {
+
+/// A deadline is converted from another clock at each save, so it varies a little.
+constexpr wall_time_ms deadline_tolerance = 20;
+
+bool is_same_delivery(const open_message& one, const open_message& other, wall_time_ms now) {
+  const bool have_expired = std::max(one.visible_at, other.visible_at) <= now;
+  return one.deliveries == other.deliveries && one.order == other.order
+         && (have_expired || std::abs(one.visible_at - other.visible_at) <= deadline_tolerance);
+}
+
+/// nullopt: they differ only in when they were saved.
+std::optional<pop_changes::of_queue> difference(const pop_progress& before,
+                                                const pop_progress& after, wall_time_ms now) {
+  pop_changes::of_queue result{{after.queue, after.since, after.saved_at, after.next}};
+  auto known = before.open.begin();
+  for (const auto& one : after.open) {
+    for (; known != before.open.end() && known->offset < one.offset; ++known)
+      result.finished.push_back(known->offset);
+    const bool is_known = known != before.open.end() && known->offset == one.offset;
+    if (!is_known || !is_same_delivery(*known, one, now)) result.progress.open.push_back(one);
+    if (is_known) ++known;
+  }
+  for (; known != before.open.end(); ++known)
+    result.finished.push_back(known->offset);
+  // A lite topic keeps the time of its newest message there.
+  const bool is_lite_topic = !lite_name_in(after.queue).value_or("").empty();
+  const bool is_same = before.since == after.since && before.next == after.next
+                       && (!is_lite_topic || before.saved_at == after.saved_at)
+                       && result.progress.open.empty() && result.finished.empty();
+  return is_same ? std::nullopt : std::optional{std::move(result)};
+}
+
+pop_progress with_changes(const pop_progress& before, const pop_changes::of_queue& changes) {
+  auto result = changes.progress;
+  result.open.clear();
+  std::ranges::set_union(changes.progress.open, before.open, std::back_inserter(result.open), {},
+                         &open_message::offset, &open_message::offset);
+  std::erase_if(result.open, [&](const open_message& one) {
+    return std::ranges::binary_search(changes.finished, one.offset);
+  });
+  return result;
+}
+
+template <class Queues>
+auto find_queue(Queues& queues, const local_queue& queue) {
+  const auto found = std::ranges::lower_bound(queues, queue, {}, &pop_progress::queue);
+  return found != queues.end() && found->queue == queue ? found : queues.end();
+}
+
+void change(topics_document& table, const topic_changes& changes) {
+  table.version = changes.version;
+  for (const auto& topic : changes.removed)
+    table.topics.erase(topic);
+  for (const auto& topic : changes.changed)
+    table.topics.insert_or_assign(topic.topic, topic);
+}
+
+void change(groups_document& table, const group_changes& changes) {
+  table.version = changes.version;
+  for (const auto& group : changes.removed)
+    table.groups.erase(group);
+  for (const auto& [group, settings] : changes.changed)
+    table.groups.insert_or_assign(group, settings);
+}
+
+} // namespace
+
+bool metadata_tables::apply(const metadata_entry& entry) {
+  return std::visit([this](const auto& one) { return apply_one(one); }, entry);
+}
+
+bool metadata_tables::apply_one(const topic_changes& changes) {
+  const auto drop_offsets = [this](const topic_name& topic) {
+    has_offsets_to_save_ |= forget({topic, {}});
+  };
+  for (const auto& topic : changes.removed)
+    drop_offsets(topic);
+  for (const auto& topic : changes.changed) {
+    if (is_other_topic(created_at(topic.topic), topic.created)) drop_offsets(topic.topic);
+    // The offsets of a recovered topic must be saved with its new time of creation.
+    has_offsets_to_save_ |= has_unlisted_offsets_ && !topics_.topics.contains(topic.topic);
+    unlisted_.erase(topic.topic);
+  }
+  change(topics_, changes);
+  return true;
+}
+
+bool metadata_tables::apply_one(const group_changes& changes) {
+  for (const auto& group : changes.removed)
+    has_offsets_to_save_ |= forget_group(group);
+  change(groups_, changes);
+  return true;
+}
+
+bool metadata_tables::apply_one(const pop_changes& changes) {
+  if (changes.changed.empty() && changes.removed.empty()) return false;
+  auto& queues = popped_[changes.group];
+  std::erase_if(queues, [&](const pop_progress& one) {
+    return std::ranges::binary_search(changes.removed, one.queue);
+  });
+  std::vector<pop_progress> added;
+  for (const auto& one : changes.changed)
+    if (const auto known = find_queue(queues, one.progress.queue); known != queues.end())
+      *known = with_changes(*known, one);
+    else
+      added.push_back(one.progress);
+  const auto former = std::ssize(queues);
+  std::ranges::sort(added, {}, &pop_progress::queue);
+  std::ranges::move(added, std::back_inserter(queues));
+  std::ranges::inplace_merge(queues, queues.begin() + former, {}, &pop_progress::queue);
+  if (queues.empty()) popped_.erase(changes.group);
+  return true;
+}
+
+pop_changes metadata_tables::changes_to(const save_popped& wanted, wall_time_ms now) const {
+  static const std::vector<pop_progress> none;
+  const auto found = popped_.find(wanted.group);
+  const auto& queues = found == popped_.end() ? none : found->second;
+  pop_changes result{wanted.group};
+  std::vector<pop_changes::of_queue> scans;
+  for (const auto& one : wanted.popped) {
+    const auto known = find_queue(queues, one.queue);
+    if (known == queues.end())
+      result.changed.push_back({one});
+    else if (auto changes = difference(*known, one, now))
+      result.changed.push_back(std::move(*changes));
+    else if (lite_name_in(one.queue) == "")
+      scans.push_back({one});
+  }
+  // The deadlines of lite topics count from when the scan of their queue was saved.
+  if (!result.changed.empty()) std::ranges::move(scans, std::back_inserter(result.changed));
+  for (const auto& one : queues)
+    if (find_queue(wanted.popped, one.queue) == wanted.popped.end())
+      result.removed.push_back(one.queue);
+  return result;
+}
+
+topic_changes metadata_tables::changes_to(const save_topics& all) const {
+  topic_changes result{all.version};
+  auto gone = topics_.topics;
+  for (const auto& topic : all.topics)
+    if (const auto known = gone.extract(topic.topic); known.empty() || known.mapped() != topic)
+      result.changed.push_back(topic);
+  for (const auto& [name, topic] : gone)
+    result.removed.push_back(name);
+  return result;
+}
+
+group_changes metadata_tables::next_group_changes(wall_time_ms now) const {
+  return {{groups_.version.counter + 1, now}};
+}
+
+std::string metadata_tables::topics_text(const topic_changes& changes) const {
+  auto table = topics_;
+  change(table, changes);
+  return write_topics_json(table);
+}
+
+std::string metadata_tables::groups_text(const group_changes& changes) const {
+  auto table = groups_;
+  change(table, changes);
+  return write_groups_json(table);
+}
+
+metadata_change metadata_tables::snapshot() const {
+  topic_changes all{topics_.version};
+  all.changed.reserve(topics_.topics.size());
+  for (const auto& [name, topic] : topics_.topics)
+    all.changed.push_back(topic);
+  metadata_change result{log_identity{log_id_}, settings_, expiry_,
+                         group_changes{groups_.version, groups_.groups}};
+  result.emplace_back(std::move(all));
+  for (const auto& [group, topics] : offsets_)
+    if (!topics.empty()) result.emplace_back(save_offsets{group, offsets_of(group)});
+  for (const auto& [group, queues] : popped_) {
+    pop_changes open{group};
+    for (const auto& one : queues)
+      open.changed.push_back({one});
+    result.emplace_back(std::move(open));
+  }
+  for (const auto& [group, owners] : owners_)
+    result.emplace_back(save_owners{group, owners});
+  return result;
+}
+
+void metadata_tables::take(metadata_tables other, parts taken) {
+  if (!other.log_id_.empty() || taken.progress) log_id_ = other.log_id_;
+  // What other programs keep in the files stays. Progress follows the tables that count.
+  other.topics_.others = topics_.others;
+  other.groups_.others = groups_.others;
+  if (!taken.progress) {
+    if (taken.topics) take_topics(std::move(other.topics_));
+    if (taken.groups) take_groups(std::move(other.groups_));
+    return;
+  }
+  if (!taken.topics) other.take_topics(std::move(topics_));
+  if (!taken.groups) other.take_groups(std::move(groups_));
+  other.offsets_version_ = offsets_version_;
+  other.offsets_others_ = std::move(offsets_others_);
+  *this = std::move(other);
+}
+
+} // namespace cafmq

@@ -1,0 +1,69 @@
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "messages/codec/record.hpp"
+
+// The records of the broker's metadata, and confirmations of what is not a send.
+
+namespace cafmq::writing {
+
+namespace {
+
+send_batch metadata_batch(std::string_view body, wall_time_ms now) {
+  draft record;
+  record.topic = metadata_topic;
+  record.born_timestamp = now;
+  record.body = body;
+  byte_block::bytes bytes;
+  encode_draft(bytes, record);
+  send_batch batch;
+  batch.topic.value = metadata_topic;
+  batch.drafts = byte_block{std::move(bytes)};
+  batch.was_accepted = true;
+  return batch;
+}
+
+} // namespace
+
+queue_offset commit_log_state::metadata_end() {
+  static const local_queue queue{{std::string{metadata_topic}}, {0}};
+  return store().view()->max(queue);
+}
+
+/// They join the open burst and close it, so under SYNC_FLUSH they share the sync of its sends.
+caf::result<metadata_saved> commit_log_state::append_records(const append_metadata& records) {
+  follow_settings();
+  if (!has_led || !may_store() || metadata_end() != records.first) return not_master();
+  const auto time = parts.clock();
+  for (const auto& body : records.bodies)
+    if (const auto receipt = store().append(metadata_batch(body, time), time); !receipt) {
+      append_failed(receipt.error());
+      close_burst(); // an unfinished change counts for nothing
+      return receipt.error();
+    }
+  sync_asked |= config.flush_disk == flush_disk_type::sync_flush;
+  close_burst();
+  if (metadata_end() == records.first + std::ssize(records.bodies)) return metadata_saved{};
+  return make_error(errc::service_not_available, store().refusal().value_or("the write failed"));
+}
+
+caf::result<send_receipt> commit_log_state::confirm_all(const confirm_log& request) {
+  if (is_copy)
+    return make_error(errc::outcome_unknown, "this broker is no longer the master; the change may "
+                                             "or may not have reached its successor");
+  if (request.lacks_change && copies.rule() != copy_rule::none)
+    return send_receipt{send_status::slave_not_available, {}, {}};
+  waiting_send waiter{self->make_response_promise<send_receipt>(), {}, store().end(), true, now()};
+  waiter.is_send = false;
+  auto promise = waiter.promise;
+  acknowledge(std::move(waiter));
+  return promise;
+}
+
+void commit_log_state::tell_metadata_store() {
+  if (position_source)
+    self->send(caf::actor_cast<metadata_history_handle>(position_source), metadata_log_changed{});
+}
+
+} // namespace cafmq::writing

@@ -1,0 +1,37 @@
+#include "actors/name_server/known_logs.hpp"
+
+namespace cafmq {
+
+std::optional<std::string> known_logs::rival_of(const register_replica& claimant) const {
+  const auto known = brokers_.find(claimant.replica.broker);
+  if (claimant.replica.broker_id != 0 || claimant.is_forced || known == brokers_.end()
+      || known->second.master_log == claimant.log_id)
+    return std::nullopt;
+  for (const auto& [address, one] : known->second.replicas)
+    if (address != claimant.replica.address && one.log_id != claimant.log_id) return address;
+  return std::nullopt;
+}
+
+void known_logs::add(const register_replica& registered, time_point now) {
+  auto& known = brokers_[registered.replica.broker];
+  if (registered.has_messages)
+    known.replicas.insert_or_assign(registered.replica.address, replica{registered.log_id, now});
+  else
+    known.replicas.erase(registered.replica.address);
+  if (registered.replica.broker_id == 0 && (registered.has_messages || registered.is_forced))
+    known.master_log = registered.log_id;
+}
+
+void known_logs::forget(const broker_name& broker, const std::string& address) {
+  if (const auto known = brokers_.find(broker); known != brokers_.end())
+    known->second.replicas.erase(address);
+}
+
+void known_logs::expire(time_point now) {
+  for (auto& [broker, known] : brokers_)
+    std::erase_if(known.replicas,
+                  [&](const auto& one) { return now - one.second.heard > timeout_; });
+  std::erase_if(brokers_, [](const auto& one) { return one.second.replicas.empty(); });
+}
+
+} // namespace cafmq

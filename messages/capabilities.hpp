@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+
+namespace cafmq {
+
+/// Requests that servers of earlier releases do not know. A server lists the requests that it takes
+/// when a connection opens, and a peer sends it no others (decision 0023).
+enum class capability : std::uint8_t {
+  metadata_log,         ///< a broker: `describe_log`
+  replica_registration, ///< a name server: `register_replica`
+  elections,            ///< a controller: `describe_election`
+};
+
+class capability_set {
+public:
+  static capability_set all() { return capability_set{UINT32_MAX}; }
+
+  capability_set() = default;
+
+  bool has(capability one) const { return (bits_ & bit_of(one)) != 0; }
+  void add(capability one) { bits_ |= bit_of(one); }
+
+private:
+  explicit capability_set(std::uint32_t bits) : bits_(bits) {}
+  static std::uint32_t bit_of(capability one) { return 1U << static_cast<unsigned>(one); }
+
+  std::uint32_t bits_ = 0;
+};
+
+} // namespace cafmq

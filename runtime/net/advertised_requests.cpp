@@ -1,0 +1,29 @@
+#include "runtime/net/advertised_requests.hpp"
+
+#include <algorithm>
+#include <caf/actor_system.hpp>
+
+#include "messages/handles.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq {
+
+std::set<std::string> requests_of(const caf::actor_system& system, capability one) {
+  switch (one) {
+    case capability::metadata_log: return system.message_types<metadata_log_handle>();
+    case capability::replica_registration: return system.message_types<replica_registry_handle>();
+    case capability::elections: break;
+  }
+  return system.message_types<election_handle>();
+}
+
+capability_set capabilities_in(const caf::actor_system& system,
+                               const std::set<std::string>& requests) {
+  capability_set result;
+  for (const auto one :
+       {capability::metadata_log, capability::replica_registration, capability::elections})
+    if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
+  return result;
+}
+
+} // namespace cafmq

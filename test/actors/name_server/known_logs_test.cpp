@@ -1,0 +1,39 @@
+#include <doctest/doctest.h>
+
+#include "actors/name_server/known_logs.hpp"
+
+namespace cafmq::known_logs_test {
+
+using namespace std::chrono_literals;
+
+register_replica replica(std::int64_t id, const std::string& address, const std::string& log,
+                         bool has_messages) {
+  return {{{"cluster"}, {"a"}, id, address, {}, {}}, log, has_messages};
+}
+
+TEST_CASE("D29 known_logs: another replica's messages keep a master with another log out") {
+  const known_logs::time_point start{};
+  known_logs logs{1h};
+  auto claimant = replica(0, "two", "new", false);
+  CHECK_FALSE(logs.rival_of(claimant));
+  logs.add(replica(0, "one", "old", true), start);
+  CHECK(logs.rival_of(claimant) == "one");
+  CHECK(logs.rival_of(replica(0, "two", "", true)) == "one");
+  CHECK_FALSE(logs.rival_of(replica(2, "two", "new", false)));
+  CHECK_FALSE(logs.rival_of(replica(0, "two", "old", false)));
+  CHECK_FALSE(logs.rival_of(replica(0, "one", "new", false)));
+  logs.expire(start + 1h);
+  CHECK(logs.rival_of(claimant));
+  SUBCASE("until it is forgotten") { logs.forget({"a"}, "one"); }
+  SUBCASE("or has been away for too long") { logs.expire(start + 61min); }
+  SUBCASE("or is wiped") { logs.add(replica(1, "one", "", false), start); }
+  SUBCASE("or an operator has decided, also for later masters of the new log") {
+    auto forced = replica(0, "three", "new", false);
+    forced.is_forced = true;
+    CHECK_FALSE(logs.rival_of(forced));
+    logs.add(forced, start);
+  }
+  CHECK_FALSE(logs.rival_of(claimant));
+}
+
+} // namespace cafmq::known_logs_test
