@@ -8,6 +8,7 @@ import hmac
 import json
 import socket
 import struct
+import time
 
 from lib.processes import BenchError
 
@@ -58,10 +59,32 @@ def _exchange(port, code, fields, body, timeout_seconds):
 
 
 def _exchange_over(connection, code, fields, body):
+    _send(connection, code, fields, body)
+    return _receive(connection)
+
+
+def ask_all(port, requests, *, in_flight=1, pause_seconds=0.0):
+    """Sends (code, fields) requests over one connection, `in_flight` at a time. All must succeed."""
+    with socket.create_connection(("127.0.0.1", port), 60) as connection:
+        for first in range(0, len(requests), in_flight):
+            batch = requests[first:first + in_flight]
+            for code, fields in batch:
+                _send(connection, code, fields, b"")
+            for code, _ in batch:
+                answer, _ = _receive(connection)
+                if answer["code"] != SUCCESS:
+                    raise RemotingError(f"request {code} was refused with {answer['code']}: {answer.get('remark')}")
+            time.sleep(pause_seconds)
+
+
+def _send(connection, code, fields, body):
     header = json.dumps({"code": code, "language": "OTHER", "version": 0, "opaque": 1, "flag": 0,
                          "extFields": fields}).encode()
     frame = struct.pack(">II", 4 + len(header) + len(body), len(header)) + header + body
     connection.sendall(frame)
+
+
+def _receive(connection):
     length, mark = struct.unpack(">II", _read_exactly(connection, 8))
     if length > FRAME_BYTES_MAX:
         raise RemotingError(f"a frame of {length} bytes")
@@ -78,12 +101,16 @@ def introduce(connection, client):
         raise RemotingError(f"a heartbeat was refused with {answer['code']}: {answer.get('remark')}")
 
 
-def create_topic(broker_port, topic, queues, user=None):
-    """Creates or alters `topic` with `queues` read and write queues."""
-    code, remark, _ = ask(broker_port, UPDATE_AND_CREATE_TOPIC, {
+def topic_creation(topic, queues):
+    """The code and fields of a request for `topic` with `queues` read and write queues."""
+    return UPDATE_AND_CREATE_TOPIC, {
         "topic": topic, "defaultTopic": "TBW102", "readQueueNums": str(queues), "writeQueueNums": str(queues),
-        "perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false"}, timeout_seconds=60,
-        user=user)
+        "perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false"}
+
+
+def create_topic(broker_port, topic, queues, user=None):
+    """Creates or alters `topic`."""
+    code, remark, _ = ask(broker_port, *topic_creation(topic, queues), timeout_seconds=60, user=user)
     if code != SUCCESS:
         raise RemotingError(f"topic {topic} was refused with {code}: {remark}")
 
