@@ -73,6 +73,11 @@ void raft_door::close() {
 
 void raft_door::tick(milliseconds now) {
   now_ = now;
+#ifdef RAFT_VERSION_NUMBER
+  // Guard "no early tick": a tick before a heartbeat is due sends nothing, so at the next one the
+  // followers count as unreachable, and the next command then waits for a heartbeat.
+  if (is_open_ && raft_.state == RAFT_LEADER && library_time() < raft_timeout(&raft_)) return;
+#endif
   enter([this] { tick_(&io_); });
 }
 

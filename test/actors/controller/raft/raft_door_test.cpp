@@ -131,3 +131,16 @@ TEST_CASE("raft_door: a campaign right after the start elects its controller at 
   stage.run(100ms);
   CHECK(stage.leader() == 2);
 }
+
+TEST_CASE("raft_door: a command does not wait for a heartbeat, whenever the last one came") {
+  raft_stage stage;
+  const auto leader = stage.await_leader();
+  stage.run(1s);
+  for (int i = 0; i < 20; ++i) {
+    const auto command = std::to_string(i);
+    stage.propose(leader, command);
+    stage.run(2 * stage.delay_max);
+    CHECK(stage.outcomes.contains(command));
+    stage.run(317ms);
+  }
+}
