@@ -1,10 +1,12 @@
 """Checks the format of all C++ files, and lints new files."""
 
 import argparse
+import re
 import subprocess
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 import clang_tidy
 import sources
@@ -22,6 +24,23 @@ def mypy(files: list[str]) -> bool:
     return all([check([path]) for path in files])
 
 
+def gofmt(files: list[str]) -> bool:
+    """Its exit code does not say whether a file differs."""
+    done = subprocess.run(["gofmt", "-d", *files], stdout=subprocess.PIPE, text=True, check=False)
+    print(done.stdout, end="")
+    return done.returncode == 0 and not done.stdout
+
+
+def go_vet(files: list[str]) -> bool:
+    """Needs the types of all imports, so it checks the modules of these files."""
+    version = subprocess.run(["go", "env", "GOVERSION"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+    if [int(number) for number in re.findall(r"\d+", version)[:2]] < [1, 21]:
+        print(f"skipped: go vet, because {version} cannot fetch the toolchain that the modules need")
+        return True
+    folders = sorted({Path(path).parent for path in files})
+    return all([subprocess.run(["go", "vet", "."], cwd=folder, check=False).returncode == 0 for folder in folders])
+
+
 def linters() -> dict[str, tuple[Linter, list[str]]]:
     languages = {path: sources.language(path) for path in sources.all_files()}
     exempt = sources.exempt_files()
@@ -35,6 +54,9 @@ def linters() -> dict[str, tuple[Linter, list[str]]]:
         "mypy": (mypy, [path for path in new("python") if not path.startswith("test/")]),
         "shellcheck": (command("shellcheck", "--external-sources"), new("shell")),
         "eslint": (command("eslint", "--max-warnings=0", "--config=.ci/linters/eslint.config.cjs"), new("javascript")),
+        "checkstyle": (command("checkstyle", "-c", ".ci/linters/checkstyle.xml"), new("java")),
+        "gofmt": (gofmt, new("go")),
+        "go-vet": (go_vet, [path for path in new("go") if Path(path).with_name("go.mod").exists()]),
         "clang-tidy": (clang_tidy.check, new("c++")),
     }
 

@@ -12,6 +12,7 @@ from pathlib import Path
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
 FLAGS = ["-std=c++20", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", "-w"]
 BATCH_FILES_MAX = 40
+NOT_CODE = re.compile(r'//[^\n]*|"(?:[^"\\\n]|\\.)*"')  # comments and strings
 NAME_COLLISION = re.compile(r"(redefinition|redeclar|ambiguous|overloaded \[|conflicts).*clang-diagnostic-error")
 
 
@@ -46,12 +47,20 @@ def findings(files: list[str], flags: list[str]) -> str:
     return done.stdout or f"clang-tidy exited with {done.returncode}\n"
 
 
+def needs_own_unit(path: str) -> bool:
+    """A program has its own main(). misc-unused-using-decls only examines the main file, so it gets those that may have one."""
+    if not path.endswith(".cpp"):
+        return False
+    code = NOT_CODE.sub("", Path(path).read_text())
+    declared = re.findall(r"^using [\w:]*::(\w+);", code, re.M)
+    may_be_unused = any(not re.search(rf"(?<![\w.])(?<!::)(?<!->){name}\b", code) for name in declared)
+    return may_be_unused or bool(re.search(r"^int main\(|LLVMFuzzerTestOneInput", code, re.M))
+
+
 def batches(files: list[str]) -> list[list[str]]:
     groups: dict[str, list[str]] = {}
     for path in files:
-        # A program has its own main(), and misc-unused-using-decls only examines the main file.
-        alone = path.endswith(".cpp") and re.search(r"^int main\(|LLVMFuzzerTestOneInput|^using [\w:]+;", Path(path).read_text(), re.M)
-        groups.setdefault(path if alone else Path(path).parts[0], []).append(path)
+        groups.setdefault(path if needs_own_unit(path) else Path(path).parts[0], []).append(path)
     return [group[at:at + BATCH_FILES_MAX] for group in groups.values() for at in range(0, len(group), BATCH_FILES_MAX)]
 
 

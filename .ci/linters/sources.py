@@ -8,7 +8,7 @@ from pathlib import Path
 # Files that existed at this commit are exempt. It does not advance with later releases.
 BASELINE = "b6b35a37f26f2d5080178fda66b6e253aee4b6b5"
 SUFFIXES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell", ".bash": "shell",
-            ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript"}
+            ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript", ".java": "java", ".go": "go"}
 INTERPRETERS = {rb"python[\d.]*": "python", rb"(ba|da)?sh": "shell", rb"node(js)?": "javascript"}
 
 

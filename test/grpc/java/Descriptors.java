@@ -10,7 +10,8 @@ import java.util.List;
 public class Descriptors {
   public static void main(String[] arguments) throws Exception {
     FileDescriptorSet.Builder all = FileDescriptorSet.newBuilder();
-    for (var file : List.of(MQDomain.getDescriptor(), MQService.getDescriptor(), DurationProto.getDescriptor(), TimestampProto.getDescriptor()))
+    for (var file : List.of(MQDomain.getDescriptor(), MQService.getDescriptor(), DurationProto.getDescriptor(),
+        TimestampProto.getDescriptor()))
       all.addFile(file.toProto());
     Files.write(Path.of(arguments[0]), all.build().toByteArray());
   }

@@ -228,7 +228,8 @@ public class Features {
       }
       for (long end = System.nanoTime() + 60_000_000_000L; consumed.size() < sent && System.nanoTime() < end; )
         LockSupport.parkNanos(10_000_000);
-      System.out.printf("{\"sent\": %d, \"failed\": %d, \"consumed\": %d, \"pauseMs\": %d}%n", sent, failed, consumed.size(), pause / 1_000_000);
+      System.out.printf("{\"sent\": %d, \"failed\": %d, \"consumed\": %d, \"pauseMs\": %d}%n",
+          sent, failed, consumed.size(), pause / 1_000_000);
     }
   }
 
