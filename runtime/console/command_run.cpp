@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "config/config_show.hpp"
+#include "runtime/system/own_program.hpp"
 
 extern char** environ;
 
@@ -103,7 +104,7 @@ public:
     ::posix_spawnattr_setsigmask(&attributes, &none);
     ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
     const int problem =
-      ::posix_spawn(&id_, "/proc/self/exe", &files, &attributes, raw.data(), environ);
+      ::posix_spawn(&id_, own_program().c_str(), &files, &attributes, raw.data(), environ);
     ::posix_spawnattr_destroy(&attributes);
     ::posix_spawn_file_actions_destroy(&files);
     if (problem != 0)

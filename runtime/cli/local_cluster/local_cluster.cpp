@@ -10,6 +10,7 @@
 #include "config/tls_settings.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/local_cluster/background_process.hpp"
+#include "runtime/system/own_program.hpp"
 
 namespace cafmq::program {
 
@@ -142,7 +143,7 @@ local_cluster::node_result local_cluster::start(const node& one) const {
     return {one.name, outcome::was_running, running->pid(), one.address};
   const auto log = data_ + "/" + one.name + ".log";
   const auto begun = background_process::start(
-    {fs::read_symlink("/proc/self/exe"), "node", "--config", one.file, "--json"}, data_, log,
+    {fs::weakly_canonical(own_program()), "node", "--config", one.file, "--json"}, data_, log,
     start_limit);
   if (!begun.process) return {one.name, outcome::failed, 0, one.address, last_line_of(log)};
   begun.process->save(process_file);

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "messages/errors.hpp"
+#include "runtime/system/own_program.hpp"
 #include "runtime/testing/scenario/real/performance.hpp"
 #include "runtime/testing/scenario/real/work_folder.hpp"
 #include "runtime/testing/scenario/story_keys.hpp"
@@ -49,7 +50,7 @@ public:
   explicit real_stage(const real_stage_options& options)
       : folder_(options.folder), where_{folder_.path(),
                                         options.program.empty()
-                                          ? fs::read_symlink("/proc/self/exe").string()
+                                          ? fs::weakly_canonical(own_program()).string()
                                           : options.program,
                                         options.is_stopped} {}
 
