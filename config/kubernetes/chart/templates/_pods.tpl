@@ -1,0 +1,96 @@
+{{/*
+What the StatefulSets of name servers and brokers share. These templates take a dict with:
+name, component, values (all of them), role (values.nameServers or values.brokers) and configuration (the role's file).
+*/}}
+{{- define "cafmq.podMetadata" -}}
+labels: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: {{ .component }}, app.kubernetes.io/instance: {{ .name }}}
+annotations:
+  checksum/configuration: {{ sha256sum .configuration | trunc 16 | quote }} # a change restarts the pods, one at a time
+{{- if .values.monitoring.annotations }}
+  prometheus.io/scrape: "true"
+  prometheus.io/port: "9880"
+  prometheus.io/path: /metrics
+{{- end }}
+{{- end }}
+
+{{- define "cafmq.podSettings" -}}
+automountServiceAccountToken: false # CafMQ does not use the Kubernetes API
+terminationGracePeriodSeconds: 30 # a node exits within 17
+{{- with .values.image.pullSecrets }}
+imagePullSecrets:
+{{- range . }}
+  - name: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- with .role.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .role.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: kubernetes.io/hostname
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels: {app.kubernetes.io/instance: {{ .name }}}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 9876
+  runAsGroup: 9876
+  fsGroup: 9876
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* It ends with the list volumeMounts, which a caller may continue. */}}
+{{- define "cafmq.containerSettings" -}}
+image: {{ .values.image.name }}
+imagePullPolicy: {{ .values.image.pullPolicy }}
+startupProbe: # recovering a long log after a crash takes time
+  httpGet: {path: /health, port: console}
+  periodSeconds: 2
+  failureThreshold: 900
+livenessProbe:
+  httpGet: {path: /health, port: console}
+  periodSeconds: 10
+  timeoutSeconds: 5
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+resources:
+  {{- toYaml .role.resources | nindent 2 }}
+volumeMounts:
+  - {name: configuration, mountPath: /etc/cafmq, readOnly: true}
+{{- if .values.tls.enabled }}
+  - {name: tls, mountPath: /etc/cafmq-tls, readOnly: true}
+{{- end }}
+  - {name: store, mountPath: /var/lib/cafmq}
+{{- end }}
+
+{{- define "cafmq.claims" -}}
+volumeClaimTemplates:
+  - metadata:
+      name: store
+    spec:
+      accessModes: [ReadWriteOnce]
+{{- with .role.storage.className }}
+      storageClassName: {{ quote . }}
+{{- end }}
+      resources:
+        requests: {storage: {{ .role.storage.size }}}
+{{- end }}
+
+{{- define "cafmq.disruptionBudget" -}}
+# Draining a machine waits until the other pods are ready.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .name }}
+  labels: {app.kubernetes.io/name: cafmq}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/instance: {{ .name }}}
+{{- end }}

@@ -1,0 +1,55 @@
+# The defaults give config/kubernetes/cafmq.yaml. docs/installing.md says how to create the Secrets.
+image:
+  name: cafmq # with registry and tag, for example registry.example.org/cafmq:1.2.0
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Each name server also runs a controller, a proxy and a console.
+nameServers:
+  replicas: 3 # 1, 3 or 5; fixed after the installation
+  storage: {size: 1Gi, className: ""} # fixed after the installation; no class: the cluster's default
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+  nodeSelector: {}
+  tolerations: []
+  settings: {} # merged into the configuration file, for example {node: {logLevel: debug}}
+
+brokers:
+  names: [broker-a] # one StatefulSet each. Drain a broker before you remove its name.
+  replicas: 2 # per name; each has every message
+  storage: {size: 50Gi, className: ""}
+  resources:
+    requests: {cpu: 100m, memory: 1Gi}
+    limits: {memory: 4Gi}
+  nodeSelector: {}
+  tolerations: []
+  settings: {} # for example {store: {flushDiskType: SYNC_FLUSH}}
+
+# The address at which clients reach the proxy port of the Service cafmq.
+proxyAdvertisedAddress: cafmq:8080
+
+tls:
+  enabled: true # false: every pod that can reach a node controls the cluster
+  secretName: cafmq-tls # with ca.crt, tls.crt and tls.key
+  serverName: cafmq-node # the name in the certificate; pod addresses change
+  clientMode: ENFORCING # PERMISSIVE also accepts applications without TLS
+
+authentication:
+  enabled: true
+  secretName: cafmq-admin # its key "password" is that of the first user, admin
+
+console:
+  secretName: cafmq-console # optional; its key "console-users" is the users file
+
+monitoring:
+  annotations: false # prometheus.io/scrape, port and path on each pod
+  podMonitor: # for the Prometheus Operator
+    enabled: false
+    labels: {}
+    interval: 15s
+  namespaces: [] # other namespaces that may reach the metrics port
+
+networkPolicy:
+  enabled: true
+  clientNamespaces: [] # other namespaces that may reach the ports for clients
