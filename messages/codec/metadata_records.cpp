@@ -153,7 +153,7 @@ std::pair<group_name, group_settings> group_in(const json& row) {
   json stored = row.at(2).get<json::object_t>();
   take_group_settings(stored, settings);
   settings.is_deleted = row.at(1).get<bool>();
-  return {{text_at(row, 0)}, std::move(settings)};
+  return {group_name{text_at(row, 0)}, std::move(settings)};
 }
 
 queue_position position_in(const json& row) {

@@ -9,6 +9,7 @@
 #include "actors/broker/store/consume_queue.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/ids.hpp"
+#include "messages/message.hpp"
 
 namespace cafmq {
 

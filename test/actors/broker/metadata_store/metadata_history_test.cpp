@@ -141,7 +141,7 @@ TEST_CASE("D28 metadata_history: through any failovers, a replica has the tables
 
 TEST_CASE("D28 metadata_history: a change costs the same beside many topics, snapshots included") {
   const auto bytes_per_commit = [](int topics) {
-    replica master{256 * 1024};
+    replica master{std::size_t{256} * 1024};
     master.lead();
     topic_changes all{{1, 0}};
     for (int i = 0; i < topics; ++i)
