@@ -99,6 +99,13 @@ struct port_stage : test::virtual_cluster {
     return changed;
   }
 
+  /// Of the first message, which follows the log's metadata.
+  std::string position() {
+    const auto pulled = call("admin", 11, complete({{"sysFlag", "4"}, {"subscription", "*"}}));
+    const byte_block::bytes bytes{pulled.body.begin(), pulled.body.end()};
+    return std::to_string(check_record(bytes, body_check::crc).record.position.value);
+  }
+
   std::int64_t stored() {
     return system.ask<queue_bounds>(broker(), get_queue_bounds{{"wages"}, {0}})->max.value;
   }
@@ -117,9 +124,10 @@ TEST_CASE_FIXTURE(port_stage, "broker_port: no request code serves a user withou
     "topicConfigList":[{"topicName":"wages"}],"groupConfigList":[{"groupName":"pay"}]})";
   constexpr std::int32_t unsupported = 3;
   std::map<std::int32_t, std::set<std::int32_t>> by_response;
+  const auto header = complete({{"queueId", "-1"}, {"offset", position()}});
   for (const std::int32_t first : {0, 3'000, 200'000})
     for (auto code = first; code < first + 500; ++code)
-      by_response[call("nobody", code, complete({{"queueId", "-1"}}), body).code].insert(code);
+      by_response[call("nobody", code, header, body).code].insert(code);
   CHECK(by_response[denied].size() >= 69);
   by_response.erase(denied);
   by_response.erase(unsupported);
@@ -223,7 +231,7 @@ TEST_CASE_FIXTURE(port_stage,
 
 TEST_CASE_FIXTURE(port_stage, "broker_port: a native message can be traced however it is read") {
   send("wages", 0, "native");
-  const auto reading = complete({{"sysFlag", "4"}, {"subscription", "*"}});
+  const auto reading = complete({{"sysFlag", "4"}, {"subscription", "*"}, {"offset", position()}});
   const auto popping = complete({{"queueId", "-1"}, {"initMode", "0"}, {"invisibleTime", "9000"}});
   for (const auto& found :
        {call("admin", 11, reading), call("admin", 33, reading), call("admin", 200'050, popping)}) {
