@@ -43,8 +43,6 @@ void client_queues::forget(const group_name& group) {
 }
 
 void client_queues::offset_fetched(const group_name& group, const queue_position& committed) {
-  if (committed.offset.value < 0)
-    pulled_.try_emplace({group, committed.queue}, no_offset, queue_history{});
   const auto moved = moved_.find({group, committed.queue});
   if (moved == moved_.end()) return;
   moved->second = committed.offset;
@@ -61,6 +59,17 @@ queue_history client_queues::history_at(const group_name& group, const local_que
   const auto last = pulled_.find({group, queue});
   return last != pulled_.end() && last->second.first == from ? last->second.second
                                                              : queue_history{};
+}
+
+void client_queues::offer(const queue_position& start) {
+  if (start.offset.value > 0) offered_[start.queue] = start.offset;
+}
+
+bool client_queues::is_position_carried(const group_name& group, const local_queue& queue,
+                                        queue_offset from) const {
+  const auto offered = offered_.find(queue);
+  if (offered != offered_.end() && offered->second == from) return false;
+  return from.value > 0 && history_at(group, queue, from).topic_created == 0;
 }
 
 queue_position client_queues::with_generation(const group_name& group,

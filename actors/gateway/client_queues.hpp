@@ -40,7 +40,8 @@ public:
   void forget(const group_name& group, const local_queue& queue) { used_.erase({group, queue}); }
   void forget(const group_name& group);
 
-  /// An operator has moved the group: until the client goes on there, its commits do not count.
+  /// The group was moved, or its offsets were: until the client goes on there, its commits do not
+  /// count.
   void move(const group_name& group, const queue_position& to) {
     moved_[{group, to.queue}] = to.offset;
   }
@@ -65,10 +66,11 @@ public:
   /// The generation that `from` belongs to; unknown unless the previous pull ended there.
   queue_history history_at(const group_name& group, const local_queue& queue,
                            queue_offset from) const;
-  /// Whether the client has neither pulled from the queue nor chosen its start in this session.
-  bool is_position_carried(const group_name& group, const local_queue& queue) const {
-    return !pulled_.contains({group, queue});
-  }
+  /// The client asked for the end of the queue or for the offset of a time, and may begin there.
+  void offer(const queue_position& start);
+  /// Whether `from` may be of an earlier topic: this session has not told it to the client.
+  bool is_position_carried(const group_name& group, const local_queue& queue,
+                           queue_offset from) const;
   /// What the client commits, with the topic generation that it has pulled from last.
   queue_position with_generation(const group_name& group, queue_position committed) const;
 
@@ -83,6 +85,7 @@ private:
   std::map<group_queue, use> used_;
   std::map<group_queue, queue_offset> moved_;
   std::map<group_queue, std::pair<queue_offset, queue_history>> pulled_;
+  std::map<local_queue, queue_offset> offered_;
 };
 
 } // namespace cafmq::gateway

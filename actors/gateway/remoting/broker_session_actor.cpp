@@ -145,12 +145,14 @@ void take_bounds(session_pointer self, const command& request, const request_con
   get_queue_bounds query{{std::string{fields.text("topic")}}, {fields.small_number("queueId")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
   const auto code = static_cast<request_code>(request.code);
+  const local_queue queue{query.topic, query.queue};
   ask_broker(self, to, std::move(query), [=](const queue_bounds& bounds) {
     if (code == request_code::get_earliest_message_time) {
       const auto time = bounds.min_timestamp == 0 ? -1 : bounds.min_timestamp;
       return answer(self, to, {response_code::success, {}, {{"timestamp", std::to_string(time)}}});
     }
     const auto offset = code == request_code::get_max_offset ? bounds.max : bounds.min;
+    self->state.queues.offer({queue, offset});
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   });
 }
@@ -164,7 +166,9 @@ void take_search(session_pointer self, const command& request, const request_con
   const auto boundary = fields.text_or("boundaryType", {}); // Java sends the name of its enum
   if (boundary == "upper" || boundary == "UPPER") query.boundary = time_boundary::upper;
   if (fields.problem()) return refuse(self, to, fields.problem());
+  const local_queue queue{query.topic, query.queue};
   ask_broker(self, to, std::move(query), [=](const found_offset& found) {
+    self->state.queues.offer({queue, found.offset});
     answer(self, to,
            {response_code::success, {}, {{"offset", std::to_string(found.offset.value)}}});
   });

@@ -58,8 +58,12 @@ void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::
   auto& session = self->state;
   const auto held = session.pulls.extract(to.opaque);
   if (held.empty()) return;
-  if (const auto& pull = held.mapped(); session.consumers.contains(pull.group))
-    session.queues.pulled(pull.group, {pull.queue, part.from.next, part.from.history});
+  if (const auto& pull = held.mapped(); session.consumers.contains(pull.group)) {
+    const queue_position next{pull.queue, part.from.next, part.from.history};
+    session.queues.pulled(pull.group, next);
+    // The client may miss or ignore this response, and its next pull would look valid.
+    if (part.from.status == pull_status::history_changed) session.queues.move(pull.group, next);
+  }
   deliver(self, to, answer_of(part.from), part.records);
 }
 
@@ -93,9 +97,8 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
         auto& queues = self->state.queues;
-        if (answer.is_recreated && letter.from.value > 0
-            && may_be_push_consumer(self->state, letter.group)
-            && queues.is_position_carried(letter.group, queue))
+        if (answer.is_recreated && may_be_push_consumer(self->state, letter.group)
+            && queues.is_position_carried(letter.group, queue, letter.from))
           return take_move(self, {letter.group, {{queue, {0}}}});
         queues.granted(letter.group, queue, self->clock().now());
         start_pull(self, letter, to);

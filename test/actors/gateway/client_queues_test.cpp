@@ -75,6 +75,20 @@ TEST_CASE("client_queues: an old reset is not applied to a client that takes the
   CHECK_FALSE(queues.redirect(billing, second, {9}));
 }
 
+TEST_CASE("client_queues: a position is carried unless this session has told it to the client") {
+  client_queues queues;
+  CHECK_FALSE(queues.is_position_carried(billing, first, {0}));
+  CHECK(queues.is_position_carried(billing, first, {4}));
+  queues.offset_fetched(billing, {first, no_offset});
+  CHECK(queues.is_position_carried(billing, first, {4}));
+  queues.offer({first, {4}});
+  CHECK_FALSE(queues.is_position_carried(billing, first, {4}));
+  queues.pulled(billing, {first, {10}, {1'000, 3}});
+  CHECK_FALSE(queues.is_position_carried(billing, first, {10}));
+  CHECK(queues.is_position_carried(billing, first, {11}));
+  CHECK(queues.is_position_carried(billing, second, {4}));
+}
+
 TEST_CASE("client_queues: a pull continues in the generation of the previous one") {
   client_queues queues;
   const queue_history generation{1'000, 3};
