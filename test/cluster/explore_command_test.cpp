@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <vector>
 
 #include "support/child_process.hpp"
 #include "support/places.hpp"
@@ -36,6 +37,21 @@ TEST_CASE("scenario explore: a crashed worker fails the run, even if its seeds p
   REQUIRE(::kill(worker, SIGKILL) == 0);
   CHECK(explorer.read_until("the worker for seeds 1..25 crashed", 300s).has_value());
   CHECK(explorer.wait(60s) == 1);
+}
+
+TEST_CASE("scenario explore: the summary counts the allowances of all workers") {
+  for (const bool is_json : {false, true}) {
+    std::vector<std::string> command{test::program, "scenario",   "explore", "--family",
+                                     "strict",      "--from",     "1",       "--seeds",
+                                     "30",          "--no-shrink"};
+    if (is_json) command.emplace_back("--json");
+    test::child_process explorer{command};
+    const auto* counted =
+      is_json ? R"("allowances":{"unflushed":{"cases":0,"seeds":0,"excusesLoss":true})"
+              : "  retention: ";
+    CHECK(explorer.read_until(counted, 300s).has_value());
+    CHECK(explorer.wait(60s) == 0);
+  }
 }
 
 } // namespace cafmq::explore_command_test

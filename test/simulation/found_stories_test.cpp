@@ -31,5 +31,5 @@ TEST_CASE("found stories: faults that exploring has found do not come back") {
     }
     ++played;
   }
-  CHECK(played >= 63);
+  CHECK(played >= 155);
 }

@@ -138,6 +138,18 @@ def faults_of_invariants():
             yield f"docs/invariants.md: {promise}: {'remove' if file in listed else 'add'} {file}"
 
 
+def faults_of_allowances():
+    """docs/durability.md has one row for each allowance of the checkers, in the table of its kind."""
+    code = (ROOT / "runtime/testing/scenario/judge/allowance.hpp").read_text(encoding="utf-8")
+    rows = re.findall(r'allowance_row\{\s*allowance::\w+,\s*"([a-z-]+)"(,\s*true)?\}', code)
+    page = (ROOT / "docs/durability.md").read_text(encoding="utf-8")
+    for heading, is_loss in (("Losses", True), ("Other allowances", False)):
+        section = re.search(rf"^### {heading}$(.*?)(?=^#|\Z)", page, re.M | re.S)
+        listed = set(re.findall(r"^\| `([a-z-]+)` \|", section.group(1) if section else "", re.M))
+        for name in sorted(listed ^ {name for name, loss in rows if bool(loss) == is_loss}):
+            yield f"docs/durability.md: {heading}: {'remove' if name in listed else 'add'} the row of {name}"
+
+
 def events_in_code():
     """{event id: its most severe use} of all log lines."""
     found = {}
@@ -200,6 +212,7 @@ def mirrored(path):
 def main():
     faults = [fault for path in tracked("*.cpp", "*.hpp") for fault in faults_of(path)]
     faults += faults_of_invariants()
+    faults += faults_of_allowances()
     faults += faults_of_events()
     faults += faults_of_public_headers()
     print("\n".join(faults) if faults else "the house is tidy")

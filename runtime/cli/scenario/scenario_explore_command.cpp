@@ -185,6 +185,8 @@ private:
     virtual_time_ += trial.lasted;
     faults_ += trial.faults;
     covered_ += trial.covered;
+    allowed_cases_ += trial.allowed;
+    allowed_seeds_ += trial.allowed.each_once();
     if (!trial.broken.empty()) ++failing_seeds_;
     for (const auto& [promise, detail] : trial.broken) {
       const auto known = std::ranges::find(violations_, promise, &violation::promise);
@@ -227,6 +229,28 @@ private:
             + grouped(one.runs) + "\n");
   }
 
+  void print_allowances() const {
+    std::string text;
+    for (const auto& one : scenario::allowance_table)
+      if (allowed_seeds_[one.id] > 0)
+        text += "  " + std::string{one.name} + ": " + grouped(allowed_cases_[one.id]) + " in "
+                + grouped(allowed_seeds_[one.id])
+                + (allowed_seeds_[one.id] == 1 ? " seed" : " seeds")
+                + (one.excuses_loss ? " (loss)\n" : "\n");
+    print(text.empty() ? "no allowance was used\n" : "cases that an allowance covers:\n" + text);
+  }
+
+  std::string allowances_json() const {
+    json_line all;
+    for (const auto& one : scenario::allowance_table)
+      all.raw(one.name, json_line{}
+                          .number("cases", allowed_cases_[one.id])
+                          .number("seeds", allowed_seeds_[one.id])
+                          .flag("excusesLoss", one.excuses_loss)
+                          .str());
+    return all.str();
+  }
+
   void print_text() const {
     char time[32];
     std::snprintf(time, sizeof time, "%.1f", hours());
@@ -234,6 +258,7 @@ private:
           + " virtual hours, " + grouped(faults_) + " faults, " + grouped(failing_seeds_)
           + (failing_seeds_ == 1 ? " seed violates" : " seeds violate") + " an invariant\n");
     print_coverage();
+    print_allowances();
     for (const auto& one : violations_) {
       print("\n" + one.promise + ": violated by "
             + grouped(static_cast<std::int64_t>(one.seeds.size())) + ", first by seed "
@@ -270,6 +295,7 @@ private:
             .number("violations", failing_seeds_)
             .number("pairsCovered", covered_pairs())
             .number("pairs", std::ssize(covered_.pairs()))
+            .raw("allowances", allowances_json())
             .str()
           + "\n");
   }
@@ -289,6 +315,8 @@ private:
   std::int64_t failing_seeds_ = 0;
   std::chrono::milliseconds virtual_time_{0};
   scenario::coverage covered_;
+  scenario::allowance_counts allowed_cases_;
+  scenario::allowance_counts allowed_seeds_;
   std::vector<violation> violations_;
   std::vector<std::size_t> unshrunk_; // places in `violations_`
 };
@@ -322,13 +350,14 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
     ->excludes(seeds);
   command->add_option("--from", options->from, "The first seed; default: new seeds for each run");
   const std::map<std::string, scenario::family> families{{"short", scenario::family::short_running},
-                                                         {"long", scenario::family::long_running}};
+                                                         {"long", scenario::family::long_running},
+                                                         {"strict", scenario::family::strict}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
-      "Only short scenarios, or only long-running ones with retention and operator steps; default: "
-      "the seed decides")
+      "Only short scenarios, long-running ones with retention and operator steps, or strict ones "
+      "that accept no loss; default: the seed chooses short or long-running")
     ->check(CLI::IsMember(families));
   command->add_flag("--coverage", options->lists_coverage,
                     "List how many seeds covered each pair of feature and fault");

@@ -43,8 +43,8 @@ bool is_fault(const scenario::step& what) {
 } // namespace
 
 std::string story_trial::str() const {
-  auto text =
-    std::to_string(lasted.count()) + ' ' + std::to_string(faults) + ' ' + covered.str() + '\n';
+  auto text = std::to_string(lasted.count()) + ' ' + std::to_string(faults) + ' ' + covered.str()
+              + ' ' + allowed.str() + '\n';
   for (const auto& [promise, detail] : broken)
     text += promise + '\t' + detail + '\n';
   return text;
@@ -54,7 +54,9 @@ story_trial::story_trial(const std::string& text) {
   std::istringstream lines{text};
   std::int64_t milliseconds = 0;
   std::string pairs;
-  lines >> milliseconds >> faults >> pairs;
+  std::string allowances;
+  lines >> milliseconds >> faults >> pairs >> allowances;
+  allowed = scenario::allowance_counts{allowances};
   covered = scenario::coverage{pairs};
   lasted = std::chrono::milliseconds{milliseconds};
   std::string line;
@@ -89,6 +91,12 @@ story_trial try_story(const scenario::story& what, std::uint64_t seed) {
   result.lasted = std::chrono::duration_cast<std::chrono::milliseconds>(
     scenario::calendar{played->run}.between({}, played->run.healed));
   result.covered = {what, played->run};
+  for (const auto& one : played->run.events)
+    if (one.text.starts_with(scenario::left_out_text) && one.step >= 0
+        && is_fault(what.steps[static_cast<std::size_t>(one.step)]))
+      --result.faults;
+  for (const auto& verdict : played->verdicts)
+    result.allowed += verdict.allowed;
   for (const auto& verdict : played->verdicts)
     if (!verdict.is_kept) result.broken.push_back({verdict.promise, verdict.detail});
   return result;

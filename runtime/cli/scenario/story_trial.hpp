@@ -22,6 +22,7 @@ struct story_trial {
   std::int64_t faults = 0;
   std::vector<broken_promise> broken{};
   scenario::coverage covered{};
+  scenario::allowance_counts allowed{};
 
   /// For a parent process, and back.
   std::string str() const;

@@ -5,12 +5,15 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/testing/scenario/judge/allowance.hpp"
 #include "runtime/testing/scenario/story.hpp"
 
 namespace cafmq::scenario {
 
 /// The `text` of a `begun` event of a pop consumer.
 inline constexpr std::string_view popped_text = "popped";
+/// A `said` event begins with this if a strict scenario has left out a step.
+inline constexpr std::string_view left_out_text = "step left out: ";
 
 /// What can be seen of a run from outside, as it happens.
 enum class happening : std::uint8_t {
@@ -90,19 +93,23 @@ struct slave_copy {
 /// A fact that clients cannot see, for the ledger of a long-running scenario.
 struct audit_entry {
   enum class kind : std::uint8_t {
-    skipped,        ///< `length` passed, which the times of the history leave out
-    removed,        ///< retention has removed this record from a replica
-    destroyed,      ///< a step took the last copy of this record, or let a failover discard it
-    recalled,       ///< the broker confirmed the recall
-    recall_unknown, ///< the recall got no response
-    resent,         ///< a dead letter of the group `who`
-    committed,      ///< the offset of the group `who` when its master was stopped
-    dead_letter,    ///< of the group `who`, at the end
-    kept,           ///< on the master at the end, as a retry or perhaps in a removed queue
-    parked,         ///< a transaction, at the end
-    not_set_aside,  ///< the replica `who` truncated this record and kept no copy
-    set_aside,      ///< the fixed master `who` gave up this record for the longer log of a slave
-    unrelated_log,  ///< the master `who` leads with a log that another replica has never had
+    skipped,          ///< `length` passed, which the times of the history leave out
+    removed,          ///< retention has removed this record from a replica
+    destroyed,        ///< a step took the last copy of this record, or let a failover discard it
+    recalled,         ///< the broker confirmed the recall
+    recall_unknown,   ///< the recall got no response
+    resent,           ///< a dead letter of the group `who`
+    committed,        ///< the offset of the group `who` when its master was stopped
+    dead_letter,      ///< of the group `who`, at the end
+    kept,             ///< on the master at the end, as a retry or perhaps in a removed queue
+    parked,           ///< a transaction, at the end
+    not_set_aside,    ///< the replica `who` truncated this record and kept no copy
+    set_aside,        ///< the fixed master `who` gave up this record for the longer log of a slave
+    unrelated_log,    ///< the master `who` leads with a log that another replica has never had
+    recall_lost,      ///< the record of this message's recall was destroyed
+    stored_twice,     ///< the master had two timers for this message when it was recalled
+    resent_truncated, ///< the operator sent this set-aside message again
+    excused,          ///< the simulation has made the allowance `cause` for the replica `who`
   };
   story_time at{0};
   kind what;
@@ -110,6 +117,9 @@ struct audit_entry {
   std::string message{}; ///< empty: a record of the broker's own
   message_place place{};
   story_time length{0};
+  allowance cause{};      ///< why a record was destroyed
+  bool is_last = false;   ///< its broker name has no other record of the message for this group
+  bool is_in_gap = false; ///< a later record of its log has survived
 };
 struct last_look {
   bool is_quiet = false; ///< all sends have ended, and all groups have caught up
@@ -120,6 +130,7 @@ struct last_look {
   std::vector<broker_topics> topics{};
   std::vector<slave_copy> copies{};
   std::vector<audit_entry> audit{}; ///< by time
+  bool has_read_disks = false;      ///< `audit` lists the records that were destroyed
 };
 
 /// Everything that happened in a run.

@@ -34,6 +34,17 @@ bool is_long_running(const story& of) {
          || std::ranges::any_of(of.clients, needs_ledger);
 }
 
+bool has_strict_cluster(const story& of) {
+  const auto is_always = [&](std::string_view key, std::string_view value) {
+    const auto values = values_of(of, key);
+    return std::ranges::count(values, value) == std::ssize(values);
+  };
+  const auto has_three = [&](const std::string& name) { return members_of(of, name).size() == 3; };
+  return of.controllers > 0 && !has_step(of, {deed::join_controllers})
+         && std::ranges::all_of(broker_names(of), has_three)
+         && is_always("brokerRole", "SYNC_MASTER") && is_always("minInSyncReplicas", "2");
+}
+
 bool has_step(const story& of, std::initializer_list<deed> kinds) {
   return std::ranges::any_of(
     of.steps, [&](const step& one) { return std::ranges::find(kinds, one.what) != kinds.end(); });

@@ -222,6 +222,8 @@ struct story {
   std::vector<sender_expectation> senders{};
   /// Remoting clients reach the broker through the name servers' proxies, behind a load balancer.
   bool proxies = false;
+  /// No allowance for a lost or skipped message applies, and one replica at a time may be faulty.
+  bool is_strict = false;
 
   bool operator==(const story&) const = default;
 };
@@ -232,6 +234,9 @@ bool uses_remoting(const client_role& client);
 /// Whether the scenario skips time or has an operator step that the checkers of short scenarios do
 /// not know. Its messages are then checked by the ledger.
 bool is_long_running(const story& of);
+
+/// Whether the cluster is the one that a strict scenario needs, from its beginning to its end.
+bool has_strict_cluster(const story& of);
 
 /// Whether the scenario has a step of one of these kinds.
 bool has_step(const story& of, std::initializer_list<deed> kinds);

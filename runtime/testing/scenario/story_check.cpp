@@ -51,6 +51,9 @@ public:
     if (of_.proxies && broker_names(of_).size() > 1)
       fault("proxies",
             "need a single broker name, because CafMQ's client names no broker in its requests");
+    if (of_.is_strict && !has_strict_cluster(of_))
+      fault("strict", "needs controllers, and for each broker name three replicas with "
+                      "brokerRole=SYNC_MASTER and minInSyncReplicas=2");
     for (const auto& broker : of_.brokers) {
       check_settings("brokers." + broker.name, broker.settings, {"broker", "store"});
       check_role("brokers." + broker.name + ".", broker);

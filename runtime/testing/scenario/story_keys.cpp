@@ -46,6 +46,7 @@ std::vector<story_key> keys_of(story& of) {
           {"nameServers", &of.name_servers},
           {"controllers", &of.controllers, optional, 0, controllers_max},
           {"proxies", &of.proxies},
+          {"strict", &of.is_strict},
           {"lasts", &of.lasts, optional, 1'000, duration_max}};
 }
 

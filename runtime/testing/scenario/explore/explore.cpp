@@ -8,6 +8,7 @@
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
+#include "runtime/testing/scenario/explore/strict_scenario.hpp"
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 
@@ -30,10 +31,11 @@ class inventor {
 public:
   /// Whether there are slaves, delayed messages or transactions is not rolled, and what they are
   /// has dice of its own: so a seed without them is the story that it was before there were any.
-  explicit inventor(std::uint64_t seed)
-      : random_(seed), copy_random_(~seed), has_slaves_(seed % 3 == 2), has_delays_(seed % 8 == 3),
+  inventor(std::uint64_t seed, checking mode)
+      : random_(seed), copy_random_(~seed), is_strict_(mode == checking::strict),
+        has_slaves_(is_strict_ || seed % 3 == 2), has_delays_(seed % 8 == 3),
         has_transactions_(seed % 8 == 6) {
-    story_.says = "Invented from seed " + std::to_string(seed) + ".";
+    story_.says = "Generated from seed " + std::to_string(seed) + ".";
   }
 
   story invent() {
@@ -48,9 +50,14 @@ public:
     if (has_delays_) delay_senders();
     if (has_transactions_) add_transactions();
     add_groups();
-    if (has_slaves_) add_copies(story_, copy_random_, quick_);
+    if (is_strict_)
+      add_strict_copies(story_, copy_random_, quick_);
+    else if (has_slaves_)
+      add_copies(story_, copy_random_, quick_);
     add_trouble(story_, random_, quick_);
     if (has_slaves_) add_copy_trouble(story_, copy_random_);
+    if (is_strict_) narrow_power_cuts(story_, copy_random_);
+    if (is_strict_ && copy_random_.chance(30)) add_isolated_replica(story_, copy_random_);
     return without_senseless_steps(std::move(story_));
   }
 
@@ -58,7 +65,8 @@ private:
   // -- brokers ------------------------------------------------------------------------------------
   void add_brokers() {
     const std::vector<std::string> names{"broker-a", "broker-b", "broker-c"};
-    const auto count = random_.one_of<std::size_t>({1, 1, 2, 2, 3});
+    const auto count = is_strict_ ? random_.one_of<std::size_t>({1, 1, 1, 2})
+                                  : random_.one_of<std::size_t>({1, 1, 2, 2, 3});
     const bool all_sync = random_.chance(50);
     log_file_ = random_.one_of<std::int64_t>({smallest_log_file, 1 << 18, 1 << 20});
     for (std::size_t i = 0; i < count; ++i) {
@@ -229,6 +237,7 @@ private:
 
   dice random_;
   dice copy_random_;
+  bool is_strict_;
   bool has_slaves_;
   bool has_delays_;
   bool has_transactions_;
@@ -293,10 +302,8 @@ void use_proxies(story& of, dice random) {
   of = without_senseless_steps(std::move(of));
 }
 
-} // namespace
-
-story invent(std::uint64_t seed) {
-  auto result = inventor{seed}.invent();
+story invent_short(std::uint64_t seed, checking mode) {
+  auto result = inventor{seed, mode}.invent();
   if (seed % 48 == 1) add_refused_retries(result, dice{seed * 37});
   // Two seeds of five. 5 is coprime to the periods of the other features, so all combinations
   // occur.
@@ -305,11 +312,16 @@ story invent(std::uint64_t seed) {
   return result;
 }
 
+} // namespace
+
+story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient); }
+
 story invent(std::uint64_t seed, family of) {
   // 7 is coprime to the periods of the short family's features.
-  const bool is_long =
-    of == family::by_seed ? seed >= mixed_seeds_from && seed % 7 < 3 : of == family::long_running;
-  return is_long ? invent_long(seed) : invent(seed);
+  const bool is_mixed = of == family::strict || (of == family::by_seed && seed >= mixed_seeds_from);
+  const bool is_long = is_mixed ? seed % 7 < 3 : of == family::long_running;
+  const auto mode = of == family::strict ? checking::strict : checking::lenient;
+  return is_long ? invent_long(seed, mode) : invent_short(seed, mode);
 }
 
 } // namespace cafmq::scenario

@@ -15,6 +15,7 @@ enum class family : std::uint8_t {
   by_seed,       ///< short below `mixed_seeds_from`; from there on three of seven are long-running
   short_running, ///< `invent`: seconds, with faults at exact moments
   long_running,  ///< `invent_long`: weeks, with retention and operator steps
+  strict,        ///< both kinds, on three replicas, of which one at a time is faulty
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

@@ -37,7 +37,7 @@ public:
     add(deed::start, producers_);
     if (replicas_.size() > 1 && random_.chance(25)) absent_.insert(replicas_.back());
     is_late_ = !absent_.empty();
-    const bool joins_later = !controllers_.empty() && random_.chance(25);
+    const bool joins_later = !controllers_.empty() && !story_.is_strict && random_.chance(25);
     if (joins_later) absent_.insert(controllers_.begin(), controllers_.end());
     pause(1'000, 3'000);
     std::vector<episode> plan{random_.one_of({&episode_writer::idle, &episode_writer::outage})};
@@ -68,6 +68,7 @@ private:
       all.insert(all.end(), {&self::wipe_replica, &self::wipe_replica, &self::outage,
                              &self::start_stale_slave});
     if (!controllers_.empty()) all.insert(all.end(), {&self::wipe_controllers, &self::promote});
+    if (story_.is_strict) all.insert(all.end(), {&self::isolate, &self::isolate});
     return all;
   }
 
@@ -118,6 +119,7 @@ private:
 
   /// The same for all nodes. Absent replicas and the consumers may take part.
   void with_cluster_stopped(deed how, const std::function<void()>& meanwhile, name_list also = {}) {
+    if (story_.is_strict) how = deed::stop; // a crash of all would be a fault of several replicas
     auto nodes = controllers_;
     nodes.push_back(story_.name_servers.front());
     for (const auto& broker : story_.brokers)
@@ -254,15 +256,16 @@ private:
     const auto end = !may_hit_log && random_.chance(30) ? deed::kill : deed::stop;
     with_replica_stopped(replica, end, [&] { add(how, {replica}).file = file; });
   }
-  /// At most one disk is replaced, so that the topic survives.
+  /// At most one disk is replaced, so that the topic survives. A strict run sees to that itself.
+  bool may_replace_disk() { return story_.is_strict || !std::exchange(has_replaced_disk_, true); }
   void restore() {
-    if (std::exchange(has_replaced_disk_, true)) return;
+    if (!may_replace_disk()) return;
     const auto replica = any_replica();
     back_up(replica);
     with_replica_stopped(replica, deed::stop, [&] { add(deed::restore, {replica}); });
   }
   void wipe_replica() {
-    if (is_late_ || std::exchange(has_replaced_disk_, true)) return;
+    if (is_late_ || !may_replace_disk()) return;
     pause(1'000, 1'000); // a new replica has the topic by then
     const auto replica = any_replica();
     with_replica_stopped(replica, random_.one_of({deed::stop, deed::kill}),
@@ -300,6 +303,20 @@ private:
     pause(200, 4'000);
     if (random_.chance(30)) idle();
     add(end, who);
+  }
+  /// A replica is partitioned from the others, and crashes before they hear from it again.
+  void isolate() {
+    const auto replica = any_replica();
+    const auto on_links = [&](deed what) {
+      for (const auto& other : replicas_)
+        if (other != replica) add(what, {replica, other});
+    };
+    on_links(deed::cut);
+    pause(200, 4'000);
+    with_stopped({replica}, random_.one_of({deed::kill, deed::power_cut}), [&] {
+      if (random_.chance(30)) add(deed::wipe_disk, {replica});
+      on_links(deed::heal);
+    });
   }
 
   story& story_;

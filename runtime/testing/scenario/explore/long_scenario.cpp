@@ -36,14 +36,23 @@ broker_role aging_broker(const std::string& name, dice& random) {
   return broker;
 }
 
-void add_aging_nodes(story& to, dice& random) {
+void add_replication_timeouts(std::vector<std::string>& to) {
+  to.insert(to.end(), {"haHousekeepingInterval=2000", "haSendHeartbeatInterval=500",
+                       "haMaxTimeSlaveNotCatchup=1500"});
+}
+
+void add_aging_nodes(story& to, dice& random, checking mode) {
   to.brokers.push_back(aging_broker("broker-a", random));
   if (random.chance(15)) to.brokers.push_back(aging_broker("broker-b", random));
+  if (mode == checking::strict) {
+    for (auto& master : to.brokers)
+      add_replication_timeouts(master.settings);
+    return add_strict_replicas(to, random);
+  }
   if (random.chance(40)) return;
   if (random.chance(50)) to.controllers = random.one_of({1, 1, 3});
   auto& master = to.brokers.front().settings;
-  master.insert(master.end(), {"haHousekeepingInterval=2000", "haSendHeartbeatInterval=500",
-                               "haMaxTimeSlaveNotCatchup=1500"});
+  add_replication_timeouts(master);
   const bool is_sync = random.chance(70);
   if (is_sync) master.emplace_back("brokerRole=SYNC_MASTER");
   if (is_sync && random.chance(25)) master.emplace_back("minInSyncReplicas=2");
@@ -142,11 +151,11 @@ void add_live_changes(story& to, dice& random) {
 
 } // namespace
 
-story invent_long(std::uint64_t seed) {
+story invent_long(std::uint64_t seed, checking mode) {
   dice random{seed};
   story made;
-  made.says = "Invented from seed " + std::to_string(seed) + " of the long-running family.";
-  add_aging_nodes(made, random);
+  made.says = "Generated from seed " + std::to_string(seed) + " as a long-running scenario.";
+  add_aging_nodes(made, random, mode);
   made.topics.push_back({"orders", random.one_of({1, 2, 4})});
   if (random.chance(30)) made.topics.push_back({"other", 1});
   add_aging_producers(made, random);

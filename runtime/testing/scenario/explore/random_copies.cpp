@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "runtime/testing/scenario/explore/strict_scenario.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
@@ -116,7 +118,24 @@ const std::array<copy_trouble::episode, 8> copy_trouble::controlled{
   &copy_trouble::promote,
   &copy_trouble::promote};
 
+void add_replication_settings(names& to, dice& random, int quick) {
+  add_setting(to, "slaveTimeout", random.one_of({200, 3'000}));
+  if (quick > 1) {
+    add_setting(to, "haHousekeepingInterval", 20'000 / quick);
+    add_setting(to, "haSendHeartbeatInterval", 5'000 / quick);
+    add_setting(to, "haMaxTimeSlaveNotCatchup", 15'000 / quick);
+  }
+  if (random.chance(30)) add_setting(to, "haTransferBatchSize", random.one_of({1'024, 30'000}));
+  if (random.chance(20)) to.push_back("enableSlaveActingMaster=false");
+}
+
 } // namespace
+
+void add_strict_copies(story& to, dice& random, int quick) {
+  for (auto& master : to.brokers)
+    add_replication_settings(master.settings, random, quick);
+  add_strict_replicas(to, random);
+}
 
 void add_copies(story& to, dice& random, int quick) {
   if (random.chance(50)) to.controllers = random.one_of({1, 3, 3});
@@ -125,15 +144,7 @@ void add_copies(story& to, dice& random, int quick) {
     if (&master != &masters.front() && random.chance(50)) continue;
     auto& settings = std::ranges::find(to.brokers, master.name, &broker_role::name)->settings;
     if (random.chance(60)) settings.push_back("brokerRole=SYNC_MASTER");
-    add_setting(settings, "slaveTimeout", random.one_of({200, 3'000}));
-    if (quick > 1) {
-      add_setting(settings, "haHousekeepingInterval", 20'000 / quick);
-      add_setting(settings, "haSendHeartbeatInterval", 5'000 / quick);
-      add_setting(settings, "haMaxTimeSlaveNotCatchup", 15'000 / quick);
-    }
-    if (random.chance(30))
-      add_setting(settings, "haTransferBatchSize", random.one_of({1'024, 30'000}));
-    if (random.chance(20)) settings.push_back("enableSlaveActingMaster=false");
+    add_replication_settings(settings, random, quick);
     const auto slaves = random.one_of({1, 1, 2});
     for (int i = 1; i <= slaves; ++i)
       to.brokers.push_back({master.name + "-slave-" + std::to_string(i), {}, master.name});
@@ -144,12 +155,14 @@ void add_copy_trouble(story& to, dice& random) {
   copy_trouble{to, random}.add_all();
   // An operator must decide what is to become of a lost disk, when it was the only one in sync and
   // there are controllers, or when the name servers have forgotten the slaves.
-  if (to.controllers > 0 || std::ranges::any_of(to.steps, [&](const step& one) {
-        return (one.what == deed::cut && one.who.empty())
-               || std::ranges::any_of(one.who, [&](const std::string& name) {
-                    return std::ranges::find(to.name_servers, name) != to.name_servers.end();
-                  });
-      }))
+  // A strict scenario has such an operator.
+  const auto hits_name_server = [&](const step& one) {
+    return (one.what == deed::cut && one.who.empty())
+           || std::ranges::any_of(one.who, [&](const std::string& name) {
+                return std::ranges::find(to.name_servers, name) != to.name_servers.end();
+              });
+  };
+  if (!to.is_strict && (to.controllers > 0 || std::ranges::any_of(to.steps, hits_name_server)))
     std::erase_if(to.steps, [](const step& one) { return one.what == deed::wipe_disk; });
   std::ranges::stable_sort(to.steps, {}, &step::at);
 }

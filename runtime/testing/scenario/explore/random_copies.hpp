@@ -9,6 +9,9 @@ namespace cafmq::scenario {
 /// shorter than RocketMQ's the story's timeouts are.
 void add_copies(story& to, dice& random, int quick);
 
+/// The same for a strict scenario.
+void add_strict_copies(story& to, dice& random, int quick);
+
 /// Adds steps that only matter to slaves and controllers. Pre: some broker has a slave.
 void add_copy_trouble(story& to, dice& random);
 

@@ -238,6 +238,7 @@ private:
   bool attempt(story smaller) {
     smaller = without_senseless_steps(std::move(smaller)); // else its file could not be read
     if (tries_left_ <= 0 || smaller == best_) return false;
+    if (smaller.is_strict && !has_strict_cluster(smaller)) return false;
     --tries_left_;
     if (!fails_(smaller)) return false;
     best_ = std::move(smaller);

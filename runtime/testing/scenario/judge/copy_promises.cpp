@@ -36,10 +36,13 @@ private:
   std::map<std::string, std::vector<mark>, std::less<>> marks_;
 };
 
-bool wait_for_one_copy(const evidence& seen, const queue_fate& queue) {
-  const auto role = std::ranges::find(seen.of.brokers, queue.broker, &broker_role::name);
-  return seen.of.controllers == 0 && role != seen.of.brokers.end()
-         && setting(role->settings, "brokerRole") == "SYNC_MASTER";
+/// With controllers the in-sync set may shrink to the master, unless minInSyncReplicas forbids it.
+bool waits_for_a_slave(const evidence& seen, std::string_view broker) {
+  const auto role = std::ranges::find(seen.of.brokers, broker, &broker_role::name);
+  if (role == seen.of.brokers.end() || setting(role->settings, "brokerRole") != "SYNC_MASTER")
+    return false;
+  const auto minimum = setting(role->settings, "minInSyncReplicas");
+  return seen.of.controllers == 0 || (!minimum.empty() && minimum != "1");
 }
 
 } // namespace
@@ -49,11 +52,11 @@ verdict synchronous_sends_are_copied(const evidence& seen) {
   const copy_marks marks{seen};
   for (const auto& message : seen.messages) {
     if (message.outcome != send_outcome::acknowledged || !message.was_copied
-        || message.queue == unknown || message.position < 0)
+        || message.position < 0)
       continue;
-    const auto& queue = seen.queue(message.queue);
-    if (!wait_for_one_copy(seen, queue) || marks.have(message, queue.broker)) continue;
-    alone.add(message.told_at, queue.broker, [&] {
+    const auto broker = seen.broker_of(message);
+    if (!waits_for_a_slave(seen, broker) || marks.have(message, broker)) continue;
+    alone.add(message.told_at, broker, [&] {
       return "message " + std::string{message.name} + " was acknowledged at "
              + moment_text(message.told_at) + ", and no slave had it";
     });
@@ -75,6 +78,11 @@ verdict slaves_have_what_their_masters_have(const evidence& seen) {
   for (const auto& copy : seen.run.end.copies)
     if (!copy.difference.empty())
       different.add(seen.run.healed, copy.who, [&] { return copy.who + ": " + copy.difference; });
+  for (const auto& one : seen.run.end.audit)
+    if (one.what == audit_entry::kind::excused && one.cause != allowance::operator_election
+        && !different.excuses(seen.of, one.cause))
+      different.add(one.at, one.who,
+                    [&] { return one.who + " keeps its own log and does not follow its master"; });
   return different.as("slaves have the logs of their masters");
 }
 

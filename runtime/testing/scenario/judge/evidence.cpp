@@ -62,6 +62,7 @@ evidence::evidence(const story& a_story, const chronicle& a_run)
   read_events();
   list_power_cuts();
   read_last_look();
+  read_audit();
 }
 
 void evidence::list_audiences() {
@@ -91,7 +92,8 @@ void evidence::list_audiences() {
                         || known->filter != member->filter;
     // Messages come eight at a time, and wait for each other.
     const bool is_late = member->pops.count() > 0 && member->takes * 8 >= member->pops / 2;
-    known->may_repeat |= member->fails_every > 0 || member->takes >= long_work(of) || is_late
+    known->may_repeat |= member->fails_every > 0 || member->rejects_every > 0
+                         || member->takes >= long_work(of) || is_late
                          || abandons_batch(of, client, *member);
     known->is_there |= is_there_at_first(of, client.name);
   }
@@ -208,7 +210,8 @@ void evidence::read_send(const event& what, const seen_event& seen) {
                           .sender = seen.process,
                           .sent_at = what.at,
                           .delay = role.delay,
-                          .has_transaction = role.transactions});
+                          .has_transaction = role.transactions,
+                          .has_delay_level = role.delay_level > 0});
     }
     return;
   }
@@ -242,6 +245,9 @@ void evidence::read_delivery(const seen_event& seen) {
   switch (seen.what) {
     case happening::begun:
       if (delivery.tries++ == 0) delivery.begun_at = seen.at;
+      if (delivery.repeated_at < story_time{0}
+          && (delivery.tries > 1 + delivery.failures || delivery.done_at >= story_time{0}))
+        delivery.repeated_at = seen.at;
       break;
     case happening::consumed:
       if (delivery.done_at < story_time{0}) delivery.done_at = seen.at;
@@ -281,8 +287,55 @@ void evidence::read_last_look() {
     if (message == unknown) continue;
     auto& fate = messages[static_cast<std::size_t>(message)];
     ++fate.copies;
+    fate.stored_on.push_back(queue.broker);
     fate.is_at_place |= fate.queue == number && fate.offset == stored.place.offset;
   }
+}
+
+void evidence::read_audit() {
+  for (const auto& one : run.end.audit)
+    if (const auto number = one.message.empty() ? unknown : names_.find(one.message);
+        number != unknown)
+      messages[static_cast<std::size_t>(number)].audit.push_back(&one);
+  for (std::int32_t number = 0; number < std::ssize(messages); ++number)
+    for (const auto* one : message(number).audit)
+      if (one->what == audit_entry::kind::removed
+          && one->place.topic == role_of(message(number)).topic)
+        add_expired(number, one->place);
+}
+
+/// Each replica reports it, and a stale one may expire a record that its master has discarded.
+void evidence::add_expired(std::int32_t number, const message_place& place) {
+  auto& fate = messages[static_cast<std::size_t>(number)];
+  const auto was_discarded = [&](const audit_entry* one) {
+    return one->place == place
+           && (one->what == audit_entry::kind::destroyed
+               || one->what == audit_entry::kind::set_aside);
+  };
+  const auto index = queue_of(place);
+  if (index == unknown || std::ranges::any_of(fate.audit, was_discarded)) return;
+  auto& queue = queues[static_cast<std::size_t>(index)];
+  if (queue.at(place.offset) != queue_fate::absent
+      || !queue.expired.emplace(place.offset, number).second)
+    return;
+  fate.stored_on.push_back(queue.broker);
+}
+
+bool evidence::may_hide_damage(std::string_view broker, story_time since) const {
+  return !run.end.has_read_disks && std::ranges::any_of(losses, [&](const disk_loss& loss) {
+    return loss.broker == broker && loss.at >= since
+           && (loss.what == deed::tear_disk || loss.what == deed::damage_disk);
+  });
+}
+
+bool is_disturbed(const story& of, story_time until) {
+  const auto is_client = [&](const std::string& name) {
+    return std::ranges::find(of.clients, name, &client_role::name) != of.clients.end();
+  };
+  return std::ranges::any_of(of.steps, [&](const step& one) {
+    return one.at <= until && one.what != deed::start && one.what != deed::create_topic
+           && !(one.what == deed::stop && std::ranges::all_of(one.who, is_client));
+  });
 }
 
 std::chrono::milliseconds milliseconds_in(const std::vector<std::string>& settings,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,8 +34,12 @@ struct message_fate {
   std::string_view waits_at{};   ///< the name of the broker where it does, as its receipt says
   std::int32_t copies = 0;       ///< in the end
   bool is_at_place = false;      ///< where the receipt says
+  bool has_delay_level = false;
+  std::vector<std::string_view> stored_on{}; ///< the broker name of each copy, also of expired ones
+  std::vector<const audit_entry*> audit{};
 
-  bool waits() const { return has_transaction || delay.count() > 0; }
+  bool waits() const { return has_transaction || has_delay_level || delay.count() > 0; }
+  bool is_confirmed() const { return was_synced && was_copied; } ///< by SEND_OK
 };
 
 /// A queue, and what it holds in the end.
@@ -45,7 +50,8 @@ struct queue_fate {
   bool is_there = false; ///< in the end
   std::int64_t begin = 0;
   std::int64_t end = 0;
-  std::vector<std::int32_t> held{}; ///< from `begin` on: a message, or one of these
+  std::vector<std::int32_t> held{};               ///< from `begin` on: a message, or one of these
+  std::map<std::int64_t, std::int32_t> expired{}; ///< messages that retention removed, by offset
   static constexpr std::int32_t absent = -1;
   static constexpr std::int32_t unreadable = -2; ///< damaged, or not of this story
 
@@ -53,6 +59,11 @@ struct queue_fate {
   std::int32_t at(std::int64_t offset) const {
     const bool is_inside = offset >= begin && offset - begin < std::ssize(held);
     return is_inside ? held[static_cast<std::size_t>(offset - begin)] : absent;
+  }
+  /// The same, or what was there until it expired.
+  std::int32_t last_at(std::int64_t offset) const {
+    const auto known = expired.find(offset);
+    return offset >= begin || known == expired.end() ? at(offset) : known->second;
   }
 };
 
@@ -69,8 +80,9 @@ struct audience {
   bool is_there = false;     ///< some member ran at some time
   bool may_repeat = false;   ///< without a fault: some work fails, or takes very long
   struct delivery {
-    story_time begun_at{-1}; ///< first; -1: never
-    story_time done_at{-1};  ///< first success
+    story_time begun_at{-1};    ///< first; -1: never
+    story_time done_at{-1};     ///< first success
+    story_time repeated_at{-1}; ///< first delivery that no failure asked for
     std::int32_t tries = 0;
     std::int32_t failures = 0;
   };
@@ -126,6 +138,20 @@ struct evidence {
   const message_fate& message(std::int32_t number) const {
     return messages[static_cast<std::size_t>(number)];
   }
+  const sender_role& role_of(const message_fate& message) const {
+    return std::get<sender_role>(of.clients[static_cast<std::size_t>(message.sender)].does);
+  }
+  /// The broker name in its receipt; empty: it has none.
+  std::string_view broker_of(const message_fate& message) const {
+    return message.queue == unknown ? message.waits_at : queue(message.queue).broker;
+  }
+  /// With real processes nobody knows which records a torn or corrupt disk has lost. Whether this
+  /// broker name has had such a disk since.
+  bool may_hide_damage(std::string_view broker, story_time since) const;
+  /// Until then it was in flight.
+  story_time send_ended(const message_fate& message) const {
+    return message.outcome == send_outcome::none ? run.healed : message.told_at;
+  }
   const queue_fate& queue(std::int32_t number) const {
     return queues[static_cast<std::size_t>(number)];
   }
@@ -140,10 +166,16 @@ private:
   void read_send(const event& what, const seen_event& seen);
   void read_delivery(const seen_event& seen);
   void read_last_look();
+  void read_audit();
+  void add_expired(std::int32_t number, const message_place& place);
 
   name_table names_; ///< of messages
   std::int32_t last_queue_ = unknown;
 };
+
+/// Whether anything has happened by `until` but that consumers joined and left and topics were
+/// created. Otherwise C2 holds.
+bool is_disturbed(const story& of, story_time until);
 
 /// The value of a setting that is a number of milliseconds.
 std::chrono::milliseconds milliseconds_in(const std::vector<std::string>& settings,

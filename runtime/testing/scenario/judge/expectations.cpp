@@ -71,7 +71,7 @@ verdict consumes_in_order(const evidence& seen, const std::string& group) {
     if (before == event.message) continue; // a repeat
     if (before == unknown && event.offset < newest[place])
       mixed.add(event.at, seen.processes[event.process], [&] {
-        return std::string{seen.processes[event.process]} + " began message "
+        return std::string{seen.processes[event.process]} + " started on message "
                + std::string{seen.message(event.message).name} + " at "
                + place_text(seen.queue(event.queue), event.offset) + " at " + moment_text(event.at)
                + ", after offset " + std::to_string(newest[place]);
@@ -90,7 +90,7 @@ verdict repeats_at_most(const evidence& seen, const std::string& group, std::int
     if (repeats <= 0) return;
     count += repeats;
     repeated.add(delivery.begun_at, group, [&] {
-      return "message " + std::string{message.name} + " came to " + reader_of(one) + " "
+      return "message " + std::string{message.name} + " was delivered to " + reader_of(one) + " "
              + std::to_string(delivery.tries) + " times";
     });
   });
@@ -153,7 +153,7 @@ verdict failed_at_most(const evidence& seen, const sender_expectation& expected,
     failed.add(message.told_at, expected.client, [&] {
       return "message " + std::string{message.name}
              + (message.outcome == send_outcome::refused ? " was refused at "
-                                                         : " is in doubt since ")
+                                                         : " has an unknown outcome since ")
              + moment_text(message.told_at);
     });
   }

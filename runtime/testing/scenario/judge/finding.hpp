@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,13 +20,19 @@ public:
     who_ = who;
     first_ = words();
   }
+  /// Whether `why` is an allowance that applies in this scenario. Then the case is counted.
+  bool excuses(const story& of, std::optional<allowance> why) {
+    if (!why || !applies(*why, of)) return false;
+    allowed_.add(*why);
+    return true;
+  }
   bool empty() const { return count_ == 0; }
 
   /// `kept`: a figure, for a promise that was kept.
   verdict as(std::string promise, std::string kept = {}) const {
-    if (empty()) return {std::move(promise), true, std::move(kept)};
+    if (empty()) return {std::move(promise), true, std::move(kept), {}, {}, allowed_};
     const auto more = count_ > 1 ? "; " + std::to_string(count_ - 1) + " more" : std::string{};
-    return {std::move(promise), false, first_ + more, at_, who_};
+    return {std::move(promise), false, first_ + more, at_, who_, allowed_};
   }
 
 private:
@@ -33,6 +40,7 @@ private:
   story_time at_{0};
   std::string who_;
   std::string first_;
+  allowance_counts allowed_;
 };
 
 } // namespace cafmq::scenario

@@ -18,17 +18,26 @@ verdict everything_is_quiet(const chronicle& run) {
     result.detail = run.end.problem + "; waited for " + length_text(run.healed - run.ended);
     result.at = run.healed;
   }
+  for (const auto& one : run.end.audit)
+    if (one.what == audit_entry::kind::excused && one.cause == allowance::operator_election)
+      result.allowed.add(one.cause);
   return result;
 }
 
-/// Retention, restores and resends make messages vanish and repeat, so the ledger replaces the
-/// checks that expect each message at its place.
+/// Retention, restores and resends make messages vanish and move, so the ledger replaces the checks
+/// that expect each message at its place.
 std::vector<verdict> long_running_verdicts(const evidence& seen) {
   auto verdicts = judge_ledger(seen.of, seen.run);
   verdicts.insert(verdicts.begin(), everything_is_quiet(seen.run));
   verdicts.push_back(commits_are_not_ahead_of_the_log(seen));
   if (broker_names(seen.of).size() < seen.of.brokers.size())
-    verdicts.push_back(slaves_have_what_their_masters_have(seen));
+    verdicts.insert(verdicts.end(),
+                    {slaves_have_what_their_masters_have(seen), synchronous_sends_are_copied(seen),
+                     only_the_newest_master_acknowledges(seen)});
+  verdicts.insert(verdicts.end(),
+                  {each_message_is_stored_once(seen), nothing_is_repeated_without_a_fault(seen),
+                   senders_order_is_kept(seen), queues_are_consumed_in_order(seen),
+                   no_queue_has_two_owners(seen)});
   return verdicts;
 }
 

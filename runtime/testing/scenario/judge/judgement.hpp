@@ -15,6 +15,7 @@ struct verdict {
   std::string detail{}; ///< what was seen, and where; also of kept ones, where it is a figure
   std::optional<story_time> at{}; ///< when a broken one broke, where one moment shows it
   std::string who{};              ///< the process or the group that shows it
+  allowance_counts allowed{};     ///< the cases that would have broken it without an allowance
 };
 
 /// Judges a run by the general promises, and then by what the story expects. Always in the same

@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "messages/names.hpp"
-#include "runtime/testing/scenario/judge/calendar.hpp"
-#include "runtime/testing/scenario/judge/evidence.hpp"
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
+#include "runtime/testing/scenario/judge/pop_rules.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -18,15 +19,6 @@ namespace {
 using namespace std::chrono_literals;
 using fact = audit_entry::kind;
 
-/// The shortest value that a retention setting, in hours, has at any time.
-story_time shortest_retention(const story& of, std::string_view key, std::chrono::hours usual) {
-  auto shortest = story_time::max();
-  for (const auto& value : values_of(of, key))
-    shortest =
-      std::min<story_time>(shortest, value.empty() ? usual : std::chrono::hours{std::stoll(value)});
-  return shortest;
-}
-
 /// Who must get each message once: a group, or a consumer that broadcasts.
 std::string_view recipient_of(const client_role& consumer) {
   const auto& member = std::get<member_role>(consumer.does);
@@ -35,10 +27,7 @@ std::string_view recipient_of(const client_role& consumer) {
 
 class accountant {
 public:
-  accountant(const story& of, const chronicle& run)
-      : story_(of), run_(run), calendar_(run),
-        retention_(shortest_retention(of, "fileReservedTime", 72h)),
-        letter_retention_(shortest_retention(of, "deadLetterReservedTime", 30 * 24h)) {
+  accountant(const story& of, const chronicle& run) : story_(of), run_(run), retention_(of, run) {
     for (const auto& client : of.clients) {
       clients_[client.name] = &client;
       if (std::holds_alternative<member_role>(client.does))
@@ -56,7 +45,7 @@ public:
   std::vector<ledger_entry> account() {
     std::vector<ledger_entry> ledger;
     for (const auto& one : run_.events) {
-      if (one.what != happening::acknowledged || !is_safe(one)) continue;
+      if (one.what != happening::acknowledged) continue;
       for (const auto& [recipient, consumers] : recipients_)
         if (auto entry = entry_for(one, consumers)) {
           decide(*entry);
@@ -96,163 +85,145 @@ private:
   }
 
   void decide(ledger_entry& entry) const {
-    const auto end = [&](disposition result, const auto* by) {
-      if (by == nullptr || entry.result != disposition::lost) return;
+    const auto end = [&](disposition result, const auto* by, std::optional<allowance> why = {}) {
+      if (by == nullptr || entry.result != disposition::lost || (why && !applies(*why, story_)))
+        return;
       entry.result = result;
       entry.finished_at = by->at;
+      entry.excused_by = why;
+    };
+    const auto excuse = [&](disposition result, const auto* by, std::optional<allowance> why) {
+      if (why) end(result, by, why);
+    };
+    const auto when = [](bool holds, allowance why) {
+      return holds ? std::optional{why} : std::nullopt;
     };
     const auto& sender = entry.sender();
     if (sender.transactions && !sender.is_undecided
         && end_of(number_of(entry.sent->message)) == transaction_state::rollback)
       end(disposition::rolled_back, entry.acknowledged);
-    end(disposition::consumed, entry.first(happening::consumed));
-    if (entry.member().broadcasting) end(disposition::consumed, entry.first(happening::failed));
+    end(disposition::consumed, entry.first(happening::consumed),
+        when(is_safe(*entry.acknowledged) && needed_resend(entry), allowance::operator_resend));
+    if (entry.member().broadcasting)
+      end(disposition::consumed, entry.first(happening::failed), allowance::failed_broadcast);
     end(disposition::recalled, entry.first(fact::recalled));
-    end(disposition::recalled, entry.first(fact::recall_unknown));
-    end(disposition::dead_lettered, entry.first(fact::dead_letter));
-    end(disposition::waiting, entry.first(fact::parked));
-    end(disposition::expired, expiry_of(entry));
-    end(disposition::expired, outlives_own_retention(entry) ? entry.acknowledged : nullptr);
-    end(disposition::destroyed, entry.first(fact::destroyed));
+    end(disposition::recalled, entry.first(fact::recall_unknown), allowance::unconfirmed_recall);
+    end(disposition::dead_lettered, entry.first(fact::dead_letter),
+        when(entry.first(happening::failed) == nullptr, allowance::timed_out_delivery));
+    end(disposition::waiting, entry.first(fact::parked),
+        when(!sender.is_undecided, allowance::parked_transaction));
     if (entry.result != disposition::lost) return;
-    if (is_beyond_guarantees(entry))
-      end(disposition::destroyed, entry.acknowledged);
-    else if (!run_.end.is_quiet || is_still_invisible(entry))
+    for (const auto* one : entry.audit)
+      if (one->what == fact::removed) excuse(disposition::expired, one, expiry_of(entry, *one));
+    excuse(disposition::expired, entry.acknowledged, own_expiry_of(entry));
+    for (const auto* one : entry.audit)
+      if (one->what == fact::destroyed && is_safe(*entry.acknowledged))
+        excuse(disposition::destroyed, one, reason_to_miss(*one, story_));
+    if (entry.result != disposition::lost) return;
+    excuse(disposition::destroyed, entry.acknowledged, limit_of(entry));
+    if (entry.result != disposition::lost) return;
+    entry.excused_by = when(is_still_invisible(entry), allowance::invisible_pop);
+    if (!run_.end.is_quiet || entry.excused_by)
       entry.result = disposition::waiting; // another check reports a cluster that is not quiet
     else
       entry.why_lost = loss_of(entry);
   }
 
+  /// The group got it only after an operator had sent it again.
+  static bool needed_resend(const ledger_entry& entry) {
+    const auto* resend = entry.first(fact::resent_truncated);
+    const auto* consumed = entry.first(happening::consumed);
+    return resend != nullptr && consumed != nullptr && consumed->at >= resend->at;
+  }
+
   // -- retention ----------------------------------------------------------------------------------
-  /// The removal that the retention rules allow; null if there is none.
-  const audit_entry* expiry_of(const ledger_entry& entry) const {
-    const auto letter_topic = dead_letter_topic_of({entry.member().group}).value;
-    const bool is_owed = is_popped_for_good(entry) || has_retry(entry);
-    for (const auto* one : entry.audit) {
-      if (one->what != fact::removed) continue;
-      if (one->place.topic == letter_topic && age_as_letter(entry, one->at) >= letter_retention_)
-        return one;
-      if (one->place.topic == entry.sender().topic && !is_owed
-          && age_in_queue(entry, one->at) >= retention_of(entry))
-        return one;
+  std::optional<allowance> expiry_of(const ledger_entry& entry, const audit_entry& removal) const {
+    if (removal.place.topic == dead_letter_topic_of({entry.member().group}).value) {
+      const auto* failure = first_failure_since_resend(entry);
+      if (failure == nullptr || failure->at > removal.at) return std::nullopt;
+      return retention_.dead_letter_expiry(failure->at, removal.at);
     }
-    return nullptr;
+    if (removal.place.topic != entry.sender().topic) return std::nullopt;
+    return unless_owed(entry, expiry_at(entry, removal.at));
   }
 
-  /// A topic with a retention of its own hides messages before their records are removed.
-  bool outlives_own_retention(const ledger_entry& entry) const {
-    const auto age = age_in_queue(entry, run_.events.back().at);
-    return !is_popped_for_good(entry) && !has_retry(entry)
-           && std::ranges::any_of(story_.steps, [&](const step& one) {
-                return one.what == deed::retain && one.topic == entry.sender().topic
-                       && one.by.count() > 0 && age >= one.by;
-              });
+  std::optional<allowance> own_expiry_of(const ledger_entry& entry) const {
+    return unless_owed(entry, retention_.own_expiry(entry.sender().topic, entry.sent->at,
+                                                    run_.events.back().at, timer_of(entry)));
   }
 
-  /// The shortest that its topic has had. That of the brokers counts too, unless a step at the
-  /// beginning has replaced it and no store has lost that change.
-  story_time retention_of(const ledger_entry& entry) const {
-    const auto undoes = [](const step& one) { return loses_metadata(one.what); };
-    const auto fails = [&](const event& one) {
-      return one.what == happening::step_done && one.step >= 0
-             && story_.steps[static_cast<std::size_t>(one.step)].what == deed::retain
-             && one.text.find(", but: ") != std::string::npos;
-    };
-    auto shortest = story_time::max();
-    bool is_replaced = false;
-    for (const auto& one : story_.steps) {
-      if (one.what != deed::retain || one.topic != entry.sender().topic) continue;
-      shortest = std::min<story_time>(shortest, one.by.count() > 0 ? one.by : retention_);
-      is_replaced |= one.at == story_time{0};
+  std::optional<allowance> expiry_at(const ledger_entry& entry, story_time at) const {
+    return retention_.expiry(entry.sender().topic, entry.sent->at, at, timer_of(entry));
+  }
+
+  /// Delay levels can be changed, so only a timer says how long a message waited.
+  static story_time timer_of(const ledger_entry& entry) {
+    const auto delay = entry.sender().delay;
+    return delay_property(delay).first == property::delay ? 0ms : delay;
+  }
+
+  /// A message does not expire for a group that has a retry or a pop of it, or has skipped it.
+  std::optional<allowance> unless_owed(const ledger_entry& entry,
+                                       std::optional<allowance> expiry) const {
+    if (!expiry || has_retry(entry)) return std::nullopt;
+    const bool is_popped = entry.member().pops > 0s || has_step(story_, {deed::switch_mode});
+    for (const auto* one : entry.deliveries) {
+      // After its retention time, it may be deleted at any moment.
+      if (one->text != popped_text || expiry_at(entry, one->at)) continue;
+      const auto fate = fate_of_pop(*one, entry.member().group, story_, run_);
+      if (fate == pop_fate::saved) return std::nullopt;
+      if (fate == pop_fate::unsaved) expiry = allowance::unsaved_pop;
     }
-    const bool holds = is_replaced && std::ranges::none_of(story_.steps, undoes)
-                       && std::ranges::none_of(run_.events, fails);
-    return holds ? shortest : std::min(shortest, retention_);
+    return !is_popped && was_skipped(entry) ? std::nullopt : expiry;
   }
 
-  /// A broker has stored a retry or a dead letter of it.
+  /// A broker has stored a retry or a dead letter of it, and no step has destroyed one.
   static bool has_retry(const ledger_entry& entry) {
-    return std::ranges::any_of(entry.audit, [](const auto* one) { return !one->who.empty(); });
+    return std::ranges::any_of(entry.audit, [](const auto* one) { return !one->who.empty(); })
+           && last_destroyed_retry(entry) == nullptr;
   }
 
-  /// At most. A timer may fire early if a clock was moved.
-  story_time age_in_queue(const ledger_entry& entry, story_time at) const {
-    const auto age = calendar_.between(entry.sent->at, at) + unseen_clock_jumps(at);
-    const bool is_timer = delay_property(entry.sender().delay).first != property::delay;
-    return is_timer && !has_step(story_, {deed::move_clock}) ? age - entry.sender().delay : age;
+  static const audit_entry* last_destroyed_retry(const ledger_entry& entry) {
+    const audit_entry* last = nullptr;
+    for (const auto* one : entry.audit)
+      if (one->what == fact::destroyed && !one->who.empty()) last = one;
+    return last;
   }
 
-  /// At most, since it was dead-lettered last. Zero if it was resent and did not fail again.
-  story_time age_as_letter(const ledger_entry& entry, story_time at) const {
+  /// Before it could expire, the group got a later message of its queue, but not this one: never,
+  /// or not again after its retry was destroyed. Expiry must not hide that.
+  bool was_skipped(const ledger_entry& entry) const {
+    const auto* destroyed = last_destroyed_retry(entry);
+    const auto since = destroyed == nullptr ? entry.acknowledged->at : destroyed->at;
+    const auto is_tried = [&](const event* one) {
+      return destroyed == nullptr || one->at >= since;
+    };
+    if (!is_direct(entry) || std::ranges::any_of(entry.deliveries, is_tried)) return false;
+    const auto& place = entry.acknowledged->place;
+    const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
+    return std::ranges::any_of(run_.events, [&](const event& one) {
+      return one.what == happening::begun && one.at > since && one.place.offset > place.offset
+             && one.place.queue == place.queue && one.place.broker == place.broker
+             && one.place.topic == place.topic
+             && std::ranges::count(consumers, one.who, &client_role::name) > 0
+             && events_.at(one.message).front()->at >= since && !expiry_at(entry, one.at);
+    });
+  }
+
+  /// Its receipt names its place in its queue.
+  static bool is_direct(const ledger_entry& entry) {
+    const auto& sender = entry.sender();
+    return !sender.transactions && sender.delay == 0s && sender.delay_level == 0;
+  }
+
+  /// From then on it may have been a dead letter. Null if it was resent and did not fail again.
+  static const event* first_failure_since_resend(const ledger_entry& entry) {
     story_time resent{0};
     for (const auto* one : entry.audit)
       if (one->what == fact::resent) resent = one->at;
     for (const auto* one : entry.deliveries)
-      if (one->what != happening::consumed && one->at >= resent && one->at <= at)
-        return calendar_.between(one->at, at) + unseen_clock_jumps(at);
-    return {};
-  }
-
-  /// A broker that starts cannot tell a jump of its clock from the time that it was stopped. Nor
-  /// can a replica know that the clock of the one that has stored a record was behind.
-  story_time unseen_clock_jumps(story_time until) const {
-    story_time total{0};
-    for (const auto& jump : story_.steps) {
-      const auto restarts = [&](const event* one) {
-        return one->what == happening::started && one->at >= jump.at && one->at <= until
-               && std::ranges::count(jump.who, one->who) > 0;
-      };
-      if (jump.what != deed::move_clock) continue;
-      const auto backdates = [&](const event* one) {
-        return one->what == happening::leads && one->at <= until && jump.by < 0s
-               && std::ranges::count(jump.who, one->who) > 0;
-      };
-      if (std::ranges::any_of(lives_, restarts) || std::ranges::any_of(lives_, backdates))
-        total += std::chrono::abs(jump.by);
-    }
-    return total;
-  }
-
-  /// The time for which a broker is frozen does not count.
-  story_time pop_saved_by(story_time at) const {
-    constexpr auto handed_over = 1100ms; // the group's two delays before it saves
-    story_time saved =
-      at + handed_over
-      + milliseconds_in(story_.brokers.front().settings, "flushConsumerOffsetInterval", 5s);
-    for (auto one = lives_.begin(); one != lives_.end() && (*one)->at <= saved; ++one) {
-      const auto& frozen = **one;
-      if (frozen.what != happening::frozen || frozen.at < at
-          || broker_name_of(story_, frozen.who).empty())
-        continue;
-      const auto next = std::ranges::find(one + 1, lives_.end(), frozen.who, &event::who);
-      if (next != lives_.end()) saved += (*next)->at - frozen.at;
-    }
-    return saved;
-  }
-
-  /// It was popped, and nothing can have made the broker forget that: pops are saved with the
-  /// offsets, and a reset discards them. A replica that stops before it has a pop may be elected,
-  /// and a master that freezes cannot pass it on.
-  bool is_popped_for_good(const ledger_entry& entry) const {
-    const auto pop = std::ranges::find_if(
-      entry.deliveries, [](const event* one) { return one->text == popped_text; });
-    if (pop == entry.deliveries.end()) return false;
-    const auto at = (*pop)->at;
-    if (age_in_queue(entry, at) >= retention_of(entry))
-      return false; // it may be deleted at any moment
-    const auto saved = pop_saved_by(at);
-    const auto interrupts = [&](const event* one) {
-      return one->at >= at && one->at <= saved && !clients_.contains(one->who)
-             && (one->what == happening::killed || one->what == happening::leads
-                 || (one->what == happening::stopped && story_.controllers > 0)
-                 || (one->what == happening::frozen
-                     && members_of(story_, broker_name_of(story_, one->who)).size() > 1));
-    };
-    const auto discards = [&](const step& one) {
-      return one.what == deed::replay || one.what == deed::fill_disk
-             || (one.at >= at && loses_metadata(one.what));
-    };
-    return std::ranges::none_of(lives_, interrupts) && std::ranges::none_of(story_.steps, discards);
+      if (one->what != happening::consumed && one->at >= resent) return one;
+    return nullptr;
   }
 
   /// A pop whose response was lost hides it for hours. The group's offset must not have passed it.
@@ -265,29 +236,42 @@ private:
   }
 
   // -- documented limits --------------------------------------------------------------------------
-  bool is_beyond_guarantees(const ledger_entry& entry) const {
-    const auto removes_queue = [&](const step& one) {
-      return one.topic == entry.sender().topic
-             && (one.what == deed::delete_topic
-                   ? one.at + 3s >= entry.sent->at
-                   : one.what == deed::change_topic && entry.member().broadcasting);
-    };
-    return std::ranges::any_of(story_.steps, removes_queue) || precedes_group(entry)
-           || reuses_offset(entry);
+  std::optional<allowance> limit_of(const ledger_entry& entry) const {
+    if (!is_safe(*entry.acknowledged)) return allowance::unconfirmed_send;
+    for (const auto& one : story_.steps) {
+      if (one.topic != entry.sender().topic) continue;
+      if (one.what == deed::delete_topic && one.at + 3s >= entry.sent->at)
+        return allowance::deleted_topic;
+      if (one.what == deed::change_topic && entry.member().broadcasting
+          && std::ranges::any_of(places_of(entry), [&](const message_place& place) {
+               return place.topic == one.topic && place.queue >= one.queues;
+             }))
+        return allowance::removed_queue;
+    }
+    if (const auto why = precedes_group(entry)) return why;
+    if (reuses_offset(entry)) return allowance::reused_offset;
+    return std::nullopt;
   }
 
   /// A group that starts at the last offset does not get earlier messages.
-  bool precedes_group(const ledger_entry& entry) const {
+  std::optional<allowance> precedes_group(const ledger_entry& entry) const {
     const auto start = setting(entry.consumer->settings, "consumeFromWhere");
-    if (start.empty() || start == "CONSUME_FROM_FIRST_OFFSET") return false;
-    if (has_step(story_, {deed::restore}) && story_.brokers.size() == broker_names(story_).size())
-      return true; // the backup may be older than the group
+    if (start.empty() || start == "CONSUME_FROM_FIRST_OFFSET") return std::nullopt;
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
-    if (is_unknown_to_master(consumers, entry.sent->at)) return true;
-    return std::ranges::none_of(lives_, [&](const event* one) {
-      return one->what == happening::started && one->at + 500ms <= entry.sent->at
-             && std::ranges::count(consumers, one->who, &client_role::name) > 0;
-    });
+    const auto has_joined = [&](story_time by) {
+      return std::ranges::any_of(lives_, [&](const event* one) {
+        return one->what == happening::started && one->at + 500ms <= by
+               && std::ranges::count(consumers, one->who, &client_role::name) > 0;
+      });
+    };
+    if (!has_joined(entry.sent->at)) return allowance::late_group;
+    const auto is_older = [&](const step& one) {
+      return one.what == deed::back_up && !has_joined(one.at);
+    };
+    if ((has_step(story_, {deed::restore}) && std::ranges::any_of(story_.steps, is_older))
+        || is_unknown_to_master(consumers, entry.sent->at))
+      return allowance::forgotten_group;
+    return std::nullopt;
   }
 
   /// The master began with an empty store and without its replicas' offsets, and none of these
@@ -311,23 +295,26 @@ private:
     });
   }
 
-  /// Offsets are reused after a log was truncated. Remoting consumers cannot notice that, and after
-  /// a restore no consumer can.
+  /// Wherever it has been seen.
+  std::vector<message_place> places_of(const ledger_entry& entry) const {
+    std::vector<message_place> places;
+    places.reserve(entry.audit.size());
+    for (const auto* one : entry.audit)
+      if (!one->place.topic.empty()) places.push_back(one->place);
+    for (const auto& one : run_.end.messages)
+      if (one.message == entry.sent->message) places.push_back(one.place);
+    for (const auto* one : events_.at(entry.sent->message))
+      if (one->what == happening::begun || (one == entry.acknowledged && is_direct(entry)))
+        places.push_back(one->place);
+    return places;
+  }
+
+  /// Offsets are reused after a log was truncated. Remoting consumers cannot notice that.
   bool reuses_offset(const ledger_entry& entry) const {
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
     const auto is_remoting = [](const client_role* one) { return uses_remoting(*one); };
-    if (std::ranges::none_of(consumers, is_remoting) && !has_step(story_, {deed::restore}))
-      return false;
-    std::vector<message_place> places;
-    for (const auto* one : entry.audit)
-      places.push_back(one->place);
-    for (const auto& one : run_.end.messages)
-      if (one.message == entry.sent->message) places.push_back(one.place);
-    const auto& sender = entry.sender();
-    const bool is_direct = !sender.transactions && sender.delay == 0s && sender.delay_level == 0;
-    for (const auto* one : events_.at(entry.sent->message))
-      if (one->what == happening::begun || (one == entry.acknowledged && is_direct))
-        places.push_back(one->place);
+    if (std::ranges::none_of(consumers, is_remoting)) return false;
+    const auto places = places_of(entry);
     const auto had_other = [&](const auto& one) {
       return one.message != entry.sent->message && std::ranges::count(places, one.place) > 0;
     };
@@ -359,9 +346,7 @@ private:
 
   const story& story_;
   const chronicle& run_;
-  calendar calendar_;
-  story_time retention_;
-  story_time letter_retention_;
+  retention_rules retention_;
   std::map<std::string_view, const client_role*> clients_;
   std::map<std::string_view, std::vector<const client_role*>> recipients_;
   std::vector<const event*> lives_; ///< of processes, and changes of the master

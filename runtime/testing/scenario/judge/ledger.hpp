@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,7 @@ struct ledger_entry {
   std::vector<const audit_entry*> audit{};
   disposition result = disposition::lost;
   story_time finished_at = story_time::max(); ///< until then the cluster owed it
+  std::optional<allowance> excused_by{};      ///< if `result` needs one
   std::string why_lost{};
 
   const sender_role& sender() const { return std::get<sender_role>(producer->does); }

@@ -1,10 +1,14 @@
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
+#include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -27,10 +31,10 @@ std::string balance_of(const ledger& entries) {
   return text;
 }
 
-verdict all_are_accounted_for(const ledger& entries) {
+verdict all_are_accounted_for(const ledger& entries, const story& of) {
   finding lost;
   for (const auto& one : entries)
-    if (one.result == disposition::lost)
+    if (!lost.excuses(of, one.excused_by) && one.result == disposition::lost)
       lost.add(one.acknowledged->at, one.member().group, [&] {
         return "message " + one.sent->message + ", acknowledged at "
                + moment_text(one.acknowledged->at) + ", is lost for " + one.member().group + ": "
@@ -39,34 +43,28 @@ verdict all_are_accounted_for(const ledger& entries) {
   return lost.as("every acknowledged message is accounted for", balance_of(entries));
 }
 
-/// A restored broker has the timers again that a drain has moved since its backup.
-bool restores_moved_timers(const story& of, story_time before) {
-  const auto drain = std::ranges::find(of.steps, deed::drain, &step::what);
-  return std::any_of(drain, of.steps.end(), [=](const step& one) {
-    return one.what == deed::restore && one.at <= before;
-  });
+/// Why a confirmed recall may have had no effect.
+std::optional<allowance> reason_to_survive(const ledger_entry& entry, const audit_entry& recall,
+                                           const story& of) {
+  if (entry.first(audit_entry::kind::stored_twice) != nullptr
+      || entry.first(audit_entry::kind::resent_truncated) != nullptr
+      || restores_moved_timers(of, recall.at))
+    return allowance::recalled_duplicate;
+  if (entry.first(audit_entry::kind::recall_lost) != nullptr) return allowance::lost_recall;
+  return std::nullopt;
 }
 
-/// A recall has no effect if its record was destroyed, or if the message was stored twice.
-bool is_recalled_for_good(const ledger_entry& entry, const story& of, const chronicle& run) {
-  const auto* recall = entry.first(audit_entry::kind::recalled);
-  const auto undoes = [&](const audit_entry& one) {
-    return one.what == audit_entry::kind::destroyed && one.at >= recall->at;
-  };
-  const bool was_resent = entry.acknowledged->at - entry.sent->at > std::chrono::milliseconds{5};
-  return recall != nullptr && !was_resent && !restores_moved_timers(of, recall->at)
-         && std::ranges::none_of(run.end.audit, undoes);
-}
-
-verdict nothing_withdrawn_is_delivered(const ledger& entries, const story& of,
-                                       const chronicle& run) {
+verdict nothing_withdrawn_is_delivered(const ledger& entries, const story& of) {
   finding wrong;
   for (const auto& one : entries) {
     const auto* begun = one.first(happening::begun);
     if (begun == nullptr) continue;
+    const auto* recall = one.first(audit_entry::kind::recalled);
+    const bool is_recalled =
+      recall != nullptr && !wrong.excuses(of, reason_to_survive(one, *recall, of));
     const auto* what = one.result == disposition::rolled_back ? "rolled back"
                        : one.sender().is_undecided            ? "never committed"
-                       : is_recalled_for_good(one, of, run)   ? "recalled"
+                       : is_recalled                          ? "recalled"
                                                               : nullptr;
     if (what != nullptr)
       wrong.add(begun->at, begun->who, [&] {
@@ -96,19 +94,23 @@ verdict nothing_is_early(const ledger& entries, const story& of, const chronicle
   constexpr std::chrono::milliseconds rounding{1};
   finding early;
   const calendar time{run};
-  const bool are_clocks_right = !has_step(of, {deed::move_clock});
-  for (const auto& one : entries)
-    if (const auto* begun = one.first(happening::begun);
-        begun && are_clocks_right
-        && time.between(one.sent->at, begun->at) + rounding <= shortest_delay(of, one.sender()))
+  for (const auto& one : entries) {
+    const auto* begun = one.first(happening::begun);
+    if (begun == nullptr) continue;
+    const auto by =
+      shortest_delay(of, one.sender()) - rounding - time.between(one.sent->at, begun->at);
+    if (by >= story_time{0}
+        && !(by < clock_skew(of, begun->at) && early.excuses(of, allowance::early_timer)))
       early.add(begun->at, begun->who, [&] {
         return "message " + begun->message + ", sent at " + moment_text(one.sent->at)
-               + ", came too early, at " + moment_text(begun->at);
+               + ", was delivered too early, at " + moment_text(begun->at);
       });
+  }
   return early.as("no delayed message is early");
 }
 
-/// Whether the group was reset, its master's store was changed, or it consumed from a slave.
+/// Whether the group was reset, its master's store was changed or full when the master stopped, or
+/// the group consumed from a slave.
 bool may_go_back(const audit_entry& commit, const event& again, const story& of,
                  const chronicle& run) {
   const auto explains = [&](const step& one) {
@@ -119,7 +121,13 @@ bool may_go_back(const audit_entry& commit, const event& again, const story& of,
                || (loses_metadata(one.what)
                    && std::ranges::count(one.who, commit.place.broker) > 0));
   };
-  if (std::ranges::any_of(of.steps, explains) || has_step(of, {deed::fill_disk})) return true;
+  const auto prevents_saving = [&](const outage& one) {
+    return !one.is_freeze && one.process == commit.place.broker && one.from <= commit.at
+           && one.to >= commit.at;
+  };
+  if (std::ranges::any_of(of.steps, explains)
+      || std::ranges::any_of(stalls_of(of, run), prevents_saving))
+    return true;
   const auto replaces_log = [&](const audit_entry& one) {
     return one.what == audit_entry::kind::set_aside && one.who == commit.place.broker
            && one.at >= commit.at && one.at <= again.at;
@@ -151,7 +159,9 @@ verdict offsets_do_not_go_back(const story& of, const chronicle& run) {
              && std::get<member_role>(consumer.does).group == commit.who;
     };
     const auto again = std::ranges::find_if(run.events, is_repeat);
-    if (again != run.events.end() && !may_go_back(commit, *again, of, run))
+    if (again != run.events.end()
+        && !(may_go_back(commit, *again, of, run)
+             && repeated.excuses(of, allowance::offset_rollback)))
       repeated.add(again->at, commit.who, [&] {
         return commit.who + " had committed message " + again->message
                + " when its master stopped at " + moment_text(commit.at) + ", and got it again at "
@@ -176,7 +186,7 @@ verdict truncated_records_are_set_aside(const chronicle& run) {
 
 std::vector<verdict> judge_ledger(const story& of, const chronicle& run) {
   const auto entries = make_ledger(of, run);
-  return {all_are_accounted_for(entries), nothing_withdrawn_is_delivered(entries, of, run),
+  return {all_are_accounted_for(entries, of), nothing_withdrawn_is_delivered(entries, of),
           nothing_is_early(entries, of, run), offsets_do_not_go_back(of, run),
           truncated_records_are_set_aside(run)};
 }

@@ -24,9 +24,18 @@ bool is_sync_master(const story& of, const broker_role& broker) {
   return setting(settings_of(of, broker), "brokerRole") == "SYNC_MASTER";
 }
 
+allowance allowance_for(deed disk_fault) {
+  switch (disk_fault) {
+    case deed::power_cut: return allowance::unflushed;
+    case deed::tear_disk: return allowance::torn_log;
+    case deed::damage_disk: return allowance::corrupt_record;
+    default: return allowance::lost_disk;
+  }
+}
+
 } // namespace
 
-loss_rules::loss_rules(const evidence& seen) : seen_(seen) {
+loss_rules::loss_rules(const evidence& seen) : seen_(seen), retention_(seen.of, seen.run) {
   for (const auto& broker : seen.of.brokers) {
     const auto number = seen.processes.find(broker.name);
     if (number != unknown) disks_.push_back({&broker, number, flush_limit(broker)});
@@ -44,17 +53,40 @@ loss_rules::loss_rules(const evidence& seen) : seen_(seen) {
   std::ranges::stable_sort(turns_, {}, &turn::at);
 }
 
-bool loss_rules::may_be_gone(const message_fate& message, story_time until) const {
-  const auto& queue = seen_.queue(message.queue);
-  if (message.offset < queue.begin && may_expire()) return true;
-  const bool has_copies = message.member != unknown && seen_.has_slaves(queue.broker);
-  return std::ranges::any_of(seen_.losses,
-                             [&](const disk_loss& loss) {
-                               return loss.at >= message.sent_at && loss.begun <= until
-                                      && (loss.disk.empty() || !has_copies) && loss.touches(queue)
-                                      && takes(loss, queue, message);
-                             })
-         || (has_copies && all_have_lost(message, until));
+std::optional<allowance> loss_rules::reason_to_be_gone(const message_fate& message,
+                                                       story_time until) const {
+  if (const auto why = removal(message, until)) return why;
+  const auto broker = seen_.broker_of(message);
+  std::optional<allowance> why;
+  if (message.member != unknown && seen_.has_slaves(broker))
+    why = all_have_lost(message, until);
+  else
+    for (const auto& loss : seen_.losses)
+      if (!why && loss.at >= message.sent_at && loss.begun <= until && loss.broker == broker)
+        why = takes(loss, message);
+  return why && !message.is_confirmed() ? allowance::unconfirmed_send : why;
+}
+
+/// By retention or by an operator.
+std::optional<allowance> loss_rules::removal(const message_fate& message, story_time until) const {
+  const auto& topic = seen_.role_of(message).topic;
+  const auto* queue = message.queue == unknown ? nullptr : &seen_.queue(message.queue);
+  for (const auto& loss : seen_.losses) {
+    if (loss.at < message.sent_at || loss.begun > until || loss.topic != topic) continue;
+    if (loss.what == deed::delete_topic) return allowance::deleted_topic;
+    // A queue that nobody reads any more goes with what every group has consumed.
+    if (queue && !queue->is_there && queue->number >= loss.amount) return allowance::removed_queue;
+  }
+  if (!queue || message.offset >= queue->begin) return std::nullopt;
+  if (const auto why = retention_.expiry(topic, message.sent_at, seen_.run.healed)) return why;
+  const auto fills_up = [&](const outage& one) {
+    return !one.is_freeze && one.to >= message.sent_at
+           && broker_name_of(seen_.of, one.process) == queue->broker;
+  };
+  if (std::ranges::count(values_of(seen_.of, "cleanFileForciblyEnable"), "true") > 0
+      && std::ranges::any_of(stalls_of(seen_.of, seen_.run), fills_up))
+    return allowance::forced_cleanup;
+  return std::nullopt;
 }
 
 const loss_rules::disk* loss_rules::disk_of(std::int32_t process) const {
@@ -62,17 +94,14 @@ const loss_rules::disk* loss_rules::disk_of(std::int32_t process) const {
   return known == disks_.end() ? nullptr : &*known;
 }
 
-bool loss_rules::takes(const disk_loss& loss, const queue_fate& queue,
-                       const message_fate& message) const {
-  switch (loss.what) {
-    case deed::wipe_disk:
-    case deed::delete_topic: return true;
-    // A queue that nobody reads any more goes with what every group has consumed.
-    case deed::change_topic: return !queue.is_there && queue.number >= loss.amount;
-    case deed::power_cut:
-      return was_not_flushed(message, seen_.processes.find(loss.disk), message.told_at, loss.at);
-    default: return false; // these take a number of messages
-  }
+/// Torn and corrupt disks are not decided here: they take a number of messages.
+std::optional<allowance> loss_rules::takes(const disk_loss& loss,
+                                           const message_fate& message) const {
+  const bool is_taken =
+    loss.what == deed::wipe_disk
+    || (loss.what == deed::power_cut
+        && was_not_flushed(message, seen_.processes.find(loss.disk), message.told_at, loss.at));
+  return is_taken ? std::optional{allowance_for(loss.what)} : std::nullopt;
 }
 
 /// SYNC_FLUSH: a receipt comes after the sync. ASYNC_FLUSH, and a copy: the disk has everything
@@ -91,8 +120,9 @@ bool loss_rules::was_not_flushed(const message_fate& message, std::int32_t proce
 // -- copies ---------------------------------------------------------------------------------------
 
 /// Follows the message from member to member.
-bool loss_rules::all_have_lost(const message_fate& message, story_time until) const {
-  const auto& broker = seen_.queue(message.queue).broker;
+std::optional<allowance> loss_rules::all_have_lost(const message_fate& message,
+                                                   story_time until) const {
+  const auto broker = seen_.broker_of(message);
   holders by{{message.member, message.told_at}};
   std::map<std::int32_t, deed> losers;
   holders healing; // masters that have damaged messages, and since when the others can mend them
@@ -111,7 +141,7 @@ bool loss_rules::all_have_lost(const message_fate& message, story_time until) co
       if (known != by.end()) continue;
       const auto lost = losers.find(what.process);
       const auto* lost_by = lost == losers.end() ? nullptr : &lost->second;
-      if (may_lead_without(what, message, by, lost_by)) return true;
+      if (const auto why = may_lead_without(what, message, by, lost_by)) return why;
       by.emplace(what.process, what.at);
       if (lost_by && *lost_by == deed::damage_disk) healing[what.process] = what.at;
     } else if (known != by.end() && loses(what, message, known->second)) {
@@ -119,10 +149,10 @@ bool loss_rules::all_have_lost(const message_fate& message, story_time until) co
       losers[what.process] = what.loss->what;
       for (const auto& [process, begun] : healing)
         if (what.at - begun < healing_limit) by.erase(process);
-      if (by.empty()) return true;
+      if (by.empty()) return allowance_for(what.loss->what);
     }
   }
-  return false;
+  return std::nullopt;
 }
 
 bool loss_rules::loses(const turn& what, const message_fate& message, story_time stored) const {
@@ -134,21 +164,23 @@ bool loss_rules::loses(const turn& what, const message_fate& message, story_time
 /// off. With controllers that is what ASYNC_MASTER risks, for messages that its successor has never
 /// had. Where the disk of a master has lost the message, it waits for those that may have it, and
 /// takes everything from those that it can reach.
-bool loss_rules::may_lead_without(const turn& what, const message_fate& message, const holders& by,
-                                  const deed* lost_by) const {
+std::optional<allowance> loss_rules::may_lead_without(const turn& what, const message_fate& message,
+                                                      const holders& by,
+                                                      const deed* lost_by) const {
   if (seen_.of.controllers > 0) {
     const auto* master = disk_of(message.member);
     const bool has_copies =
       message.was_copied && master && is_sync_master(seen_.of, *master->broker);
-    if (!lost_by) return !has_copies;
+    if (!lost_by) return has_copies ? std::nullopt : std::optional{allowance::async_failover};
     // A disk that loses what it has synced tells nobody.
-    if (!has_copies && *lost_by == deed::tear_disk) return true;
-    if (what.at - last_start(what.process, what.at) < missing_patience) return false;
+    if (!has_copies && *lost_by == deed::tear_disk) return allowance::torn_log;
+    if (what.at - last_start(what.process, what.at) < missing_patience) return std::nullopt;
   }
   const auto from = last_start(what.process, what.at);
-  return std::ranges::none_of(by, [&](const auto& one) {
+  const bool could_ask = std::ranges::any_of(by, [&](const auto& one) {
     return could_answer(one.first, from, what.at) && could_answer(what.process, from, what.at);
   });
+  return could_ask ? std::nullopt : std::optional{allowance::unreachable_replica};
 }
 
 /// Whether a process could be reached all the time.
@@ -202,17 +234,6 @@ story_time loss_rules::running_time(std::int32_t process, story_time from, story
     runs = event.what == happening::started || event.what == happening::thawed;
   }
   return runs && to > from ? total + (to - from) : total;
-}
-
-/// Only messages that are older than fileReservedTime, 72 h, or as configured.
-bool loss_rules::may_expire() const {
-  return seen_.run.healed >= std::chrono::hours{72}
-         || std::ranges::any_of(seen_.of.steps,
-                                [](const step& one) { return one.what == deed::move_clock; })
-         || std::ranges::any_of(seen_.of.brokers, [](const broker_role& one) {
-              return !setting(one.settings, "fileReservedTime").empty()
-                     || setting(one.settings, "cleanFileForciblyEnable") == "true";
-            });
 }
 
 } // namespace cafmq::scenario

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
 
 namespace cafmq::scenario {
 
@@ -14,11 +16,12 @@ class loss_rules {
 public:
   explicit loss_rules(const evidence& seen);
 
-  /// Whether faults took it before `until`, however many messages each of them took.
+  /// Why faults may have taken it before `until`, however many messages each of them took.
   ///
   /// A message of a broker name with slaves is there as long as one member has it that can give it
   /// to the others.
-  bool may_be_gone(const message_fate& message, story_time until = story_time::max()) const;
+  std::optional<allowance> reason_to_be_gone(const message_fate& message,
+                                             story_time until = story_time::max()) const;
 
 private:
   struct disk {
@@ -37,22 +40,23 @@ private:
   };
   using holders = std::map<std::int32_t, story_time>; ///< members, and since when they have it
 
-  bool takes(const disk_loss& loss, const queue_fate& queue, const message_fate& message) const;
+  std::optional<allowance> removal(const message_fate& message, story_time until) const;
+  std::optional<allowance> takes(const disk_loss& loss, const message_fate& message) const;
   bool was_not_flushed(const message_fate& message, std::int32_t process, story_time stored,
                        story_time cut) const;
-  bool all_have_lost(const message_fate& message, story_time until) const;
+  std::optional<allowance> all_have_lost(const message_fate& message, story_time until) const;
   bool loses(const turn& what, const message_fate& message, story_time stored) const;
   /// `lost_by`: what took the message from that member; null: it never had it.
-  bool may_lead_without(const turn& what, const message_fate& message, const holders& by,
-                        const deed* lost_by) const;
+  std::optional<allowance> may_lead_without(const turn& what, const message_fate& message,
+                                            const holders& by, const deed* lost_by) const;
   bool could_answer(std::int32_t process, story_time from, story_time to) const;
   story_time last_start(std::int32_t process, story_time before) const;
   story_time flush_limit(const broker_role& broker) const;
   story_time running_time(std::int32_t process, story_time from, story_time to) const;
-  bool may_expire() const;
   const disk* disk_of(std::int32_t process) const;
 
   const evidence& seen_;
+  retention_rules retention_;
   std::vector<disk> disks_;
   std::vector<seen_event> lives_;
   std::vector<outage> outages_;

@@ -1,11 +1,15 @@
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 
+#include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
 
@@ -17,7 +21,7 @@ using namespace std::chrono_literals;
 class orderly_watch {
 public:
   explicit orderly_watch(const evidence& seen)
-      : seen_(seen), works_(seen.audiences.size() * seen.queues.size()) {
+      : seen_(seen), calendar_(seen.run), works_(seen.audiences.size() * seen.queues.size()) {
     const bool is_needed = std::ranges::any_of(seen.audiences, &orderly_watch::is_watched);
     if (!is_needed) return;
     outages_ = outages_of(seen.of, seen.run);
@@ -36,6 +40,9 @@ private:
     std::int64_t first = 0;       ///< unfinished one
     std::int64_t next = 0;        ///< everything before it was begun
     story_time begun_at{0};
+    std::map<std::int32_t, story_time> taken_at{}; ///< by process: when it got the queue
+    std::optional<std::int64_t> start{};           ///< the offset of the group's first delivery
+    std::set<std::int32_t> failed{};               ///< messages
   };
 
   static bool is_watched(const audience& one) {
@@ -50,7 +57,7 @@ private:
     const auto client = static_cast<std::size_t>(event.process);
     if (client >= seen_.audience_of.size() || seen_.audience_of[client] == unknown) return;
     const auto group = static_cast<std::size_t>(seen_.audience_of[client]);
-    if (!is_watched(seen_.audiences[group])) return;
+    if (!is_watched(seen_.audiences[group]) || has_switched(seen_.audiences[group], event)) return;
     const auto works = works_.begin() + static_cast<std::ptrdiff_t>(group * seen_.queues.size());
     if (event.what
         < happening::frozen) { // it began, or it ended: what it had in hand is open again
@@ -65,8 +72,17 @@ private:
       case happening::begun: begin(here, event, seen_.audiences[group]); break;
       case happening::consumed:
       case happening::failed: end(here, event); break;
+      case happening::took_queue: here.taken_at[event.process] = event.at; break;
       default: break;
     }
+  }
+
+  /// Pop consumers own no queues, and leave unacknowledged messages behind when they switch back.
+  bool has_switched(const audience& group, const seen_event& event) const {
+    return std::ranges::any_of(seen_.of.steps, [&](const step& one) {
+      return one.what == deed::switch_mode && one.at <= event.at
+             && std::ranges::count(one.who, group.group) > 0;
+    });
   }
 
   static void abandon(work& here) {
@@ -77,18 +93,19 @@ private:
 
   void begin(work& here, const seen_event& event, const audience& group) {
     if (here.owner != event.process) {
-      if (here.unfinished > 0 && !may_take(here, event))
+      if (here.unfinished > 0 && !overlaps_.excuses(seen_.of, reason_to_take(here, event)))
         overlaps_.add(event.at, group.group, [&] { return overlap_text(here, event); });
       abandon(here);
       here.owner = event.process;
     }
+    if (!here.start) here.start = event.offset;
     if (const auto skipped = first_skipped(here, event, group); skipped >= 0)
       skips_.add(event.at, group.group, [&] {
         const auto& queue = seen_.queue(event.queue);
-        return std::string{seen_.processes[event.process]} + " began "
+        return std::string{seen_.processes[event.process]} + " started on "
                + place_text(queue, event.offset) + " at " + moment_text(event.at)
-               + " before message " + std::string{seen_.message(queue.at(skipped)).name} + " at "
-               + std::to_string(skipped) + " was done";
+               + " before message " + std::string{seen_.message(queue.last_at(skipped)).name}
+               + " at " + std::to_string(skipped) + " was finished";
       });
     if (here.unfinished++ == 0) {
       here.first = event.offset;
@@ -99,6 +116,7 @@ private:
 
   /// A failure ends the whole batch: what lies behind it is not tried.
   void end(work& here, const seen_event& event) {
+    if (event.what == happening::failed) here.failed.insert(event.message);
     if (here.owner != event.process) return; // it lost the queue meanwhile
     if (event.what == happening::failed) {
       here.next = std::min(here.next, event.offset);
@@ -112,20 +130,29 @@ private:
   /// The first offset that this beginning passes over; -1: none. What cannot be read in the end, or
   /// came only later, was lost. What was done already need not come again, though a former owner
   /// may have gone back to it since.
-  std::int64_t first_skipped(const work& here, const seen_event& event,
-                             const audience& group) const {
+  std::int64_t first_skipped(const work& here, const seen_event& event, const audience& group) {
     const auto& queue = seen_.queue(event.queue);
     // A message that is not at its place in the end is of an earlier life of the queue.
-    if (queue.at(event.offset) != event.message) return -1;
-    for (auto offset = std::max(here.next, queue.begin); offset < event.offset; ++offset) {
-      const auto message = queue.at(offset);
-      if (message >= 0 && seen_.message(message).sent_at < event.at) {
-        const auto done_at = group.deliveries[static_cast<std::size_t>(message)].done_at;
-        if ((done_at.count() < 0 || done_at > event.at)
-            && !is_at_reused_offset(seen_, group, message))
-          return offset;
-      }
-      if (offset - queue.begin >= std::ssize(queue.held)) break;
+    if (queue.last_at(event.offset) != event.message) return -1;
+    const auto& client = seen_.of.clients[static_cast<std::size_t>(event.process)];
+    const auto rejects = std::get<member_role>(client.does).rejects_every;
+    // The ledger decides what a group may miss that starts at the last offset.
+    const bool starts_late =
+      setting(client.settings, "consumeFromWhere") == "CONSUME_FROM_LAST_OFFSET"
+      && is_long_running(seen_.of);
+    const auto from = std::max(here.next, starts_late ? here.start.value_or(0) : 0);
+    for (auto offset = from; offset < event.offset; ++offset) {
+      const auto message = queue.last_at(offset);
+      if (message < 0 || seen_.message(message).sent_at >= event.at) continue;
+      const auto done_at = group.deliveries[static_cast<std::size_t>(message)].done_at;
+      const bool is_done = done_at.count() >= 0 && done_at <= event.at;
+      const bool has_expired = offset < queue.begin && done_at.count() < 0; // also for the ledger
+      const bool is_given_up = rejects > 0 && here.failed.contains(message)
+                               && number_of(seen_.message(message).name) % rejects == 0;
+      if (is_done || has_expired || is_given_up) continue;
+      if (!is_at_reused_offset(seen_, group, message)
+          || !skips_.excuses(seen_.of, allowance::reused_offset))
+        return offset;
     }
     return -1;
   }
@@ -134,7 +161,7 @@ private:
   /// heard of its owner for rebalanceLockMaxLiveTime. The owner has stopped by then, but may still
   /// be at work on what it had in hand. It may have been heard last one lockInterval before an
   /// outage, and is heard again so long behind it at the latest.
-  bool may_take(const work& here, const seen_event& event) const {
+  std::optional<allowance> reason_to_take(const work& here, const seen_event& event) const {
     const auto& broker = seen_.queue(event.queue).broker;
     const auto owner = seen_.processes[here.owner];
     const auto role = std::ranges::find(seen_.of.brokers, broker, &broker_role::name);
@@ -143,24 +170,53 @@ private:
                         : milliseconds_in(role->settings, "rebalanceLockMaxLiveTime", 60s);
     // Who has not heard of its broker's end works on until it would have renewed its lock.
     const auto ended = ended_at_.find(broker);
-    if (ended != ended_at_.end() && ended->second + life >= here.begun_at) return true;
+    if (ended != ended_at_.end() && ended->second + life >= here.begun_at
+        && !is_lock_replicated(here, broker, event.at))
+      return allowance::lost_lock;
+    if (calendar_.between(here.begun_at, event.at) - (event.at - here.begun_at) >= life)
+      return allowance::expired_lock; // in skipped time, nobody renews a lock
     const story_time renewal = milliseconds_in(
       seen_.of.clients[static_cast<std::size_t>(here.owner)].settings, "lockInterval", 20s);
-    return std::ranges::any_of(outages_, [&](const outage& one) {
-      const bool matters = one.process.empty() || one.process == owner || one.process == broker;
+    const bool was_silent = std::ranges::any_of(outages_, [&](const outage& one) {
+      const bool matters = one.process.empty() || one.process == owner
+                           || broker_name_of(seen_.of, one.process) == broker;
       const auto silence = std::min(event.at, one.to + renewal) - (one.from - renewal);
       return matters && one.from < event.at && silence >= life;
     });
+    return was_silent ? std::optional{allowance::expired_lock} : std::nullopt;
+  }
+
+  /// Whether the lock had time to reach the slaves, and all of them have run ever since.
+  bool is_lock_replicated(const work& here, std::string_view broker, story_time until) const {
+    constexpr auto replication_time = 3s;
+    const auto taken = here.taken_at.find(here.owner);
+    if (!seen_.has_slaves(broker) || seen_.of.proxies || taken == here.taken_at.end()) return false;
+    const auto since = taken->second;
+    const auto is_replica = [&](std::string_view name) {
+      return broker_name_of(seen_.of, name) == broker;
+    };
+    const auto interrupts = [&](const seen_event& one) {
+      const bool is_early = one.at < since + replication_time
+                            && (one.what <= happening::frozen || one.what == happening::leads);
+      return one.at > since && one.at <= until && (is_early || one.what == happening::started)
+             && is_replica(seen_.processes[one.process]);
+    };
+    const auto cuts = [&](const outage& one) {
+      return (one.process.empty() || is_replica(one.process)) && one.to >= since
+             && one.from < since + replication_time;
+    };
+    return std::ranges::none_of(seen_.events, interrupts) && std::ranges::none_of(outages_, cuts);
   }
 
   std::string overlap_text(const work& here, const seen_event& event) const {
-    return std::string{seen_.processes[event.process]} + " began "
+    return std::string{seen_.processes[event.process]} + " started on "
            + place_text(seen_.queue(event.queue), event.offset) + " at " + moment_text(event.at)
-           + ", and " + std::string{seen_.processes[here.owner]} + " was at work on offset "
+           + ", and " + std::string{seen_.processes[here.owner]} + " had been processing offset "
            + std::to_string(here.first) + " there since " + moment_text(here.begun_at);
   }
 
   const evidence& seen_;
+  calendar calendar_;
   std::vector<work> works_; ///< by audience, then by queue
   std::vector<outage> outages_;
   /// Broker names: when one of their members ended last, or took over.

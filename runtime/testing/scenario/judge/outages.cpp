@@ -31,9 +31,12 @@ std::vector<outage> outages_of(const story& of, const chronicle& run) {
   };
   for (auto what = events.begin(); what != events.end(); ++what) {
     if (what->what == happening::frozen)
-      result.push_back({what->who, what->at, end_of(what, [&](const event& later) {
-                          return later.who == what->who && later.what <= happening::thawed;
-                        })});
+      result.push_back({what->who, what->at,
+                        end_of(what,
+                               [&](const event& later) {
+                                 return later.who == what->who && later.what <= happening::thawed;
+                               }),
+                        true});
     const auto* fault = step_of(*what);
     if (!fault
         || (fault->what != deed::cut && fault->what != deed::lose && fault->what != deed::delay))
@@ -42,11 +45,26 @@ std::vector<outage> outages_of(const story& of, const chronicle& run) {
       const auto* heal = step_of(later);
       return heal && heal->what == deed::heal && mends(*heal, *fault);
     });
-    if (fault->who.empty()) result.push_back({{}, what->at, to});
+    if (fault->who.empty()) result.push_back({{}, what->at, to, false, fault->by});
     for (const auto& process : fault->who)
-      result.push_back({process, what->at, to});
+      result.push_back({process, what->at, to, false, fault->by});
   }
   return result;
+}
+
+std::vector<outage> stalls_of(const story& of, const chronicle& run) {
+  auto stalls = outages_of(of, run);
+  std::erase_if(stalls, [](const outage& one) { return !one.is_freeze; });
+  for (auto fill = of.steps.begin(); fill != of.steps.end(); ++fill)
+    for (const auto& broker : fill->who) {
+      if (fill->what != deed::fill_disk) continue;
+      const auto freed = std::find_if(fill, of.steps.end(), [&](const step& one) {
+        return one.what == deed::free_disk && std::ranges::count(one.who, broker) > 0;
+      });
+      stalls.push_back({broker, fill->at, freed == of.steps.end() ? run.ended : freed->at});
+    }
+  std::ranges::stable_sort(stalls, {}, &outage::from);
+  return stalls;
 }
 
 bool was_away(std::string_view process, story_time for_so_long, const story& of,

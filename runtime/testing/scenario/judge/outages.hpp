@@ -13,10 +13,15 @@ struct outage {
   std::string_view process; ///< empty: all
   story_time from;
   story_time to;
+  bool is_freeze = false;
+  story_time latency{0}; ///< of a delayed link: its bytes arrive so much later, also after `to`
 };
 
 /// All outages of a run, by their beginning. What lasts until the story ends is healed then.
 std::vector<outage> outages_of(const story& of, const chronicle& run);
+
+/// The times in which a broker could not write: it was frozen, or its disk was full.
+std::vector<outage> stalls_of(const story& of, const chronicle& run);
 
 /// Whether a process did not run, or could not be heard, for so long without a break.
 bool was_away(std::string_view process, story_time for_so_long, const story& of,

@@ -16,8 +16,6 @@ verdict nothing_acknowledged_is_lost(const evidence& seen);
 verdict all_that_is_stored_is_consumed(const evidence& seen);
 /// D12: a refused message is not in the log, nor is one that nobody sent.
 verdict only_what_was_accepted_is_stored(const evidence& seen);
-/// D13: the broker stores a repeated send once.
-verdict each_message_is_stored_once(const evidence& seen);
 /// T1, T2: delayed messages come, and not before their time.
 verdict delayed_messages_come_in_time(const evidence& seen);
 /// X1, X2, X6: committed messages come, and those that are rolled back never.
@@ -28,6 +26,11 @@ verdict filters_pass_what_they_should(const evidence& seen);
 verdict replays_bring_everything_again(const evidence& seen);
 /// While nothing fails, each question has its own answer in time.
 verdict questions_are_answered(const evidence& seen);
+
+// -- duplicates, duplicate_checks.cpp -------------------------------------------------------------
+
+/// D13: the broker stores a repeated send once.
+verdict each_message_is_stored_once(const evidence& seen);
 /// C2: exactly once while nothing fails.
 verdict nothing_is_repeated_without_a_fault(const evidence& seen);
 
@@ -53,7 +56,7 @@ verdict no_queue_has_two_owners(const evidence& seen);
 
 // -- broker names with slaves, copy_promises.cpp --------------------------------------------------
 
-/// D6: with SYNC_MASTER a slave has what is acknowledged, or the answer says that none has.
+/// D6, D20: with SYNC_MASTER a slave has what is acknowledged, or the answer says that none has.
 verdict synchronous_sends_are_copied(const evidence& seen);
 /// D18: who is no longer the master acknowledges nothing.
 verdict only_the_newest_master_acknowledges(const evidence& seen);

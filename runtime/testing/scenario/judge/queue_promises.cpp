@@ -40,7 +40,9 @@ bool may_stand_for_another(const evidence& seen, const loss_rules& rules, const 
              && one.queue == event.queue && one.offset == event.offset;
     };
     for (const auto* one : {&before, &after})
-      if (is_known(*one) && rules.may_be_gone(*one, event.at)) return true;
+      if (const auto why = is_known(*one) ? rules.reason_to_be_gone(*one, event.at) : std::nullopt;
+          why && applies(*why, seen.of))
+        return true;
     // A member that hung may show the older one last, as a former master had it.
     const bool is_older = !is_known(after) && after.sent_at < before.sent_at;
     if (is_known(before) && !is_older) return false;
@@ -85,7 +87,7 @@ std::string difference_text(const told_queues& told, const std::string& node,
       const auto is_told = count_at(told, place);
       if (has == is_told) continue;
       const auto broker = std::string{place.second};
-      return node + " knows " + std::to_string(is_told) + " queues of " + std::string{place.first}
+      return node + " reports " + std::to_string(is_told) + " queues of " + std::string{place.first}
              + " on " + broker + ", and " + broker + " has " + std::to_string(has);
     }
   return {};
@@ -134,7 +136,7 @@ verdict offsets_have_no_gaps(const evidence& seen) {
     for (auto offset = queue.begin; offset < drawn; ++offset)
       if (queue.at(offset) == queue_fate::absent)
         gaps.add(healed, queue.broker, [&] {
-          return "nothing is at " + place_text(queue, offset) + ", which goes from "
+          return "nothing is at " + place_text(queue, offset) + ", which ranges from "
                  + std::to_string(queue.begin) + " to " + std::to_string(queue.end);
         });
   }
@@ -144,7 +146,7 @@ verdict offsets_have_no_gaps(const evidence& seen) {
       const auto where = place_text(
         {.topic = place.topic, .broker = place.broker, .number = place.queue}, place.offset);
       return "message " + stored->message + " is at " + where
-             + ", where another one is, or which is outside of the queue";
+             + ", which is taken or outside the queue";
     });
   return gaps.as("offsets have no gaps");
 }
@@ -170,7 +172,8 @@ verdict each_offset_is_one_message(const evidence& seen) {
     if (before == unknown || before == event.message) continue;
     const auto& first = seen.message(before);
     const auto& second = seen.message(event.message);
-    if (!may_stand_for_another(seen, rules, event, first, second))
+    if (!may_stand_for_another(seen, rules, event, first, second)
+        || !changed.excuses(seen.of, allowance::reassigned_offset))
       changed.add(event.at, seen.queue(event.queue).broker, [&] {
         return place_text(seen.queue(event.queue), event.offset) + " was message "
                + std::string{first.name} + ", and at " + moment_text(event.at) + " it was message "
@@ -187,12 +190,14 @@ verdict senders_order_is_kept(const evidence& seen) {
   for (const auto& message : seen.messages) { // in the order in which they were sent
     const auto& sender =
       std::get<sender_role>(seen.of.clients[static_cast<std::size_t>(message.sender)].does);
-    if (!sender.in_order || !message.is_at_place) continue;
+    if (!sender.in_order || message.queue == unknown
+        || seen.queue(message.queue).last_at(message.offset) != &message - seen.messages.data())
+      continue;
     auto*& last = newest[static_cast<std::size_t>(message.sender) * seen.queues.size()
                          + static_cast<std::size_t>(message.queue)];
     if (last && last->offset > message.offset)
       mixed.add(message.told_at, seen.processes[message.sender], [&] {
-        return "message " + std::string{message.name} + " lies at "
+        return "message " + std::string{message.name} + " is stored at "
                + place_text(seen.queue(message.queue), message.offset) + ", before "
                + std::string{last->name} + " at " + std::to_string(last->offset)
                + ", which was sent earlier";

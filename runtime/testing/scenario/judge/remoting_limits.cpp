@@ -26,11 +26,10 @@ bool interrupts_sends(const evidence& seen, const seen_event& event) {
 
 } // namespace
 
-int remoting_resends(const evidence& seen, const message_fate& message) {
-  if (!uses_remoting(seen.of.clients[static_cast<std::size_t>(message.sender)])) return 0;
+int interruptions(const evidence& seen, const message_fate& message) {
   // The exit of a real process is recorded slightly before or after it happens.
   constexpr std::chrono::milliseconds tolerance{100};
-  const auto end = message.outcome == send_outcome::none ? seen.run.healed : message.told_at;
+  const auto end = seen.send_ended(message);
   return static_cast<int>(std::ranges::count_if(seen.events, [&](const seen_event& event) {
     return event.at >= message.sent_at - tolerance && event.at <= end + tolerance
            && interrupts_sends(seen, event);
@@ -47,7 +46,7 @@ bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32
   const auto is_at = [&](const seen_event& event) {
     const bool went_with_queue =
       own.copies == 0 && own.queue == event.queue && own.offset == event.offset;
-    return went_with_queue || seen.queue(event.queue).at(event.offset) == message;
+    return went_with_queue || seen.queue(event.queue).last_at(event.offset) == message;
   };
   return has_remoting_consumer(seen, group)
          && std::ranges::any_of(seen.events, [&](const seen_event& event) {

@@ -7,11 +7,11 @@
 namespace cafmq::scenario {
 
 // What the remoting protocol cannot guarantee. These are the only exceptions that the checkers make
-// for it, and none applies to native clients alone. docs/scenarios.md lists them for users.
+// for it, and none applies to native clients alone. docs/durability.md lists them for users.
 
-/// How many additional copies of a message are acceptable. A resend looks like a first send, so
-/// each broker exit or failover while the send was in flight can leave one.
-int remoting_resends(const evidence& seen, const message_fate& message);
+/// The exits and failovers of brokers and proxies while the send was in flight. A remoting resend
+/// looks like a first send, so each can leave a copy.
+int interruptions(const evidence& seen, const message_fate& message);
 
 /// Whether a rebalance may redeliver messages. A concurrent consumer starts on a queue without
 /// waiting for the last commit of the previous owner.

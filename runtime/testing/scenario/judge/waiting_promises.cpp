@@ -1,7 +1,9 @@
 #include <algorithm>
 #include <set>
 
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/loss_rules.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
@@ -18,32 +20,28 @@ bool has_come(const evidence& seen, std::size_t message) {
             });
 }
 
-/// Whether a fault may have taken the message while it waited.
-bool may_be_gone(const evidence& seen, const message_fate& message) {
-  if (seen.has_slaves(message.waits_at)) {
-    const auto members = members_of(seen.of, std::string{message.waits_at});
-    const bool is_copied =
-      message.was_copied
-      && setting(settings_of(seen.of, *members.front()), "brokerRole") == "SYNC_MASTER";
-    if (!is_copied) return true; // whoever leads next may not have it
-  }
+/// Why a message may have vanished while it waited, or on its way into its queue.
+std::optional<allowance> reason_to_vanish(const evidence& seen, const message_fate& message) {
   // A queue that a topic loses goes when all groups have read it: without any, unread.
-  const bool has_readers = std::ranges::any_of(
-    seen.audiences, [](const audience& one) { return one.is_there && !one.is_choosy; });
-  return std::ranges::any_of(seen.losses, [&](const disk_loss& loss) {
-    return (loss.what != deed::change_topic || !has_readers) && loss.at >= message.sent_at
-           && (loss.broker.empty() || loss.broker == message.waits_at);
+  const auto& topic = seen.role_of(message).topic;
+  const bool has_readers = std::ranges::any_of(seen.audiences, [&](const audience& one) {
+    return one.topic == topic && one.is_there && !one.is_choosy;
   });
+  if (!has_readers && std::ranges::any_of(seen.losses, [&](const disk_loss& loss) {
+        return loss.what == deed::change_topic && loss.topic == topic;
+      }))
+    return allowance::removed_queue;
+  if (const auto why = loss_rules{seen}.reason_to_be_gone(message)) return why;
+  for (const auto* one : message.audit)
+    if (one->what == audit_entry::kind::destroyed && one->who.empty())
+      if (const auto why = reason_to_miss(*one, seen.of))
+        return message.is_confirmed() ? why : allowance::unconfirmed_send;
+  if (seen.may_hide_damage(message.waits_at, message.sent_at)) return allowance::corrupt_record;
+  return std::nullopt;
 }
 
 /// Brokers count whole milliseconds, and a message is sent within one of them.
 constexpr story_time started_millisecond = std::chrono::milliseconds{1};
-
-/// By the clocks of all processes together, which a story may change.
-bool is_clock_sound(const story& of) {
-  return std::ranges::none_of(of.steps,
-                              [](const step& one) { return one.what == deed::move_clock; });
-}
 
 } // namespace
 
@@ -60,16 +58,17 @@ verdict transactions_end_as_decided(const evidence& seen) {
     const bool is_committed = end_of(number_of(message.name)) == transaction_state::commit;
     if (!is_committed && has_come(seen, i))
       wrong.add(message.told_at, message.waits_at, [&] {
-        return "message " + std::string{message.name} + " has come, though its transaction was "
-               + "rolled back";
+        return "message " + std::string{message.name}
+               + " was delivered, but its transaction was rolled back";
       });
     // A message that is not as safe as it should be is rolled back, whatever its number.
-    if (is_committed && message.outcome == send_outcome::acknowledged && message.was_synced
-        && message.was_copied && !has_come(seen, i) && !may_be_gone(seen, message)
-        && !is_parked(message))
+    if (is_committed && message.outcome == send_outcome::acknowledged && message.is_confirmed()
+        && !has_come(seen, i)
+        && !wrong.excuses(seen.of, is_parked(message) ? allowance::parked_transaction
+                                                      : reason_to_vanish(seen, message)))
       wrong.add(message.told_at, message.waits_at, [&] {
         return "message " + std::string{message.name} + ", committed after "
-               + moment_text(message.told_at) + ", has not come";
+               + moment_text(message.told_at) + ", was never delivered";
       });
   }
   return wrong.as("transactions end as decided");
@@ -94,8 +93,8 @@ verdict replays_bring_everything_again(const evidence& seen) {
             || again.contains(static_cast<std::int32_t>(i)))
           continue;
         missing.add(step.at, one.group, [&] {
-          return std::string{one.group} + " was moved back at " + moment_text(step.at)
-                 + ", and did not get message " + std::string{seen.messages[i].name} + " again";
+          return std::string{one.group} + " was reset at " + moment_text(step.at)
+                 + ", but did not get message " + std::string{seen.messages[i].name} + " again";
         });
       }
     }
@@ -105,24 +104,24 @@ verdict replays_bring_everything_again(const evidence& seen) {
 
 verdict delayed_messages_come_in_time(const evidence& seen) {
   finding wrong;
-  const bool may_judge_times = is_clock_sound(seen.of);
   for (std::size_t i = 0; i < seen.messages.size(); ++i) {
     const auto& message = seen.messages[i];
     if (message.delay.count() == 0) continue;
     if (message.outcome == send_outcome::acknowledged && !has_come(seen, i)
-        && !may_be_gone(seen, message))
+        && !wrong.excuses(seen.of, reason_to_vanish(seen, message)))
       wrong.add(message.told_at, message.waits_at, [&] {
         return "message " + std::string{message.name} + " was acknowledged at "
-               + moment_text(message.told_at) + ", and has not come";
+               + moment_text(message.told_at) + ", but was never delivered";
       });
     for (const auto& one : seen.audiences) {
       const auto begun = one.deliveries[i].begun_at;
-      if (!may_judge_times || begun.count() < 0
-          || begun + started_millisecond > message.sent_at + message.delay)
+      const auto early = message.sent_at + message.delay - started_millisecond - begun;
+      if (begun.count() < 0 || early < story_time{0}
+          || (early < clock_skew(seen.of, begun) && wrong.excuses(seen.of, allowance::early_timer)))
         continue;
       wrong.add(begun, one.group, [&] {
         return "message " + std::string{message.name} + ", sent at " + moment_text(message.sent_at)
-               + ", came too early, at " + moment_text(begun);
+               + ", was delivered too early, at " + moment_text(begun);
       });
     }
   }

@@ -47,7 +47,7 @@ void add_messages(deterministic_system& system, const broker_handle& broker,
                   std::vector<stored_message>& found) {
   pull_messages pull;
   pull.group = {std::string{tools_group}};
-  pull.client = {"the end of the story"};
+  pull.client = {"the end of the scenario"};
   pull.topic = queue.topic;
   pull.queue = queue.id;
   pull.count_max = pull_count_limit;
@@ -101,12 +101,12 @@ std::string unfinished_copy(const broker_status& master, const std::optional<bro
   const auto behind = master.store.log_max - slave->store.log_max;
   if (behind != 0) return name + " is " + std::to_string(behind) + " bytes behind its master";
   if (has_damage(*slave) != has_damage(master) && logs_differ())
-    return name + " and its master have not given each other yet what a disk has damaged";
+    return name + " and its master have not repaired their corrupt records yet";
   const auto& copies = master.replication.copies;
   const bool is_known = std::ranges::any_of(copies, [&](const copy_status& one) {
     return one.member == slave->replication.member && one.is_in_sync;
   });
-  return is_known ? "" : name + " does not count as in sync with its master yet";
+  return is_known ? "" : name + " is not in sync with its master yet";
 }
 
 std::string unfinished_group(deterministic_system& system, const broker_handle& broker,
@@ -115,7 +115,7 @@ std::string unfinished_group(deterministic_system& system, const broker_handle& 
   const auto status = status_of(system, broker);
   if (!status) return name + " does not answer";
   if (status->delayed > 0)
-    return std::to_string(status->delayed) + " messages wait on " + name + " for their time";
+    return std::to_string(status->delayed) + " delayed messages are pending on " + name;
   if (status->transactions > 0)
     return std::to_string(status->transactions) + " transactions are open on " + name;
   std::set<std::pair<std::string, std::string>> groups;
@@ -179,7 +179,7 @@ std::string untold_topic(deterministic_system& system, const name_server_handle&
   std::map<std::string, std::int32_t> there;
   for (const auto& topic : topics_of(system, broker, broker_name))
     there[topic.topic.value] = topic.write_queues;
-  return told == there ? "" : name + " does not know yet what topics " + broker_name + " has";
+  return told == there ? "" : name + " does not have the current topics of " + broker_name + " yet";
 }
 
 void look_at(deterministic_system& system, const broker_handle& broker, const std::string& name,
@@ -237,12 +237,12 @@ std::string description_of(deterministic_system& system, const broker_handle& br
       system.await<group_description>(broker, describe_group{group.group}, answer_limit);
     if (!now) continue;
     result +=
-      "  group " + group.group.value + ", " + std::to_string(now->members.size()) + " members\n";
+      "  group " + group.group.value + ", " + std::to_string(now->members.size()) + " consumers\n";
     for (const auto& queue : now->queues)
       result += "    " + text_of(name, queue.queue) + ": committed "
                 + (queue.committed == no_offset ? "nothing" : std::to_string(queue.committed.value))
                 + ", lag " + std::to_string(queue.lag()) + ", owner "
-                + (queue.owner.value.empty() ? "nobody" : queue.owner.value) + "\n";
+                + (queue.owner.value.empty() ? "none" : queue.owner.value) + "\n";
   }
   return result;
 }

@@ -95,7 +95,7 @@ caf::error damage_log(store_directory& disk, std::int64_t count, const random_so
   }
   if (static_cast<std::int64_t>(bodies.size()) < count)
     return make_error(errc::invalid_parameter, "the log has only " + std::to_string(bodies.size())
-                                                 + " messages that could be damaged");
+                                                 + " messages that could be corrupted");
   for (; count > 0; --count) {
     const auto chosen = bodies.begin() + static_cast<std::ptrdiff_t>(random() % bodies.size());
     const auto at =

@@ -100,14 +100,16 @@ std::vector<std::string> parked_transactions_on(simulation::deterministic_system
 }
 
 bool resend_truncated_on(simulation::deterministic_system& system, const broker_handle& broker,
-                         store_directory& store) {
-  std::vector<send_batch> batches;
-  const auto files =
-    read_truncated(store, [&](truncated_message one) { batches.push_back(std::move(one.again)); });
+                         store_directory& store, const std::function<void(std::string)>& sent) {
+  std::vector<std::pair<std::string, send_batch>> batches;
+  const auto files = read_truncated(store, [&](truncated_message one) {
+    batches.emplace_back(message_of(one.record.body), std::move(one.again));
+  });
   if (!files) return false;
-  for (auto& batch : batches) {
+  for (auto& [message, batch] : batches) {
     batch.queue = {0}; // which every topic has
     if (!system.await<send_receipt>(broker, batch, operator_limit)) return false;
+    sent(message);
   }
   for (const auto& path : *files)
     if (!store.remove(path)) return false;

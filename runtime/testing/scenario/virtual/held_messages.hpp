@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -21,8 +22,9 @@ std::vector<std::string> resend_dead_letters_on(simulation::deterministic_system
                                                 const std::string& group);
 std::vector<std::string> parked_transactions_on(simulation::deterministic_system& system,
                                                 const broker_handle& broker);
-/// As `store truncated --resend` for a master's own store. Returns whether it sent any.
+/// As `store truncated --resend` for a master's own store. Tells `sent` each message, and returns
+/// whether there were any.
 bool resend_truncated_on(simulation::deterministic_system& system, const broker_handle& broker,
-                         store_directory& store);
+                         store_directory& store, const std::function<void(std::string)>& sent);
 
 } // namespace cafmq::scenario

@@ -108,7 +108,7 @@ bool own_member::consume(const std::vector<received_message>& messages) {
     problem = thrown.what();
   } catch (...) { // said below
   }
-  on_.tell({{}, happening::said, who_.name, {}, {}, "the listener has thrown: " + problem});
+  on_.tell({{}, happening::said, who_.name, {}, {}, "the listener threw an exception: " + problem});
   return false;
 }
 

@@ -3,129 +3,12 @@
 #include <algorithm>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
-#include "actors/broker/store/log_epochs.hpp"
-#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
-#include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
-#include "runtime/testing/scenario/story_message.hpp"
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 
 namespace cafmq::scenario {
-
-namespace {
-
-/// The group that a retry or a dead letter is for; empty for other records.
-std::string group_of(const record_view& record) {
-  const auto topic =
-    record.topic == schedule_topic ? own_topic_of(record.properties) : std::string{record.topic};
-  for (const std::string_view prefix : {retry_topic_prefix, dead_letter_topic_prefix})
-    if (topic.starts_with(prefix)) return std::string{topic.substr(prefix.size())};
-  return {};
-}
-
-enum class reading : std::uint8_t {
-  everything,
-  up_to_a_gap, ///< recovery may truncate a log at its first invalid bytes
-};
-
-/// Finds records at any byte, so it needs no knowledge of the file's format. False at a gap.
-bool read_records(store_directory& disk, const std::string& path, const std::string& broker,
-                  reading how, log_contents& into) {
-  constexpr std::uint8_t magic_start = 0xDA; // after the four bytes of the size
-  const auto file = disk.open(path);
-  if (!file) return true;
-  const bool is_segment = path.starts_with("commitlog");
-  for (auto rest = (*file)->view(); rest.size() > 4;) {
-    if (is_segment && how == reading::up_to_a_gap)
-      if (const auto next = check_record(rest, body_check::crc);
-          next.kind != record_kind::valid
-          || is_torn(next.record, rest.subspan(static_cast<std::size_t>(next.size))))
-        return next.kind == record_kind::blank;
-    const auto magic = std::find(rest.begin() + 4, rest.end(), magic_start);
-    if (magic == rest.end()) break;
-    rest = {magic - 4, rest.end()};
-    const auto checked = check_record(rest, body_check::crc);
-    const bool is_valid =
-      checked.kind == record_kind::valid
-      && !is_torn(checked.record, rest.subspan(static_cast<std::size_t>(checked.size)));
-    rest = rest.subspan(is_valid ? static_cast<std::size_t>(checked.size) : 1);
-    if (!is_valid) continue;
-    const auto& record = checked.record;
-    into.end = std::max(into.end, record.position.value + checked.size);
-    if (!is_segment) into.retained.insert(record.position.value);
-    if (record.topic == metadata_topic) continue;
-    const auto message = message_of(record.body);
-    into.records[{record.position.value, record.store_timestamp, message}] = {
-      .what = audit_entry::kind::destroyed,
-      .who = group_of(record),
-      .message = message,
-      .place = {std::string{record.topic}, broker, record.queue.value, record.offset.value}};
-  }
-  return true;
-}
-
-log_contents set_aside_on(store_directory& disk) {
-  log_contents all;
-  if (const auto files = disk.files("truncated"))
-    for (const auto& file : *files)
-      read_records(disk, "truncated/" + file.name, {}, reading::everything, all);
-  return all;
-}
-
-/// Unrelated logs have their own positions, so what one has expired says nothing of the other.
-bool are_related(simulation::simulated_cluster& cluster, const std::vector<std::string>& replicas) {
-  std::set<std::int64_t> first_epochs;
-  for (const auto& replica : replicas)
-    if (log_epochs epochs{cluster.disk(replica)};
-        replicas.size() > 1 && epochs.load() && epochs.newest() > 0)
-      first_epochs.insert(epochs.all().front().number);
-  return first_epochs.size() <= 1;
-}
-
-log_contents contents_of(simulation::simulated_cluster& cluster, const story& of,
-                         const std::vector<std::string>& replicas,
-                         reading how = reading::everything) {
-  log_contents all;
-  std::vector<std::int64_t> begins;
-  for (const auto& replica : replicas)
-    for (const std::string folder : {"commitlog", "retained"}) {
-      auto& disk = cluster.disk(replica);
-      const auto files = disk.files(folder);
-      if (!files || files->empty()) continue;
-      if (folder == "commitlog") begins.push_back(segment_offset(files->front().name).value_or(0));
-      for (const auto& file : *files)
-        if (!read_records(disk, folder + "/" + file.name, broker_name_of(of, replica), how, all))
-          break;
-    }
-  if (!begins.empty())
-    all.begin =
-      are_related(cluster, replicas) ? std::ranges::max(begins) : std::ranges::min(begins);
-  return all;
-}
-
-/// Records that another replica has already expired are not missed.
-std::vector<audit_entry> missing_records(const log_contents& before, const log_contents& after) {
-  std::vector<audit_entry> missing;
-  for (const auto& [key, entry] : before.records) {
-    const auto position = std::get<0>(key);
-    const bool is_live =
-      position >= std::min(before.begin, after.begin) || before.retained.contains(position);
-    if (is_live && !after.records.contains(key)) missing.push_back(entry);
-  }
-  return missing;
-}
-
-} // namespace
-
-std::vector<std::string> record_watch::replicas_of(const std::string& process) const {
-  std::vector<std::string> replicas;
-  if (const auto broker = broker_name_of(story_, process); !broker.empty())
-    for (const auto* one : members_of(story_, broker))
-      replicas.push_back(one->name);
-  return replicas;
-}
 
 void record_watch::add(audit_entry entry) {
   entry.at = now_();
@@ -133,6 +16,11 @@ void record_watch::add(audit_entry entry) {
 }
 
 void record_watch::starts(const std::string& process) {
+  if (const auto before = before_power_cut_.extract(process))
+    note_destroyed(
+      before.mapped(),
+      contents_of(cluster_, story_, replicas_of(story_, process), reading::up_to_a_gap),
+      allowance::unflushed);
   if (!broker_name_of(story_, process).empty() && !required_ends_.contains(process))
     must_catch_up(process);
   started_[process] = cluster_.system.now();
@@ -165,7 +53,7 @@ void record_watch::look_at(const std::string& replica) {
     return one.second.message.empty() || (seen.records.contains(one.first) && !has_left_log);
   });
   if (before.records.empty()) return;
-  const auto set_aside = set_aside_on(cluster_.disk(replica));
+  const auto set_aside = set_aside_on(cluster_.disk(replica), broker_name_of(story_, replica));
   for (auto& [key, entry] : before.records) {
     const bool has_expired = std::get<0>(key) < std::max(before.begin, seen.begin);
     if (set_aside.records.contains(key)) {
@@ -177,7 +65,8 @@ void record_watch::look_at(const std::string& replica) {
       if (!has_expired) continue; // else it may have been copied again before it expired
     }
     // A damaged end is removed and copied again, which takes a while.
-    if (!has_expired && contents_of(cluster_, story_, replicas_of(replica)).records.contains(key))
+    if (!has_expired
+        && contents_of(cluster_, story_, replicas_of(story_, replica)).records.contains(key))
       continue;
     entry.what = has_expired ? audit_entry::kind::removed : audit_entry::kind::not_set_aside;
     if (!has_expired) entry.who = replica;
@@ -186,30 +75,36 @@ void record_watch::look_at(const std::string& replica) {
 }
 
 void record_watch::will_change(const std::string& process) {
-  if (is_long_running(story_) && !replicas_of(process).empty() && changed_.insert(process).second)
+  if (is_long_running(story_) && !replicas_of(story_, process).empty()
+      && changed_.insert(process).second)
     look_at(process);
 }
 
-void record_watch::around(const std::vector<std::string>& processes,
+void record_watch::around(const std::vector<std::string>& processes, allowance cause,
                           const std::function<void()>& change) {
-  if (!is_long_running(story_)) return change();
-  std::map<std::string, log_contents> before; // by one replica of each broker name
+  std::map<std::string, log_contents> before; // by broker name
   for (const auto& process : processes) {
     will_change(process);
-    if (const auto replicas = replicas_of(process); !replicas.empty())
+    if (const auto replicas = replicas_of(story_, process); !replicas.empty())
       before[replicas.front()] = contents_of(cluster_, story_, replicas);
   }
   change();
-  for (const auto& [replica, had] : before)
-    for (auto& entry : missing_records(
-           had, contents_of(cluster_, story_, replicas_of(replica), reading::up_to_a_gap)))
-      add(std::move(entry));
+  const auto how = cause == allowance::corrupt_record ? reading::everything : reading::up_to_a_gap;
+  for (const auto& [broker, had] : before)
+    note_destroyed(had, contents_of(cluster_, story_, replicas_of(story_, broker), how), cause);
+}
+
+void record_watch::will_lose_power(const std::string& process) {
+  will_change(process);
+  before_power_cut_[process] = contents_of(cluster_, story_, replicas_of(story_, process));
 }
 
 void record_watch::replace(const std::string& process, const std::function<void()>& change) {
   const bool is_controller = broker_name_of(story_, process).empty();
-  const auto set_aside = is_controller ? log_contents{} : set_aside_on(cluster_.disk(process));
-  around({process}, change);
+  const auto set_aside = is_controller
+                           ? log_contents{}
+                           : set_aside_on(cluster_.disk(process), broker_name_of(story_, process));
+  around({process}, allowance::lost_disk, change);
   if (is_controller) elected_.clear();
   if (!set_aside.records.empty()) lose_set_aside(process, set_aside);
   for (const auto& broker : story_.brokers)
@@ -220,18 +115,23 @@ void record_watch::replace(const std::string& process, const std::function<void(
 /// The operator has replaced a disk without sending its set-aside messages again.
 void record_watch::lose_set_aside(const std::string& process, const log_contents& before) {
   std::set<std::string> left;
-  for (const auto& [key, entry] : contents_of(cluster_, story_, replicas_of(process)).records)
+  for (const auto& [key, entry] :
+       contents_of(cluster_, story_, replicas_of(story_, process)).records)
     left.insert(entry.message);
-  for (const auto& replica : replicas_of(process))
-    for (const auto& [key, entry] : set_aside_on(cluster_.disk(replica)).records)
+  for (const auto& replica : replicas_of(story_, process))
+    for (const auto& [key, entry] :
+         set_aside_on(cluster_.disk(replica), broker_name_of(story_, replica)).records)
       left.insert(entry.message);
-  for (const auto& [key, entry] : before.records)
-    if (!entry.message.empty() && !left.contains(entry.message)) add(entry);
+  for (auto [key, entry] : before.records) {
+    entry.cause = allowance::lost_disk;
+    entry.is_last = true;
+    if (!entry.message.empty() && !left.contains(entry.message)) add(std::move(entry));
+  }
 }
 
 void record_watch::must_catch_up(const std::string& process) {
   if (is_long_running(story_))
-    required_ends_[process] = contents_of(cluster_, story_, replicas_of(process)).end;
+    required_ends_[process] = contents_of(cluster_, story_, replicas_of(story_, process)).end;
 }
 
 void record_watch::leads(const std::string& process, bool has_controllers) {
@@ -241,13 +141,13 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
     fixed_masters_.insert(process);
   look(); // before the others truncate
   if (!is_long_running(story_)) return;
-  if (!are_related(cluster_, replicas_of(process)))
+  if (!are_related(cluster_, replicas_of(story_, process)))
     add({.what = audit_entry::kind::unrelated_log, .who = process});
   if (!has_controllers) {
     const bool has_waited = cluster_.system.now() - started_[process] >= std::chrono::seconds{30};
     has_late_slave_ |=
       has_waited
-      && !missing_records(contents_of(cluster_, story_, replicas_of(process)),
+      && !missing_records(contents_of(cluster_, story_, replicas_of(story_, process)),
                           contents_of(cluster_, story_, {process}, reading::up_to_a_gap))
             .empty();
     return;
@@ -257,7 +157,7 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
     return setting(settings_of(story_, *one), "brokerRole") != "SYNC_MASTER";
   });
   if (may_lose && contents_of(cluster_, story_, {process}).end >= required_ends_[process])
-    discard_for(process);
+    discard_for(process, allowance::async_failover);
 }
 
 void record_watch::elects(const std::string& process) {
@@ -267,7 +167,7 @@ void record_watch::elects(const std::string& process) {
     read_identity_json(files.contains(identity_file) ? files.at(identity_file) : "");
   has_unrelated_logs_ |= (!identity || identity->members.empty())
                          && contents_of(cluster_, story_, {process}).end == 0
-                         && contents_of(cluster_, story_, replicas_of(process)).end > 0;
+                         && contents_of(cluster_, story_, replicas_of(story_, process)).end > 0;
 }
 
 void record_watch::ends_as_master(const std::string& process) {
@@ -279,7 +179,7 @@ void record_watch::ends_as_master(const std::string& process) {
     if (!entry.message.empty() && (entry.who.empty() ? may_lack_queues : is_retry))
       add(std::move(entry));
   }
-  for (auto [key, entry] : contents_of(cluster_, story_, replicas_of(process)).records) {
+  for (auto [key, entry] : contents_of(cluster_, story_, replicas_of(story_, process)).records) {
     if (entry.message.empty() || std::get<0>(key) >= own.begin || own.records.contains(key))
       continue;
     entry.what = audit_entry::kind::removed;
@@ -287,13 +187,71 @@ void record_watch::ends_as_master(const std::string& process) {
   }
 }
 
-void record_watch::discard_for(const std::string& process) {
-  auto all = contents_of(cluster_, story_, replicas_of(process));
+void record_watch::discard_for(const std::string& process, allowance cause) {
+  auto all = contents_of(cluster_, story_, replicas_of(story_, process));
   all.begin = INT64_MAX; // of the shortest log: unrelated logs have their own positions
-  for (const auto& replica : replicas_of(process))
+  for (const auto& replica : replicas_of(story_, process))
     all.begin = std::min(all.begin, contents_of(cluster_, story_, {replica}).begin);
-  for (auto& entry : missing_records(all, contents_of(cluster_, story_, {process})))
+  note_destroyed(all, contents_of(cluster_, story_, {process}), cause);
+}
+
+void record_watch::note_destroyed(const log_contents& before, const log_contents& after,
+                                  allowance cause) {
+  std::set<std::pair<std::string_view, std::string_view>> left; // message and group
+  for (const auto& [key, entry] : after.records)
+    left.emplace(entry.message, entry.who);
+  for (const auto& key : missing_records(before, after)) {
+    auto entry = before.records.at(key);
+    entry.cause = cause;
+    entry.is_in_gap = std::get<0>(key) < after.last_position;
+    entry.is_last =
+      !left.contains({entry.message, {}}) && !left.contains({entry.message, entry.who});
+    if (const auto recall = recalls_.find({entry.place.broker, key}); recall != recalls_.end()) {
+      entry.is_last = true;
+      if (reason_to_miss(entry, story_))
+        add({.what = audit_entry::kind::recall_lost, .message = recall->second});
+    }
     add(std::move(entry));
+  }
+}
+
+void record_watch::around_recall(const std::string& message, const std::function<void()>& recall) {
+  const auto timers = [this] {
+    std::set<std::pair<std::string, record_key>> all;
+    for (const auto& broker : broker_names(story_))
+      for (const auto& [key, entry] :
+           contents_of(cluster_, story_, replicas_of(story_, broker)).records)
+        if (entry.place.topic == timer_topic) all.emplace(broker, key);
+    return all;
+  };
+  const auto before = timers();
+  recall();
+  std::map<std::string, int> copies; // by broker name
+  for (const auto& timer : timers()) {
+    const auto& owner = std::get<std::string>(timer.second);
+    if (owner == message) ++copies[timer.first];
+    if (owner.empty() && !before.contains(timer)) recalls_.emplace(timer, message);
+  }
+  // A drain leaves the record of a moved timer behind.
+  if (std::ranges::any_of(copies, [](const auto& one) { return one.second > 1; })
+      || (copies.size() > 1 && !has_step(story_, {deed::drain})))
+    add({.what = audit_entry::kind::stored_twice, .message = message});
+}
+
+void record_watch::compare(const std::string& master, const std::string& slave) {
+  if (!has_step(story_, {deed::damage_disk, deed::tear_disk, deed::power_cut})) return;
+  auto own = contents_of(cluster_, story_, {master});
+  auto other = contents_of(cluster_, story_, {slave});
+  own.begin = other.begin = std::max(own.begin, other.begin);
+  own.retained.clear();
+  other.retained.clear();
+  const auto end = std::min(own.end, other.end);
+  const auto is_in_both = [end](const record_key& key) { return std::get<0>(key) < end; };
+  if (std::ranges::any_of(missing_records(own, other), is_in_both)
+      || std::ranges::any_of(missing_records(other, own), is_in_both))
+    add({.what = audit_entry::kind::excused,
+         .who = slave,
+         .cause = allowance::unrepaired_corruption});
 }
 
 } // namespace cafmq::scenario

@@ -5,26 +5,16 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "runtime/testing/scenario/chronicle.hpp"
-#include "runtime/testing/simulation/simulated_cluster.hpp"
+#include "runtime/testing/scenario/virtual/log_contents.hpp"
 
 namespace cafmq::scenario {
 
-/// The records of one or several replicas. Equal records are one.
-struct log_contents {
-  /// By position, store time and message.
-  std::map<std::tuple<std::int64_t, wall_time_ms, std::string>, audit_entry> records{};
-  std::set<std::int64_t> retained{}; ///< positions of those that outlived their segment
-  std::int64_t begin = 0;            ///< of the log that retention has shortened most
-  std::int64_t end = 0;              ///< of the longest log
-};
-
-/// Reads the brokers' disks and keeps the audit entries of a long-running scenario: which records
-/// a broker removed, and which a step destroyed. It does nothing in other scenarios.
+/// Reads the brokers' disks and keeps the audit entries: which records a step destroyed, and in a
+/// long-running scenario also which a broker removed.
 class record_watch {
 public:
   /// `cluster` and `of` must outlive it.
@@ -43,7 +33,10 @@ public:
   /// the end.
   void look();
   /// Runs `change`, and notes the records of which it took the last copy.
-  void around(const std::vector<std::string>& processes, const std::function<void()>& change);
+  void around(const std::vector<std::string>& processes, allowance cause,
+              const std::function<void()>& change);
+  /// The same for a power cut at a crash point. The records are noted at the next start.
+  void will_lose_power(const std::string& process);
   /// The same for a change that replaces a disk. Afterwards the replica, or each replica if the
   /// disk was a controller's, must catch up before a failover to it may discard records.
   void replace(const std::string& process, const std::function<void()>& change);
@@ -62,7 +55,11 @@ public:
   /// between two looks.
   void ends_as_master(const std::string& process);
   /// Notes the records that other replicas have and this one lacks as destroyed.
-  void discard_for(const std::string& process);
+  void discard_for(const std::string& process, allowance cause);
+  /// Runs `recall`. Remembers the record that it appends, and notes a second timer of the message.
+  void around_recall(const std::string& message, const std::function<void()>& recall);
+  /// Notes if two otherwise equal logs differ in a record that is corrupt in one of them.
+  void compare(const std::string& master, const std::string& slave);
 
   /// The time is filled in.
   void add(audit_entry entry);
@@ -70,15 +67,18 @@ public:
 
 private:
   void lose_set_aside(const std::string& process, const log_contents& before);
-  std::vector<std::string> replicas_of(const std::string& process) const;
+  void note_destroyed(const log_contents& before, const log_contents& after, allowance cause);
   void look_at(const std::string& replica);
 
   simulation::simulated_cluster& cluster_;
   const story& story_;
   std::function<story_time()> now_;
-  std::map<std::string, std::int64_t> required_ends_; ///< by replica that was started once
-  std::map<std::string, log_contents> seen_;          ///< by replica, at the last look
-  std::set<std::string> changed_;                     ///< by a step, and not started since
+  std::map<std::string, std::int64_t> required_ends_;    ///< by replica that was started once
+  std::map<std::string, log_contents> seen_;             ///< by replica, at the last look
+  std::set<std::string> changed_;                        ///< by a step, and not started since
+  std::map<std::string, log_contents> before_power_cut_; ///< by replica
+  /// Recalled messages, by the broker name and the record of the recall.
+  std::map<std::pair<std::string, record_key>, std::string> recalls_;
   std::set<std::string> fixed_masters_;
   std::set<std::string> elected_; ///< broker names, by the present controllers
   std::map<std::string, caf::actor_clock::time_point> started_;

@@ -28,8 +28,7 @@ caf::expected<Reply> answer_to(simulation::deterministic_system& system,
 
 caf::error topic_changes::set_queues(const std::string& broker, topic_config config) {
   const auto master = master_of_(broker);
-  if (master.empty())
-    return make_error(errc::broker_not_exist, "nobody is the master of " + broker);
+  if (master.empty()) return make_error(errc::broker_not_exist, broker + " has no master");
   auto done = answer_to<topic_changed>(cluster_.system, cluster_.broker(master),
                                        update_topic{std::move(config), false});
   return done ? caf::error{} : done.error();

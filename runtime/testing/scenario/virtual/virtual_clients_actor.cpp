@@ -101,7 +101,7 @@ void ask(sender_pointer self, message question, const std::string& name) {
       [=](const received_reply& reply) {
         const bool is_right = reply.message().body() == answer_for(name);
         report(self->state, is_right ? happening::acknowledged : happening::in_doubt, {name},
-               is_right ? "" : "it has the answer to another question");
+               is_right ? "" : "it got the reply to another request");
         ended(self, 1);
       },
       [=](const caf::error& why) {

@@ -91,7 +91,7 @@ caf::error virtual_ground::open(const story& nodes) {
 caf::error virtual_ground::act(const step& what) {
   if (what.what == deed::wipe_disk && played_.cluster().runs(what.who.front()))
     return make_error(errc::invalid_parameter,
-                      what.who.front() + " runs; kill it before its disk is wiped");
+                      what.who.front() + " is running; kill it before its disk is wiped");
   if (auto problem = played_.act(what)) return problem;
   for (const auto& name : what.who) {
     if (what.what == deed::start && !played_.cluster().runs(name))
@@ -136,7 +136,7 @@ result<send_result> virtual_ground::send(const message& m, const std::string& ke
   const auto outcome = std::make_shared<std::optional<result<send_result>>>();
   leave(m, key, [=](result<send_result> how) { outcome->emplace(std::move(how)); });
   pass_until([=] { return outcome->has_value(); }, outcome_limit);
-  return outcome->value_or(failure{errc::outcome_unknown, "the sender has no answer"});
+  return outcome->value_or(failure{errc::outcome_unknown, "the producer got no response"});
 }
 
 /// As a producer does it: the message is encoded here, and waits for the producer's actor.

@@ -66,7 +66,7 @@ caf::error virtual_performance::set_controllers(const std::vector<std::string>& 
     wanted.generation = now->generation;
     return outcome_of<controller_set>(cluster_.system, controller, wanted);
   }
-  return make_error(errc::request_timeout, "no controller leads");
+  return make_error(errc::request_timeout, "the controllers have no leader");
 }
 
 } // namespace cafmq::scenario

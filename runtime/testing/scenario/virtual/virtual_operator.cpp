@@ -20,6 +20,8 @@ namespace {
 using namespace std::chrono_literals;
 using audit_kind = audit_entry::kind;
 
+constexpr auto operator_delay = 40s; // replicas wait 30 s for each other
+
 /// A fixed master's disk was replaced, and the name servers may not have told it of its slaves.
 bool may_miss_slaves(const story& of, const std::vector<event>& events) {
   if (!has_step(of, {deed::wipe_disk, deed::restore})
@@ -154,7 +156,9 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
     case deed::force_master:
       if (!master_of(broker_name_of(story_, name)).empty())
         return make_error(errc::invalid_parameter, "it has a master");
-      return force_master(broker_name_of(story_, name));
+      return force_master(broker_name_of(story_, name), [this](const std::string& replica) {
+        records_.discard_for(replica, allowance::forced_master);
+      });
     default: break;
   }
   if (cluster_.runs(name)) return make_error(errc::invalid_parameter, name + " is still running");
@@ -199,12 +203,15 @@ void virtual_performance::recall(const std::string& producer) {
   for (const auto& [number, sent] : std::exchange(clients_.at(producer).sent->timers, {})) {
     const auto master = number % 2 == 1 ? master_of(sent.queue.broker.value) : "";
     if (master.empty()) continue;
-    const auto done = cluster_.system.await<message_recalled>(cluster_.broker(master),
-                                                              recall_message{sent.msg_id}, 3s);
-    const auto code = done ? errc{} : code_of(done.error());
-    if (code == errc::message_not_found || code == errc::invalid_parameter) continue;
-    records_.add({.what = done ? audit_kind::recalled : audit_kind::recall_unknown,
-                  .message = producer + " " + std::to_string(number)});
+    const auto message = producer + " " + std::to_string(number);
+    records_.around_recall(message, [&, id = sent.msg_id] {
+      const auto done =
+        cluster_.system.await<message_recalled>(cluster_.broker(master), recall_message{id}, 3s);
+      const auto code = done ? errc{} : code_of(done.error());
+      if (code != errc::message_not_found && code != errc::invalid_parameter)
+        records_.add(
+          {.what = done ? audit_kind::recalled : audit_kind::recall_unknown, .message = message});
+    });
   }
 }
 
@@ -215,7 +222,9 @@ void virtual_performance::resend(const std::string& group) {
         records_.add({.what = audit_kind::resent, .who = group, .message = std::move(message)});
 }
 
-caf::error virtual_performance::force_master(const std::string& broker) {
+caf::error
+virtual_performance::force_master(const std::string& broker,
+                                  const std::function<void(const std::string&)>& chosen) {
   const auto replicas = members_of(story_, broker);
   std::string fullest;
   cafmq::force_master request{{broker}};
@@ -235,7 +244,7 @@ caf::error virtual_performance::force_master(const std::string& broker) {
   auto problem = make_error(errc::broker_not_exist, "no replica or controller answers");
   for (const auto& name : deciders) {
     if (fullest.empty() || !answers(name)) continue;
-    records_.discard_for(fullest);
+    chosen(fullest);
     const auto decider = name == broker ? caf::actor_cast<caf::actor>(cluster_.broker(name))
                                         : caf::actor_cast<caf::actor>(cluster_.controller(name));
     const auto done = cluster_.system.await<reign>(decider, request, 5s);
@@ -243,6 +252,26 @@ caf::error virtual_performance::force_master(const std::string& broker) {
     problem = done.error();
   }
   return problem;
+}
+
+/// No step has ordered this, so it excuses no loss: what the others set aside must be sent again.
+caf::error virtual_performance::elect_by_hand(const std::string& broker) {
+  auto problem = force_master(broker, [](const std::string&) {});
+  if (problem) return problem;
+  has_elected_by_hand_ = true;
+  records_.add({.what = audit_kind::excused, .who = broker, .cause = allowance::operator_election});
+  return {};
+}
+
+/// After some steps the cluster cannot know which replica is complete, and waits for an operator.
+void virtual_performance::elect_if_stuck(const std::string& broker, settling& so_far) {
+  if (now() < so_far.last_help + operator_delay
+      || !has_step(story_, {deed::wipe_disk, deed::restore, deed::join_controllers}))
+    return;
+  const auto problem = elect_by_hand(broker);
+  const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
+  tell({{}, happening::step_done, broker, {}, {}, "a master is forced for " + broker + but});
+  so_far.last_help = now();
 }
 
 /// A broker refuses to start if a step took synced bytes from the end of its log. The operator
@@ -265,40 +294,36 @@ bool virtual_performance::may_have_unrelated_logs() const {
 }
 
 bool virtual_performance::may_have_set_aside() const {
-  return records_.has_unrelated_logs() || records_.has_late_slave()
+  return records_.has_unrelated_logs() || records_.has_late_slave() || has_elected_by_hand_
          || has_step(story_, {deed::wipe_disk, deed::restore});
 }
 
 /// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
-/// and the slave does not follow. The operator keeps the longer log, by a restart of the master or
-/// a wipe of the slave, or by forcing it if controllers were added since.
+/// and the slave does not follow. The operator keeps the longer log, by forcing its replica, or by
+/// a restart of a fixed master whose slave has it.
 bool virtual_performance::restart_outgrown_master(const std::string& broker) {
   if (!may_have_unrelated_logs()) return false;
   std::string longest;
   log_position end{-1};
-  std::vector<std::string> refusing;
+  bool is_refused = false;
   for (const auto* replica : members_of(story_, broker)) {
     const auto status = status_of(cluster_.system, cluster_.broker(replica->name));
     if (!status) return false;
-    if (replica->name != master_of(broker) && !status->replication.problems.empty())
-      refusing.push_back(replica->name);
+    is_refused |= replica->name != master_of(broker) && !status->replication.problems.empty();
     if (status->store.log_max <= end) continue;
     longest = replica->name;
     end = status->store.log_max;
   }
-  if (refusing.empty()) return false;
-  if (uses_controllers(broker)) return !force_master(broker);
-  records_.discard_for(longest);
-  for (const auto& replica : longest == broker ? refusing : std::vector{broker}) {
-    stop(replica);
-    if (replica != broker) records_.replace(replica, [&] { cluster_.wipe(replica); });
-    static_cast<void>(start(replica)); // a failure shows as a process that does not run
-  }
+  if (!is_refused) return false;
+  if (uses_controllers(broker) || longest == broker) return !elect_by_hand(broker);
+  stop(broker);
+  static_cast<void>(start(broker)); // a failure shows as a process that does not run
   return true;
 }
 
 /// To its own master, or to another one if that is being drained.
 bool virtual_performance::resend_truncated(const std::string& replica) {
+  if (!applies(allowance::operator_resend, story_)) return false;
   auto targets = broker_names(story_);
   std::stable_partition(targets.begin(), targets.end(), [&](const std::string& one) {
     return one == broker_name_of(story_, replica);
@@ -313,7 +338,11 @@ bool virtual_performance::resend_truncated(const std::string& replica) {
     static_cast<void>(
       set_while_running(master, {"maxMessageSize=4194304", "timerMaxDelaySec=31536000",
                                  "rejectTransactionMessage=false"}));
-    return resend_truncated_on(cluster_.system, cluster_.broker(master), cluster_.disk(replica));
+    return resend_truncated_on(
+      cluster_.system, cluster_.broker(master), cluster_.disk(replica),
+      [this](std::string message) {
+        records_.add({.what = audit_kind::resent_truncated, .message = std::move(message)});
+      });
   });
 }
 
@@ -341,7 +370,6 @@ void virtual_performance::note_commits(const std::string& broker) {
 void virtual_performance::help_to_settle(settling& so_far) {
   constexpr int skips_max = 16; // a retry can follow a timer, and a resend a retry
   constexpr auto pause = 3s;
-  constexpr auto patience = 40s; // replicas wait 30 s for each other
   if (now() < so_far.last_help + pause) return;
   // Messages that a dead consumer has popped are invisible for a while.
   bool has_delayed = longest_pop_of(story_) > 10s && now() >= so_far.last_help + 3 * pause;
@@ -350,7 +378,8 @@ void virtual_performance::help_to_settle(settling& so_far) {
       const auto runs = [&](const std::string& name) { return answers(name); };
       // A slave that followed the master's shorter log refuses in turn after the first restart.
       const bool may_restart =
-        so_far.restarts == 0 || (so_far.restarts == 1 && now() >= so_far.last_help + patience);
+        so_far.restarts == 0
+        || (so_far.restarts == 1 && now() >= so_far.last_help + operator_delay);
       if (may_restart && std::ranges::all_of(processes_, runs) && restart_outgrown_master(broker)) {
         ++so_far.restarts;
         so_far.last_help = now();
@@ -364,7 +393,7 @@ void virtual_performance::help_to_settle(settling& so_far) {
       const auto resends = [&](const broker_role* replica) {
         return (replica->name == master && !uses_controllers(broker)
                   ? has_step(story_, {deed::wipe_disk, deed::restore})
-                  : may_have_unrelated_logs() || records_.has_late_slave())
+                  : may_have_unrelated_logs() || records_.has_late_slave() || has_elected_by_hand_)
                && resend_truncated(replica->name);
       };
       if (may_have_set_aside()) records_.look(); // before the files are deleted
@@ -374,20 +403,8 @@ void virtual_performance::help_to_settle(settling& so_far) {
       }
       const auto status = status_of(cluster_.system, cluster_.broker(master));
       has_delayed |= status && status->delayed > 0;
-    } else if (now() >= so_far.last_help + patience
-               && has_step(story_, {deed::wipe_disk, deed::restore, deed::join_controllers})) {
-      const auto problem = force_master(broker);
-      tell({{},
-            happening::step_done,
-            broker,
-            {},
-            {},
-            "a master is forced for " + broker
-              + (problem ? ", but: " + cafmq::sentence(problem) : "")});
-      so_far.last_help = now();
-      return;
     } else {
-      return;
+      return elect_if_stuck(broker, so_far);
     }
   }
   // A timer that fires at the end of a skip meets a lapsed lease. Retries with a long backoff

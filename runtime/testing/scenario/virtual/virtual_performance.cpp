@@ -63,6 +63,7 @@ virtual_performance::virtual_performance(std::uint64_t seed)
     };
     const auto note_reign = [&](const reign& now) {
       duties_.told(cluster_.system.scheduler().name_of(to), now);
+      single_fault_.announced(now);
       if (now.epoch > 0) records_.elects(now.address.substr(0, now.address.find(':')));
     };
     if (what.match_elements<register_broker>())
@@ -147,7 +148,7 @@ caf::error virtual_performance::start_nodes() {
       if (auto problem = start(name)) return problem;
   for (const auto& broker : broker_names(story_)) {
     const auto has_begun = [&] {
-      return master_of(broker).empty() ? "nobody becomes the master of " + broker : std::string{};
+      return master_of(broker).empty() ? "no master is elected for " + broker : std::string{};
     };
     for (const auto* member : members_of(story_, broker)) {
       if (!is_there(member->name)) continue;
@@ -201,9 +202,10 @@ std::string virtual_performance::master_of(const std::string& broker) {
 
 caf::error virtual_performance::start(const std::string& name) {
   if (cluster_.runs(name)) return {};
+  records_.starts(name);
   damage(name);
   duties_.ended(name);
-  records_.starts(name);
+  single_fault_.starts(name);
   auto problem = cluster_.start(name);
   while (problem && stores_.put_back(name, sentence(problem))) {
     tell(
@@ -275,7 +277,7 @@ bool virtual_performance::is_quiet(std::string& problem) {
 std::string virtual_performance::unfinished_at(const std::string& broker) {
   auto& system = cluster_.system;
   const auto master = master_of(broker);
-  if (master.empty()) return "nobody is the master of " + broker;
+  if (master.empty()) return broker + " has no master";
   const auto handle = cluster_.broker(master);
   auto problem = unfinished_group(system, handle, broker, story_);
   for (const auto& [name, client] : clients_)
@@ -293,7 +295,7 @@ std::string virtual_performance::unfinished_copies(const std::string& broker) {
   const auto members = members_of(story_, broker);
   if (members.size() == 1) return {};
   const auto master = master_of(broker);
-  if (master.empty()) return "nobody is the master of " + broker;
+  if (master.empty()) return broker + " has no master";
   const auto own = status_of(cluster_.system, cluster_.broker(master));
   if (!own) return master + " does not answer";
   for (const auto* member : members) {
@@ -360,6 +362,9 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
       wait = std::min(2 * wait, longest_wait);
       topics_.go_on();
       if (is_long) help_to_settle(so_far);
+      for (const auto& broker : broker_names(story_))
+        if (story_.is_strict && !is_long && master_of(broker).empty())
+          elect_if_stuck(broker, so_far);
       for (const auto& name : processes_) // some may have been about to stop
         static_cast<void>(start(name));
     }
@@ -379,26 +384,37 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
     await_quiet();
   }
   if (result.is_quiet) result.problem.clear();
-  for (const auto& broker : broker_names(story_)) {
-    const auto master = master_of(broker);
-    if (master.empty()) continue;
-    look_at(cluster_.system, cluster_.broker(master), broker, result);
-    if (is_long)
-      audit_the_end(master);
-    else if (has_step(story_, {deed::cut, deed::freeze})) // all checks may go unanswered
-      note_parked(master);
-    if (!is_long && has_step(story_, {deed::cut, deed::delay})) // all pops may go unanswered
-      note_dead_letters(master);
-    for (const auto* member : members_of(story_, broker))
-      if (member->name != master && !is_left_to_operator(member->name))
-        result.copies.push_back(
-          {member->name, log_difference(cluster_.disk(master), cluster_.disk(member->name))});
-  }
+  for (const auto& broker : broker_names(story_))
+    look_at_replicas(broker, result);
   for (const auto& server : story_.name_servers)
     look_at(cluster_.system, cluster_.name_server(server), server, result);
   records_.look();
   result.audit = records_.take();
+  result.has_read_disks = true;
   return result;
+}
+
+void virtual_performance::look_at_replicas(const std::string& broker, last_look& result) {
+  const auto master = master_of(broker);
+  if (master.empty()) return;
+  look_at(cluster_.system, cluster_.broker(master), broker, result);
+  const bool is_long = is_long_running(story_);
+  if (is_long)
+    audit_the_end(master);
+  else if (has_step(story_, {deed::cut, deed::freeze})) // all checks may go unanswered
+    note_parked(master);
+  if (!is_long && has_step(story_, {deed::cut, deed::delay})) // all pops may go unanswered
+    note_dead_letters(master);
+  for (const auto& slave : replicas_of(story_, broker)) {
+    if (slave == master) continue;
+    if (is_left_to_operator(slave)) {
+      records_.add(
+        {.what = audit_entry::kind::excused, .who = slave, .cause = allowance::diverged_replica});
+      continue;
+    }
+    result.copies.push_back({slave, log_difference(cluster_.disk(master), cluster_.disk(slave))});
+    if (result.copies.back().difference.empty()) records_.compare(master, slave);
+  }
 }
 
 /// A frozen process is not asked: time would pass until the answer is given up.

@@ -16,6 +16,7 @@
 #include "runtime/testing/scenario/stage.hpp"
 #include "runtime/testing/scenario/virtual/duty_watch.hpp"
 #include "runtime/testing/scenario/virtual/record_watch.hpp"
+#include "runtime/testing/scenario/virtual/single_fault_rule.hpp"
 #include "runtime/testing/scenario/virtual/store_steps.hpp"
 #include "runtime/testing/scenario/virtual/topic_changes.hpp"
 #include "runtime/testing/scenario/virtual/virtual_clients_actor.hpp"
@@ -114,6 +115,7 @@ private:
                            const consumer_config& config);
   caf::error start_member(const std::string& name, running_client& client, consumer_config config);
   void stop(const std::string& name);
+  bool admits(const step& what);
   caf::error carry_out(const step& what);
   caf::error change_process(const step& what, const std::string& name);
   void promote(const std::string& member, int index);
@@ -142,7 +144,11 @@ private:
   void skip(std::chrono::milliseconds time);
   void recall(const std::string& producer);
   void resend(const std::string& group);
-  caf::error force_master(const std::string& broker);
+  /// `chosen` learns which replica becomes the master, before the others give up their records.
+  caf::error force_master(const std::string& broker,
+                          const std::function<void(const std::string&)>& chosen);
+  caf::error elect_by_hand(const std::string& broker);
+  void elect_if_stuck(const std::string& broker, settling& so_far);
   bool accepts_loss(const std::string& broker, const std::string& refusal);
   bool may_have_unrelated_logs() const;
   bool may_have_set_aside() const;
@@ -150,6 +156,7 @@ private:
   bool restart_outgrown_master(const std::string& broker);
   void note_commits(const std::string& broker);
   void help_to_settle(settling& so_far);
+  void look_at_replicas(const std::string& broker, last_look& result);
   void audit_the_end(const std::string& master);
   void note_dead_letters(const std::string& master);
   void note_parked(const std::string& master);
@@ -177,6 +184,8 @@ private:
   std::string not_started_;
   record_watch records_{cluster_, story_, [this] { return now(); }};
   store_steps stores_{cluster_, story_};
+  single_fault_rule single_fault_{cluster_, story_};
+  bool has_elected_by_hand_ = false;
   std::map<std::string, std::vector<std::string>> changed_settings_; ///< by broker process
   std::set<std::string> joined_; ///< brokers whose joinControllers step is done
 };

@@ -35,13 +35,26 @@ caf::error virtual_performance::act(const step& what) {
   return problem;
 }
 
+bool virtual_performance::admits(const step& what) {
+  const auto reason = single_fault_.admit(what);
+  if (!reason.empty())
+    tell({{},
+          happening::said,
+          what.who.empty() ? "" : what.who.front(),
+          {},
+          {},
+          std::string{left_out_text} + to_text(what) + ", because " + reason});
+  return reason.empty();
+}
+
 caf::error virtual_performance::carry_out(const step& what) {
+  if (!admits(what)) return {};
   if (what.what >= deed::skip) return operate(what);
   switch (what.what) {
     case deed::power_cut:
       for (const auto& name : what.who)
         if (cluster_.runs(name)) tell({{}, happening::lost_power, name});
-      records_.around(what.who, [&] { cluster_.power_cut(what.who); });
+      records_.around(what.who, allowance::unflushed, [&] { cluster_.power_cut(what.who); });
       return {};
     case deed::cut:
     case deed::heal:
@@ -185,7 +198,7 @@ void virtual_performance::promote(const std::string& member, int index) {
         controller, wanted,
         [end](const caf::expected<reign>& done) { end(done ? "" : sentence(done.error())); });
   }
-  end("no controller leads");
+  end("the controllers have no leader");
 }
 
 void virtual_performance::change_links(const step& what) {
@@ -234,7 +247,8 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
       break;
     case deed::tear_disk:
       if (cluster_.runs(broker)) break;
-      records_.around({broker}, [&] { problem = tear_log(disk, what.amount, random_); });
+      records_.around({broker}, allowance::torn_log,
+                      [&] { problem = tear_log(disk, what.amount, random_); });
       break;
     default:
       if (!cluster_.runs(broker)) records_.replace(broker, [&] { cluster_.wipe(broker); });
@@ -249,10 +263,11 @@ void virtual_performance::damage(const std::string& broker) {
   const auto messages = std::exchange(damaged_[broker], 0);
   if (messages == 0) return;
   caf::error problem;
-  records_.around({broker},
+  records_.around({broker}, allowance::corrupt_record,
                   [&] { problem = damage_log(cluster_.disk(broker), messages, random_); });
   if (problem)
-    tell({{}, happening::step_done, broker, {}, {}, "nothing is damaged: " + sentence(problem)});
+    tell(
+      {{}, happening::step_done, broker, {}, {}, "no record was corrupted: " + sentence(problem)});
 }
 
 // -- moments in a broker's work -------------------------------------------------------------------
@@ -290,6 +305,7 @@ void virtual_performance::reached(log_moment what, const std::string& broker) {
   const bool dies =
     self != others.who.end() && (others.what == deed::kill || others.what == deed::power_cut);
   if (dies) {
+    if (!admits(others)) return;
     const bool loses_power = others.what == deed::power_cut;
     others.who.erase(self);
     tell({{},
@@ -299,6 +315,7 @@ void virtual_performance::reached(log_moment what, const std::string& broker) {
           {},
           {},
           waiting.index});
+    if (loses_power) records_.will_lose_power(broker);
     cluster_.kill_at_this_point(broker, loses_power);
   }
   if (dies && others.who.empty()) return;

@@ -116,7 +116,7 @@ f:12: steps.at: 20s is after the end of the scenario; it lasts 10s
 f:13: steps.at: must be a time, or begin with one of before append, after append, after sync, after answer, before offsets (did you mean after append?)
 f:16: expect.shop.lagAtMost: is not a known key here; the keys are failedSendsAtMost, uncopiedSendsAtMost, pauseAtMost
 f:16: expect.biling: there is no group or sending client biling (did you mean billing?)
-f:16: expect.billing-1: is a member of a group; what is expected of all its members together stands at billing)");
+f:16: expect.billing-1: is a member of a group; put expectations for the whole group at billing)");
 }
 
 TEST_CASE("story_file: every key is read and written") {
@@ -157,8 +157,9 @@ TEST_CASE("story_file: every key is read and written") {
   REQUIRE(to_lines(read.faults) == "");
   CHECK(write_story(read.what) == text);
   const auto& [says, name_servers, brokers, controllers, topics, clients, steps, lasts, groups,
-               senders, proxies] = read.what;
+               senders, proxies, is_strict] = read.what;
   CHECK_FALSE(proxies);
+  CHECK_FALSE(is_strict);
   CHECK(brokers[0].settings
         == std::vector<std::string>{"flushDiskType=SYNC_FLUSH", "fileReservedTime=48",
                                     "deleteWhen=04"});
@@ -335,7 +336,7 @@ TEST_CASE("story_file: odd input is told, whatever it is") {
   CHECK(faults_of(" \n") == "f: the file is empty");
   CHECK(faults_of("[]") == "f:1: a scenario must be an object, not an array");
   CHECK(faults_of("{}")
-        == "f:1: brokers: has no broker; a story needs one, such as \"broker-a\": {}");
+        == "f:1: brokers: has no broker; a scenario needs one, such as \"broker-a\": {}");
   CHECK(faults_of("{\"brokers\": {\"b\": {}},\n\"lasts\": \"1s\",\n\"lasts\": \"2s\"}")
         == "f:3: lasts: is given twice, first at line 2");
   for (const char* value : {"null",
@@ -397,7 +398,7 @@ TEST_CASE("story_file: steps in words") {
   CHECK(words(R"({"at": "1s", "lose": ["shop", "broker-a"], "percent": 10})")
         == "the link between shop and broker-a is losing 10 % of the packets");
   CHECK(words(R"({"at": "1s", "damageDisk": "broker-a", "messages": 1})")
-        == "the disk of broker-a damages 1 message");
+        == "the disk of broker-a corrupts 1 message");
   CHECK(words(R"({"at": "1s", "changeTopic": "orders", "queues": 8})")
         == "topic orders gets 8 queues");
 }

@@ -44,6 +44,14 @@ TEST_CASE("D6: what a SYNC_MASTER acknowledges without a copy breaks the promise
         == "message shop 2 was acknowledged at 0.005 s, and no slave had it");
 }
 
+TEST_CASE("D6: with controllers, SEND_OK needs a copy if minInSyncReplicas says so") {
+  copied_run told{"SYNC_MASTER", 3};
+  told.sent(3, 0);
+  CHECK(told.keeps(synchronous_sends_are_copied));
+  told.of.brokers[0].settings.emplace_back("minInSyncReplicas=2");
+  CHECK_FALSE(told.keeps(synchronous_sends_are_copied));
+}
+
 TEST_CASE("D8: with a lost disk only those messages may be gone that no slave had") {
   copied_run told;
   told.sent(100, 0);

@@ -64,10 +64,10 @@ TEST_CASE("in order: repeats are left out") {
   told.consumed(9'700, 11, 11);
   told.consumed(9'800, 10, 10);
   told.consumed(9'900, 12, 12);
-  CHECK(
-    ask(told, expected).detail
-    == "billing-1 began message shop 10 at offset 10 in queue 0 of orders on broker-a at 9.8 s, "
-       "after offset 11");
+  CHECK(ask(told, expected).detail
+        == "billing-1 started on message shop 10 at offset 10 in queue 0 of orders on broker-a at "
+           "9.8 s, "
+           "after offset 11");
 }
 
 TEST_CASE("in order: where a log has lost its end, order begins again") {
@@ -91,7 +91,8 @@ TEST_CASE("repeats: a message that failed comes again without being one") {
   told.consumed(9'600, 3, 3);
   told.consumed(9'600, 4, 4);
   CHECK(ask(told, expected).promise == "billing gets at most 0 messages again");
-  CHECK(ask(told, expected).detail == "2 repeats: message shop 3 came to billing 2 times; 1 more");
+  CHECK(ask(told, expected).detail
+        == "2 repeats: message shop 3 was delivered to billing 2 times; 1 more");
   expected.repeats_max = 2;
   CHECK(ask(told, expected).is_kept);
 }

@@ -141,6 +141,62 @@ TEST_CASE_FIXTURE(one_message, "ledger: only a reset or a changed store sets off
   CHECK(keeps("committed offsets do not go back"));
 }
 
+TEST_CASE_FIXTURE(one_message, "ledger: a full disk sets offsets back only if it met the stop") {
+  does(10, deed::fill_disk, {"broker-a"});
+  audit(200, kind::committed, "orders", "billing").place.offset = 1;
+  add(400, happening::begun, "billing-1", shop(0), place(0));
+  CHECK(keeps("committed offsets do not go back"));
+  does(150, deed::free_disk, {"broker-a"});
+  CHECK_FALSE(keeps("committed offsets do not go back"));
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: a lost disk excuses a message only with its last record") {
+  auto& retry = audit(300, kind::destroyed, "%RETRY%billing", "billing");
+  retry.cause = allowance::lost_disk;
+  CHECK(result() == disposition::lost);
+  retry.is_last = true;
+  CHECK(result() == disposition::destroyed);
+  of.is_strict = true;
+  CHECK(result() == disposition::lost);
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: expiry does not hide a message that its group skipped") {
+  skips(900, 100h);
+  audit(1'000, kind::removed);
+  CHECK(result() == disposition::expired);
+  acknowledged(200, 1, 1);
+  consumed(300, 1, 1);
+  CHECK(result() == disposition::lost);
+}
+
+TEST_CASE("ledger: a pop may be forgotten only by a fault that meets it") {
+  const auto result_after = [](deed what, happening seen, int at, bool is_strict = false) {
+    one_message told;
+    told.of.is_strict = is_strict;
+    told.add(150, happening::begun, "billing-1", told.shop(0), told.place(0)).text = popped_text;
+    told.befalls(at, what, seen, "broker-a");
+    told.skips(9'000, 100h);
+    told.audit(9'100, kind::removed);
+    return told.result();
+  };
+  CHECK(result_after(deed::kill, happening::killed, 200) == disposition::expired);
+  CHECK(result_after(deed::kill, happening::killed, 200, true) == disposition::lost);
+  CHECK(result_after(deed::kill, happening::killed, 8'000) == disposition::lost);
+  CHECK(result_after(deed::fill_disk, happening::step_done, 8'000) == disposition::lost);
+}
+
+TEST_CASE_FIXTURE(one_message, "ledger: a recall fails only by its own record, or a second timer") {
+  constexpr auto promise = "no recalled or uncommitted message is delivered";
+  run.events.back().at += std::chrono::seconds{1}; // a slow send
+  audit(2'000, kind::recalled);
+  audit(2'500, kind::destroyed).message.clear();
+  add(3'000, happening::begun, "billing-1", shop(0), place(0));
+  CHECK_FALSE(keeps(promise));
+  SUBCASE("destroyed") { audit(2'500, kind::recall_lost); }
+  SUBCASE("stored twice") { audit(2'000, kind::stored_twice); }
+  CHECK(keeps(promise));
+}
+
 TEST_CASE_FIXTURE(one_message, "coverage: a fault counts while the message is owed") {
   sender().delay = 50h;
   skips(200, 50h);

@@ -24,6 +24,11 @@ told_run loses_from(std::int64_t kept, std::vector<std::string> settings = {}) {
   return told;
 }
 
+void store_on_other_broker(told_run& told, std::int64_t number) {
+  told.run.end.queues.push_back({told_run::place(0, "broker-b"), 1});
+  told.run.end.messages.push_back({told_run::place(0, "broker-b"), told_run::shop(number)});
+}
+
 TEST_CASE("message promises: a run in which all goes well keeps them") {
   auto told = loses_from(10);
   for (auto* promise : {nothing_acknowledged_is_lost, all_that_is_stored_is_consumed,
@@ -66,7 +71,7 @@ TEST_CASE("nothing acknowledged is lost: a power cut takes what was not flushed,
   young.befalls(10'400, deed::power_cut, happening::lost_power, "broker-a");
   CHECK(keeps(young, is_lost)); // a flush comes every 10 s, and is looked for every 500 ms
   CHECK(is_lost({young.of, young.run}).detail
-        == "10 acknowledged, 10 of them gone with a disk or a topic");
+        == "10 acknowledged, 10 of them covered by an allowance");
 
   auto old = loses_from(0);
   old.befalls(10'600, deed::power_cut, happening::lost_power, "broker-a");
@@ -146,7 +151,7 @@ TEST_CASE("nothing acknowledged is lost: a torn disk loses as many messages as i
 TEST_CASE("nothing acknowledged is lost: damage takes the damaged messages alone") {
   auto told = loses_from(10);
   told.run.end.messages[4].message.clear();
-  CHECK(is_lost({told.of, told.run}).detail.ends_with("what is there cannot be read"));
+  CHECK(is_lost({told.of, told.run}).detail.ends_with("the record there is unreadable"));
   CHECK_FALSE(keeps(told, only_what_was_accepted_is_stored));
   told.does(9'100, deed::damage_disk, {"broker-a"}, 1);
   CHECK(keeps(told, is_lost));
@@ -224,8 +229,9 @@ TEST_CASE("only what was accepted is stored: refused messages and strangers are 
 
   auto strange = loses_from(10);
   strange.stored(77, 10);
-  CHECK(only_what_was_accepted_is_stored({strange.of, strange.run}).detail
-        == "message shop 77 is at offset 10 in queue 0 of orders on broker-a, and nobody sent it");
+  CHECK(
+    only_what_was_accepted_is_stored({strange.of, strange.run}).detail
+    == "message shop 77 is at offset 10 in queue 0 of orders on broker-a, but no producer sent it");
 }
 
 TEST_CASE("each message is stored once: a dead broker may leave a copy, if there is another") {
@@ -237,11 +243,16 @@ TEST_CASE("each message is stored once: a dead broker may leave a copy, if there
   CHECK_FALSE(keeps(told, each_message_is_stored_once)); // it is repeated to where it may be
   told.of.brokers.push_back({"broker-b"});
   told.of.topics[0].brokers.clear();
+  CHECK_FALSE(keeps(told, each_message_is_stored_once)); // D13 holds on each broker
+  told.run.end.messages.pop_back();
+  store_on_other_broker(told, 9);
   CHECK(keeps(told, each_message_is_stored_once));
   told.sender().in_order = true; // all to one queue
   CHECK_FALSE(keeps(told, each_message_is_stored_once));
   told.does(9'000, deed::cut, {"shop", "broker-a"});
   CHECK(keeps(told, each_message_is_stored_once)); // old bytes may be read late
+  told.stored(9, 10);
+  CHECK_FALSE(keeps(told, each_message_is_stored_once)); // but once
 }
 
 TEST_CASE("each message is stored once: a busy broker that answers late may leave a copy, too") {
@@ -251,7 +262,7 @@ TEST_CASE("each message is stored once: a busy broker that answers late may leav
   told.add(9'500, happening::sent, "shop", told_run::shop(10));
   told.add(10'249, happening::acknowledged, "shop", told_run::shop(10), told_run::place(10));
   told.stored(10, 10);
-  told.stored(10, 11);
+  store_on_other_broker(told, 10);
   CHECK_FALSE(keeps(told, each_message_is_stored_once));
   told.of.clients[0].settings = {"sendMsgTimeout=1000"};
   CHECK(keeps(told, each_message_is_stored_once));
@@ -274,7 +285,7 @@ TEST_CASE("each message is stored once: silence counts from the oldest unanswere
     std::ranges::stable_sort(told.run.events, {}, &event::at);
     told.stored(10, 10);
     told.stored(11, 11);
-    told.stored(11, 12);
+    store_on_other_broker(told, 11);
     return keeps(told, each_message_is_stored_once);
   };
   CHECK(may_be_stored_twice(10'250, 9'600, 10'250));
@@ -287,7 +298,7 @@ TEST_CASE("nothing comes twice without a fault: not even when members come and c
   auto told = loses_from(10);
   told.consumed(9'500, 3, 3);
   CHECK(nothing_is_repeated_without_a_fault({told.of, told.run}).detail
-        == "message shop 3 came to billing 2 times");
+        == "message shop 3 was delivered to billing 2 times");
   told.befalls(9'400, deed::stop, happening::stopped, "billing-1");
   CHECK_FALSE(keeps(told, nothing_is_repeated_without_a_fault));
   told.befalls(9'400, deed::kill, happening::killed, "billing-1");

@@ -41,9 +41,10 @@ TEST_CASE("orderly members skip nothing: one message after the other, by one mem
   CHECK(told.skipped() == "nothing");
   CHECK(told.overlap() == "none");
   told.consumed(7, 7, 7, "billing-2");
-  CHECK(told.skipped()
-        == "billing-2 began offset 7 in queue 0 of orders on broker-a at 0.007 s before message "
-           "shop 6 at 6 was done");
+  CHECK(
+    told.skipped()
+    == "billing-2 started on offset 7 in queue 0 of orders on broker-a at 0.007 s before message "
+       "shop 6 at 6 was finished");
 }
 
 TEST_CASE("orderly members skip nothing: a group begins with the first message") {
@@ -114,8 +115,9 @@ TEST_CASE("no queue has two owners: work of two living members at one time is fo
   auto dead = told;
   told.begun(2'000, 0, "billing-2");
   CHECK(told.overlap()
-        == "billing-2 began offset 0 in queue 0 of orders on broker-a at 2 s, and billing-1 was at "
-           "work on offset 0 there since 1 s");
+        == "billing-2 started on offset 0 in queue 0 of orders on broker-a at 2 s, and billing-1 "
+           "had been "
+           "processing offset 0 there since 1 s");
   dead.befalls(1'500, deed::kill, happening::killed, "billing-1");
   dead.begun(2'000, 0, "billing-2");
   CHECK(dead.overlap() == "none");

@@ -31,7 +31,7 @@ TEST_CASE("offsets have no gaps: inside, at the end, or with a second message") 
   auto inside = ten_messages();
   inside.run.end.messages.erase(inside.run.end.messages.begin() + 4);
   CHECK(detail(inside, offsets_have_no_gaps)
-        == "nothing is at offset 4 in queue 0 of orders on broker-a, which goes from 0 to 10");
+        == "nothing is at offset 4 in queue 0 of orders on broker-a, which ranges from 0 to 10");
 
   auto at_end = ten_messages();
   at_end.run.end.queues[0].end = 11;
@@ -41,8 +41,8 @@ TEST_CASE("offsets have no gaps: inside, at the end, or with a second message") 
   twice.run.end.messages.push_back(twice.run.end.messages[3]);
   CHECK(
     detail(twice, offsets_have_no_gaps)
-    == "message shop 3 is at offset 3 in queue 0 of orders on broker-a, where another one is, or "
-       "which is outside of the queue");
+    == "message shop 3 is at offset 3 in queue 0 of orders on broker-a, which is taken or outside "
+       "the queue");
 
   auto expired = ten_messages();
   expired.run.end.messages.erase(expired.run.end.messages.begin());
@@ -93,9 +93,10 @@ TEST_CASE("the order of senders is kept: for those that send one message after t
   told.stored(0, 1);
   CHECK(keeps(told, senders_order_is_kept));
   told.sender().in_order = true;
-  CHECK(detail(told, senders_order_is_kept)
-        == "message shop 1 lies at offset 0 in queue 0 of orders on broker-a, before shop 0 at 1, "
-           "which was sent earlier");
+  CHECK(
+    detail(told, senders_order_is_kept)
+    == "message shop 1 is stored at offset 0 in queue 0 of orders on broker-a, before shop 0 at 1, "
+       "which was sent earlier");
 }
 
 TEST_CASE("no group has committed more than there is: an end behind the log's is found") {
@@ -111,10 +112,10 @@ TEST_CASE("all nodes know the same topics: queues are compared broker by broker"
   auto& of_server = told.run.end.topics[1].topics;
   of_server[0].queues = 8;
   CHECK(detail(told, all_nodes_know_the_same_topics)
-        == "name-server knows 8 queues of orders on broker-a, and broker-a has 1");
+        == "name-server reports 8 queues of orders on broker-a, and broker-a has 1");
   of_server.clear();
   CHECK(detail(told, all_nodes_know_the_same_topics)
-        == "name-server knows 0 queues of orders on broker-a, and broker-a has 1");
+        == "name-server reports 0 queues of orders on broker-a, and broker-a has 1");
   of_server = {{"orders", 1, {}}, {"TBW102", 8, {}}}; // on all brokers; not a topic of the story
   CHECK(keeps(told, all_nodes_know_the_same_topics));
 }

@@ -1,0 +1,175 @@
+// The checks for messages that are stored or delivered more than once.
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "runtime/testing/scenario/judge/calendar.hpp"
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/remoting_limits.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A broker looks for an earlier attempt among the messages of this time.
+constexpr auto deduplication_time = 1h;
+
+/// Lists one allowance for each additional copy that a message may have.
+class copy_rules {
+public:
+  explicit copy_rules(const evidence& seen)
+      : seen_(seen), calendar_(seen.run), outages_(outages_of(seen.of, seen.run)) {}
+
+  /// Empty if the message has more copies than the faults explain. Pre: it has several.
+  std::vector<allowance> explain(const message_fate& message) const {
+    const std::set<std::string_view> brokers{message.stored_on.begin(), message.stored_on.end()};
+    std::vector<allowance> reasons;
+    if (may_change_broker(message)) reasons.assign(brokers.size() - 1, allowance::resend_elsewhere);
+    const auto add = [&](allowance why, std::int64_t copies) {
+      reasons.insert(reasons.end(), static_cast<std::size_t>(copies), why);
+    };
+    const auto is_resent = [](const audit_entry* one) {
+      return one->what == audit_entry::kind::resent_truncated;
+    };
+    add(allowance::resent_copy, std::ranges::count_if(message.audit, is_resent));
+    if (uses_remoting(client_of(message)))
+      add(allowance::remoting_resend, interruptions(seen_, message) + outages_met(message));
+    else
+      add(allowance::late_request, outages_met(message));
+    add(allowance::torn_batch, tears_met(message));
+    add(allowance::deduplication_window, outlasts_deduplication(message) ? 1 : 0);
+    add(allowance::repeated_release, repeated_releases(message));
+    const auto extra = message.stored_on.size() - 1;
+    reasons.resize(reasons.size() < extra ? 0 : extra);
+    return reasons;
+  }
+
+private:
+  const client_role& client_of(const message_fate& message) const {
+    return seen_.of.clients[static_cast<std::size_t>(message.sender)];
+  }
+
+  /// A send without a fixed queue leaves a broker that has exited, was replaced or is silent.
+  bool may_change_broker(const message_fate& message) const {
+    return !std::get<sender_role>(client_of(message).does).in_order
+           && (interruptions(seen_, message) > 0 || outages_met(message) > 0
+               || met_silence(message));
+  }
+
+  /// A broker that answers nothing for a quarter of sendMsgTimeout is silent (send_batcher.hpp),
+  /// and all unanswered sends leave it together. On a busy machine that needs no fault.
+  bool met_silence(const message_fate& message) const {
+    const auto silence = milliseconds_in(client_of(message).settings, "sendMsgTimeout", 3s) / 4;
+    return std::ranges::any_of(seen_.messages, [&](const message_fate& first) {
+      return first.sender == message.sender && first.sent_at <= message.sent_at
+             && seen_.send_ended(first) >= message.sent_at
+             && calendar_.between(first.sent_at,
+                                  std::min(seen_.send_ended(first), seen_.send_ended(message)))
+                  >= silence;
+    });
+  }
+
+  /// Freezes and link faults of the producer while the send was in flight, and freezes of a broker
+  /// that stored it. Each can break a connection whose bytes are read later (decision 0011).
+  std::int64_t outages_met(const message_fate& message) const {
+    return std::ranges::count_if(outages_, [&](const outage& one) {
+      const bool is_involved =
+        one.process.empty() || one.process == client_of(message).name
+        || (one.is_freeze
+            && std::ranges::count(message.stored_on, broker_name_of(seen_.of, one.process)) > 0);
+      return is_involved && one.from <= seen_.send_ended(message)
+             && one.to + one.latency >= message.sent_at;
+    });
+  }
+
+  /// A disk fault left a part of the request. If other records follow it, all is stored again.
+  std::int64_t tears_met(const message_fate& message) const {
+    if (std::get<sender_role>(client_of(message).does).in_order) return 0;
+    return std::ranges::count_if(seen_.losses, [&](const disk_loss& loss) {
+      return loss.at >= message.sent_at && loss.at <= seen_.send_ended(message)
+             && std::ranges::count(message.stored_on, loss.broker) > 0
+             && (loss.what == deed::tear_disk || loss.what == deed::power_cut
+                 || loss.what == deed::damage_disk);
+    });
+  }
+
+  bool outlasts_deduplication(const message_fate& message) const {
+    const auto end = seen_.send_ended(message);
+    const auto time = calendar_.between(message.sent_at, end);
+    return time >= deduplication_time
+           || (interruptions(seen_, message) > 0
+               && clock_skew(seen_.of, end) >= deduplication_time);
+  }
+
+  /// T2: a new master releases the last delayed or committed messages again, and finds no earlier
+  /// copy that is over an hour old. Counts the masters that began so late after the send, and a
+  /// restore that has brought moved timers back.
+  std::int64_t repeated_releases(const message_fate& message) const {
+    if (!message.waits()) return 0;
+    const auto restored = restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0;
+    return restored + std::ranges::count_if(seen_.events, [&](const seen_event& one) {
+             if (one.at < message.sent_at) return false;
+             const auto broker = broker_name_of(seen_.of, seen_.processes[one.process]);
+             const auto begins = seen_.has_slaves(broker) ? happening::leads : happening::started;
+             return one.what == begins && !broker.empty()
+                    && calendar_.between(message.sent_at, one.at) + clock_skew(seen_.of, one.at)
+                         >= deduplication_time;
+           });
+  }
+
+  const evidence& seen_;
+  calendar calendar_;
+  std::vector<outage> outages_;
+};
+
+std::optional<allowance> reason_to_repeat(const evidence& seen, const audience& group,
+                                          const audience::delivery& delivery) {
+  if (is_disturbed(seen.of, delivery.repeated_at)) return allowance::redelivery_after_fault;
+  if (group.may_repeat) return allowance::slow_listener;
+  if (rebalance_may_repeat(seen, group)) return allowance::remoting_rebalance;
+  return std::nullopt;
+}
+
+} // namespace
+
+verdict each_message_is_stored_once(const evidence& seen) {
+  finding twice;
+  const copy_rules rules{seen};
+  for (const auto& message : seen.messages) {
+    if (message.stored_on.size() <= 1) continue;
+    const auto reasons = rules.explain(message);
+    const auto is_excused = [&](allowance why) { return twice.excuses(seen.of, why); };
+    if (!reasons.empty() && std::ranges::all_of(reasons, is_excused)) continue;
+    twice.add(message.sent_at, seen.processes[message.sender], [&] {
+      return "message " + std::string{message.name} + ", sent at " + moment_text(message.sent_at)
+             + ", is stored " + std::to_string(message.stored_on.size()) + " times";
+    });
+  }
+  return twice.as("each message is stored once");
+}
+
+verdict nothing_is_repeated_without_a_fault(const evidence& seen) {
+  finding repeated;
+  for (const auto& one : seen.audiences)
+    for (std::size_t i = 0; i < one.deliveries.size(); ++i) {
+      const auto& delivery = one.deliveries[i];
+      if (delivery.repeated_at < story_time{0}
+          || repeated.excuses(seen.of, reason_to_repeat(seen, one, delivery)))
+        continue;
+      repeated.add(delivery.begun_at, one.group, [&] {
+        return "message " + std::string{seen.messages[i].name} + " was delivered to "
+               + std::string{one.group} + " " + std::to_string(delivery.tries) + " times";
+      });
+    }
+  return repeated.as("nothing comes twice without a fault");
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,104 @@
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The shortest value that a retention setting, in hours, has at any time.
+story_time shortest_retention(const story& of, std::string_view key, std::chrono::hours usual) {
+  auto shortest = story_time::max();
+  for (const auto& value : values_of(of, key))
+    shortest =
+      std::min<story_time>(shortest, value.empty() ? usual : std::chrono::hours{std::stoll(value)});
+  return shortest;
+}
+
+} // namespace
+
+retention_rules::retention_rules(const story& of, const chronicle& run)
+    : story_(of), run_(run), calendar_(run),
+      retention_(shortest_retention(of, "fileReservedTime", 72h)),
+      dead_letter_retention_(shortest_retention(of, "deadLetterReservedTime", 30 * 24h)) {
+  for (const auto& one : run_.events) {
+    if (one.what == happening::started || one.what == happening::leads) starts_.push_back(&one);
+    const auto index = static_cast<std::size_t>(one.step);
+    has_failed_retain_ |= one.what == happening::step_done && index < of.steps.size()
+                          && of.steps[index].what == deed::retain
+                          && one.text.find(", but: ") != std::string::npos;
+  }
+}
+
+std::optional<allowance> retention_rules::expiry(std::string_view topic, story_time since,
+                                                 story_time at, story_time delay) const {
+  return outlives(retention_of(topic), since, at, delay);
+}
+
+std::optional<allowance> retention_rules::own_expiry(std::string_view topic, story_time since,
+                                                     story_time at, story_time delay) const {
+  auto shortest = story_time::max();
+  for (const auto& one : story_.steps)
+    if (one.what == deed::retain && one.topic == topic && one.by.count() > 0)
+      shortest = std::min<story_time>(shortest, one.by);
+  return outlives(shortest, since, at, delay);
+}
+
+std::optional<allowance> retention_rules::dead_letter_expiry(story_time since,
+                                                             story_time at) const {
+  return outlives(dead_letter_retention_, since, at, {});
+}
+
+std::optional<allowance> retention_rules::outlives(story_time retention, story_time since,
+                                                   story_time at, story_time delay) const {
+  const auto age = calendar_.between(since, at) - delay;
+  if (age >= retention) return allowance::retention;
+  const auto early = std::min(delay, clock_skew(story_, at));
+  if (age + early + unseen_clock_jumps(at) >= retention) return allowance::clock_jump;
+  return std::nullopt;
+}
+
+/// The shortest that the topic has had. That of the brokers counts too, unless a step at the
+/// beginning has replaced it and no store has lost that change.
+story_time retention_rules::retention_of(std::string_view topic) const {
+  auto shortest = story_time::max();
+  bool is_replaced = false;
+  bool may_be_undone = has_failed_retain_;
+  for (const auto& one : story_.steps) {
+    may_be_undone |= loses_metadata(one.what) && !story_.is_strict;
+    if (one.what != deed::retain || one.topic != topic) continue;
+    shortest = std::min<story_time>(shortest, one.by.count() > 0 ? one.by : retention_);
+    is_replaced |= one.at == story_time{0};
+  }
+  return is_replaced && !may_be_undone ? shortest : std::min(shortest, retention_);
+}
+
+/// A broker that starts cannot tell a jump of its clock from the time that it was stopped. Nor can
+/// a replica know that the clock of the one that has stored a record was behind.
+story_time retention_rules::unseen_clock_jumps(story_time until) const {
+  story_time total{0};
+  for (const auto& jump : story_.steps) {
+    if (jump.what != deed::move_clock || jump.at > until) continue;
+    const auto hides = [&](const event* one) {
+      return one->at <= until && std::ranges::count(jump.who, one->who) > 0
+             && !broker_name_of(story_, one->who).empty()
+             && (one->what == happening::started ? one->at >= jump.at : jump.by < 0s);
+    };
+    if (std::ranges::any_of(starts_, hides)) total += std::chrono::abs(jump.by);
+  }
+  return total;
+}
+
+story_time clock_skew(const story& of, story_time until) {
+  const auto is_broker = [&](const std::string& name) { return !broker_name_of(of, name).empty(); };
+  story_time total{0};
+  for (const auto& one : of.steps)
+    if (one.what == deed::move_clock && one.at <= until && std::ranges::any_of(one.who, is_broker))
+      total += std::chrono::abs(one.by);
+  return total;
+}
+
+} // namespace cafmq::scenario

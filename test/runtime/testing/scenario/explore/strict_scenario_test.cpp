@@ -1,0 +1,46 @@
+#include <doctest/doctest.h>
+
+#include "runtime/testing/scenario/explore/explore.hpp"
+#include "runtime/testing/scenario/story_check.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+
+namespace cafmq::scenario::strict_scenario_test {
+
+TEST_CASE("strict scenarios: they are valid, of both kinds, and stay strict in their file") {
+  int long_ones = 0;
+  int wipes = 0;
+  for (std::uint64_t seed = 1; seed <= 70; ++seed) {
+    CAPTURE(seed);
+    const auto made = invent(seed, family::strict);
+    const auto read = read_story(write_story(made), "file");
+    CHECK(to_lines(read.faults) == "");
+    CHECK(read.what == made);
+    CHECK(read.what.is_strict);
+    long_ones += is_long_running(made) ? 1 : 0;
+    wipes += has_step(made, {deed::wipe_disk}) ? 1 : 0;
+  }
+  CHECK(long_ones == 30);
+  CHECK(wipes > 5);
+}
+
+TEST_CASE("strict scenarios: shrinking keeps their cluster") {
+  const auto small = shrink(invent(3, family::strict), [](const story&) { return true; });
+  CHECK(small.steps.empty());
+  CHECK(small.is_strict);
+  CHECK(small.brokers.size() == 3);
+  CHECK(to_lines(check(small)) == "");
+}
+
+TEST_CASE("strict scenarios: another cluster is rejected") {
+  auto made = invent(3, family::strict);
+  SUBCASE("no controllers") { made.controllers = 0; }
+  SUBCASE("two replicas") { made.brokers.pop_back(); }
+  SUBCASE("one copy suffices") { made.brokers.back().settings = {"minInSyncReplicas=1"}; }
+  SUBCASE("asynchronous later") {
+    made.steps.push_back(
+      {.what = deed::configure, .who = {"broker-a"}, .settings = {"brokerRole=ASYNC_MASTER"}});
+  }
+  CHECK(to_lines(check(made)).find("strict: needs controllers") != std::string::npos);
+}
+
+} // namespace cafmq::scenario::strict_scenario_test

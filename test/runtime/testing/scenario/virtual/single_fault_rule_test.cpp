@@ -1,0 +1,60 @@
+#include <doctest/doctest.h>
+#include <string>
+#include <vector>
+
+#include "messages/errors.hpp"
+#include "runtime/testing/scenario/play.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/virtual_stage.hpp"
+
+namespace cafmq::scenario::single_fault_rule_test {
+
+using indexes = std::vector<int>;
+
+/// The steps that a run leaves out. It must pass all checks.
+indexes left_out(const std::string& steps, const std::string& strict = "true") {
+  const auto read = read_story(
+    R"({"brokers": {"a": {"brokerRole": "SYNC_MASTER", "minInSyncReplicas": 2},
+    "b": {"slaveOf": "a"}, "c": {"slaveOf": "a"}}, "controllers": 1, "topics": {"orders": {}},
+    "clients": {"shop": {"sends": "orders", "messages": 20, "every": "20ms"},
+    "billing-1": {"consumes": "orders", "group": "billing"}}, "strict": )"
+      + strict + R"(, "steps": [)" + steps + "]}",
+    "f");
+  REQUIRE(to_lines(read.faults) == "");
+  const auto played = play(read.what, *make_virtual_stage(1));
+  REQUIRE_MESSAGE(played, cafmq::sentence(played ? caf::error{} : played.error()));
+  CHECK(played->kept_all());
+  indexes found;
+  for (const auto& one : played->run.events)
+    if (one.text.starts_with(left_out_text)) found.push_back(one.step);
+  return found;
+}
+
+TEST_CASE("single fault rule: a second replica fails only after the first has recovered") {
+  const std::string steps = R"({"at": "1s", "kill": "b"}, {"at": "1s", "wipeDisk": "b"},
+    {"at": "2s", "freeze": "c"}, {"at": "2s", "thaw": "c"}, {"at": "3s", "start": "b"},
+    {"at": "9s", "kill": "c"})";
+  CHECK(left_out(steps) == indexes{2});
+  CHECK(left_out(steps, "false").empty());
+}
+
+TEST_CASE("single fault rule: a replica that runs again is faulty until it has its records") {
+  CHECK(left_out(R"({"at": "1s", "kill": "b"}, {"at": "1s", "wipeDisk": "b"},
+    {"at": "1s", "start": "b"}, {"at": "1s", "powerCut": "a"})")
+        == indexes{3});
+}
+
+TEST_CASE("single fault rule: a partitioned replica may crash, and its peers may not") {
+  CHECK(left_out(R"({"at": "1s", "cut": ["a", "b"]}, {"at": "1s", "cut": ["c", "a"]},
+    {"at": "5s", "fillDisk": "b"}, {"at": "5s", "cut": ["shop", "b"]}, {"at": "6s", "kill": "a"})")
+        == indexes{2});
+}
+
+TEST_CASE("single fault rule: all may be stopped, but not lose power") {
+  CHECK(
+    left_out(R"({"at": "1s", "stop": ["a", "b", "c"]}, {"at": "1s", "wipeDisk": "c"})").empty());
+  CHECK(left_out(R"({"at": "1s", "powerCut": ["a", "b"]})") == indexes{0});
+  CHECK(left_out(R"({"at": "1s", "stop": "b"}, {"at": "2s", "powerCut": "a"})") == indexes{1});
+}
+
+} // namespace cafmq::scenario::single_fault_rule_test
