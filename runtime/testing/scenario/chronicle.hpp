@@ -44,6 +44,7 @@ enum class happening : std::uint8_t {
   stands_in,   ///< a slave, for its master: consumers go on there
   overstepped, ///< it acknowledged a send, although `text` has become the master since
   copied,      ///< it has everything of its master's log before `position`
+  returned,    ///< it confirmed to a consumer the retry or dead letter at `position`
 };
 
 /// A place in a queue.

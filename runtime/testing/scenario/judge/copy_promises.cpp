@@ -28,6 +28,13 @@ public:
            });
   }
 
+  bool have(const event& retry, std::string_view broker) const {
+    const auto known = marks_.find(broker);
+    return known != marks_.end() && std::ranges::any_of(known->second, [&](const mark& one) {
+             return one.at <= retry.at && one.position > retry.position;
+           });
+  }
+
 private:
   struct mark {
     story_time at;
@@ -59,6 +66,14 @@ verdict synchronous_sends_are_copied(const evidence& seen) {
     alone.add(message.told_at, broker, [&] {
       return "message " + std::string{message.name} + " was acknowledged at "
              + moment_text(message.told_at) + ", and no slave had it";
+    });
+  }
+  for (const auto& retry : seen.run.events) {
+    if (retry.what != happening::returned) continue;
+    const auto broker = broker_name_of(seen.of, retry.who);
+    if (!waits_for_a_slave(seen, broker) || marks.have(retry, broker)) continue;
+    alone.add(retry.at, retry.who, [&] {
+      return sentence(retry) + " at " + moment_text(retry.at) + ", and no slave had it";
     });
   }
   return alone.as("what SYNC_MASTER acknowledges is copied");

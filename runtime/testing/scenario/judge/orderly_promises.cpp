@@ -146,7 +146,9 @@ private:
       if (message < 0 || seen_.message(message).sent_at >= event.at) continue;
       const auto done_at = group.deliveries[static_cast<std::size_t>(message)].done_at;
       const bool is_done = done_at.count() >= 0 && done_at <= event.at;
-      const bool has_expired = offset < queue.begin && done_at.count() < 0; // also for the ledger
+      // A message that was stored twice can expire here and be consumed at its other offset.
+      const bool has_expired =
+        offset < queue.begin && (done_at.count() < 0 || !is_ever_begun(event, offset));
       const bool is_given_up = rejects > 0 && here.failed.contains(message)
                                && number_of(seen_.message(message).name) % rejects == 0;
       if (is_done || has_expired || is_given_up) continue;
@@ -155,6 +157,17 @@ private:
         return offset;
     }
     return -1;
+  }
+
+  /// Whether the group of `event` starts on this offset of its queue at any time.
+  bool is_ever_begun(const seen_event& event, std::int64_t offset) const {
+    const auto group_of = [&](const seen_event& one) {
+      return seen_.audience_of[static_cast<std::size_t>(one.process)];
+    };
+    return std::ranges::any_of(seen_.events, [&](const seen_event& one) {
+      return one.what == happening::begun && one.queue == event.queue && one.offset == offset
+             && group_of(one) == group_of(event);
+    });
   }
 
   /// O3: a lock ends with its broker, or may not be known to the next master, and when nothing was

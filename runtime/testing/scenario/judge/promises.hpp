@@ -57,6 +57,7 @@ verdict no_queue_has_two_owners(const evidence& seen);
 // -- broker names with slaves, copy_promises.cpp --------------------------------------------------
 
 /// D6, D20: with SYNC_MASTER a slave has what is acknowledged, or the answer says that none has.
+/// D27: it also has each retry that is confirmed.
 verdict synchronous_sends_are_copied(const evidence& seen);
 /// D18: who is no longer the master acknowledges nothing.
 verdict only_the_newest_master_acknowledges(const evidence& seen);

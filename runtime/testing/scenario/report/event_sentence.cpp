@@ -53,6 +53,8 @@ std::string sentence(const event& what) {
              + what.place.broker;
     case happening::copied:
       return who + " has its master's log before position " + std::to_string(what.position);
+    case happening::returned:
+      return who + " confirmed the retry at position " + std::to_string(what.position);
   }
   return who;
 }

@@ -220,6 +220,32 @@ void look_at(deterministic_system& system, const name_server_handle& server,
   result.topics.push_back(std::move(table));
 }
 
+std::string progress_beyond_master(deterministic_system& system, const broker_handle& slave,
+                                   const broker_handle& master) {
+  const auto groups = system.await<group_list>(master, list_groups{}, answer_limit);
+  if (!groups) return {};
+  fetch_offsets request;
+  for (const auto& topic : topics_of(system, master, {}))
+    for (queue_id id; id.value < topic.read_queues; ++id.value)
+      request.queues.push_back({topic.topic, id});
+  for (const auto& one : groups->groups) {
+    request.group = one.group;
+    const auto copied = system.await<committed_offsets>(slave, request, answer_limit);
+    const auto own = system.await<committed_offsets>(master, request, answer_limit);
+    if (!copied || !own) continue;
+    for (const auto& position : copied->positions) {
+      const auto there = std::ranges::find(own->positions, position.queue, &queue_position::queue);
+      if (there != own->positions.end()
+          && position.offset > std::max(there->offset, queue_offset{}))
+        return "group " + one.group.value + " is at offset " + std::to_string(position.offset.value)
+               + " in queue " + std::to_string(position.queue.id.value) + " of "
+               + position.queue.topic.value + ", and at " + std::to_string(there->offset.value)
+               + " on the master";
+    }
+  }
+  return {};
+}
+
 std::string description_of(deterministic_system& system, const broker_handle& broker,
                            const std::string& name) {
   std::string result = name + "\n";

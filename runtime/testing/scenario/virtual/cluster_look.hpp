@@ -50,4 +50,9 @@ std::string description_of(simulation::deterministic_system& system, const broke
 std::string description_of(simulation::deterministic_system& system,
                            const consumer_handle& consumer, const std::string& name);
 
+/// D28: an offset of a group at the slave that is ahead of the master's, in a sentence; empty:
+/// none.
+std::string progress_beyond_master(simulation::deterministic_system& system,
+                                   const broker_handle& slave, const broker_handle& master);
+
 } // namespace cafmq::scenario

@@ -66,6 +66,11 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       single_fault_.announced(now);
       if (now.epoch > 0) records_.elects(now.address.substr(0, now.address.find(':')));
     };
+    const auto is_consumer = [&](const std::string& name) {
+      const auto client = clients_.find(name);
+      return client != clients_.end()
+             && std::holds_alternative<member_role>(client->second.role.does);
+    };
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
     else if (what.match_elements<register_replica>())
@@ -80,6 +85,9 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       note_reign(what.get_as<reign_changed>(0).reign);
     for (const auto& receipt : receipts_in(what)) {
       tell_if_new(duties_.acknowledged(who, receipt));
+      if (receipt.first_position.value > 0 && is_consumer(cluster_.system.scheduler().name_of(to)))
+        tell_if_new(
+          event{.what = happening::returned, .who = who, .position = receipt.first_position.value});
       if (!points_.empty()) reached(log_moment::after_answer, who);
     }
   };
@@ -413,7 +421,12 @@ void virtual_performance::look_at_replicas(const std::string& broker, last_look&
       continue;
     }
     result.copies.push_back({slave, log_difference(cluster_.disk(master), cluster_.disk(slave))});
-    if (result.copies.back().difference.empty()) records_.compare(master, slave);
+    auto& difference = result.copies.back().difference;
+    if (!difference.empty()) continue;
+    records_.compare(master, slave);
+    if (result.is_quiet)
+      difference =
+        progress_beyond_master(cluster_.system, cluster_.broker(slave), cluster_.broker(master));
   }
 }
 

@@ -44,6 +44,17 @@ TEST_CASE("D6: what a SYNC_MASTER acknowledges without a copy breaks the promise
         == "message shop 2 was acknowledged at 0.005 s, and no slave had it");
 }
 
+TEST_CASE("D27: a SYNC_MASTER confirms a retry only when a slave has it") {
+  copied_run told{"SYNC_MASTER"};
+  told.copied(2, 2);
+  told.add(3, happening::returned, "broker-a").position = 100;
+  CHECK(told.keeps(synchronous_sends_are_copied));
+  told.add(4, happening::returned, "broker-a").position = 200;
+  told.copied(5, 3);
+  CHECK(synchronous_sends_are_copied({told.of, told.run}).detail
+        == "broker-a confirmed the retry at position 200 at 0.004 s, and no slave had it");
+}
+
 TEST_CASE("D6: with controllers, SEND_OK needs a copy if minInSyncReplicas says so") {
   copied_run told{"SYNC_MASTER", 3};
   told.sent(3, 0);
