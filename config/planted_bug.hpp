@@ -21,7 +21,6 @@ enum class bug : std::uint8_t {
   elect_the_first_replica, ///< a restored or empty replica wins, and the others truncate their logs
   deduplicate_by_id,       ///< a write counts as a repetition if only its unique key is the same
   confirm_unreplicated,    ///< a retry is confirmed although it is on too few replicas
-  keep_truncated_progress, ///< a replica keeps group progress that its log no longer holds
   trust_carried_offsets,   ///< a consumer goes on past retries that the new master lacks
   skip_logged_metadata,    ///< a slave does not apply the metadata in its log
 };

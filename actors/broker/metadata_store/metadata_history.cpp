@@ -181,8 +181,7 @@ bool metadata_history::replay_into(metadata_tables& tables) {
   const auto known = has_lost_records ? log_position{} : cursor_.mark.position;
   auto log = replay(log_, known);
   if (!log) return false;
-  auto taken = newer_parts(*log, tables, known);
-  if (has_lost_records && planted(bug::keep_truncated_progress)) taken.progress = false;
+  const auto taken = newer_parts(*log, tables, known);
   tables.take(std::move(log->tables), taken);
   is_exact_ = log->is_complete;
   is_ahead_ = !is_exact_;
