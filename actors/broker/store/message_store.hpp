@@ -227,6 +227,7 @@ private:
   caf::expected<void> prepare_truncation(log_position end);
   caf::expected<void> cut_back(log_position end, bool is_redundant);
   caf::expected<void> begin_anew(const cafmq::begin_copy& how);
+  void truncate_hidden(log_position end);
   void go_on_at(log_position end);
   void find_messages_end();
   /// Whether there is only metadata from here on.

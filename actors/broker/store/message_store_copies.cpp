@@ -125,8 +125,19 @@ caf::expected<void> message_store::cut_back(log_position end, bool is_redundant)
   if (auto cut = contents_->index.truncate(end); !cut) return cut;
   if (auto cut = contents_->log.truncate(end); !cut) return cut;
   contents_->damage.confine(begin(), end);
+  truncate_hidden(end);
   go_on_at(end);
   return caf::unit;
+}
+
+/// Unconfirmed messages before `end` stay hidden, and the confirmation of `end` shows them.
+void message_store::truncate_hidden(log_position end) {
+  for (auto& [burst_end, queues] : hidden_) {
+    burst_end = std::min(burst_end, end);
+    for (auto& [name, max] : queues)
+      if (const auto queue = contents_->queues.find(name.topic.value, name.id))
+        max = std::min(max, queue->units.max());
+  }
 }
 
 /// Without epochs a log is no copy of anything: a start after a crash in here begins anew again.
@@ -155,6 +166,7 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
     queue->dirty = true;
   }
   if (auto added = contents_->log.add_segment(how.begin); !added) return added;
+  hidden_.clear();
   go_on_at(how.begin);
   synced_ = checkpoint_end_ = manifest_.begin = how.begin;
   contents_->retained.set_deletions({});
@@ -167,11 +179,11 @@ void message_store::go_on_at(log_position end) {
   visible_ = looked_at_disk_ = end;
   synced_ = std::min(synced_, end);
   checkpoint_end_ = std::min(checkpoint_end_, end);
-  hidden_.clear();
   offered_ = {};
   contents_->doubtful_from = INT64_MAX;
   contents_->copy_end.store(end.value, std::memory_order_release);
-  contents_->log_end.store(end.value, std::memory_order_release);
+  const auto shown = hidden_.empty() ? end.value : std::min(end.value, contents_->log_end.load());
+  contents_->log_end.store(shown, std::memory_order_release);
   contents_->checked_from.store(std::min(contents_->checked_from.load(), end.value));
   find_messages_end();
 }

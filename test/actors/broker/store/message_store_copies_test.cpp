@@ -268,6 +268,22 @@ TEST_CASE(
   CHECK(master.store->view()->read(pull)->count == 1);
 }
 
+TEST_CASE("unconfirmed messages that a truncation keeps are shown when they are confirmed") {
+  stage replica;
+  replica.store->hold_back(true);
+  replica.send(batch_of("orders", 0, numbered(0, 3)));
+  const auto common = replica.store->end();
+  replica.send(batch_of("orders", 0, numbered(3, 5)));
+  begin_copy how;
+  how.keep_until = common;
+  REQUIRE(replica.store->begin_copy(how));
+  CHECK(replica.bodies("orders", 0).empty());
+  REQUIRE(replica.store->lead(7));
+  replica.send(batch_of("orders", 0, numbered(5, 6)));
+  replica.store->confirm(common);
+  CHECK(replica.bodies("orders", 0) == numbered(0, 3));
+}
+
 TEST_CASE("a burst that a slave has copied survives a failed sync, hidden until it is synced") {
   stage master;
   master.store->hold_back(true);
