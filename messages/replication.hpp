@@ -141,6 +141,9 @@ struct pop_progress {
   wall_time_ms saved_at = 0; ///< by the clock that says until when members have messages
   queue_offset next;
   std::vector<open_message> open{}; ///< ascending
+  /// Since this log epoch, members may have popped messages from `next` on that are not listed.
+  /// 0: the list is complete. It is in the log and in the files, but not in this wire message.
+  std::int64_t unsaved_epoch = 0;
 
   bool operator==(const pop_progress&) const = default;
   /// Where somebody goes on who knows nothing of single messages.

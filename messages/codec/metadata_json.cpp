@@ -302,6 +302,7 @@ json popped_json(const std::vector<pop_progress>& queues) {
                    {"savedAt", one.saved_at},
                    {"next", one.next.value},
                    {"open", std::move(open)}});
+    if (one.unsaved_epoch != 0) out.back()["unsavedEpoch"] = one.unsaved_epoch;
   }
   return out;
 }
@@ -323,6 +324,7 @@ std::vector<pop_progress> popped_of(const std::string& group, const json& queues
     one.since = integer_of(entry.value("since", json{}), "since");
     one.saved_at = integer_of(entry.value("savedAt", json{}), "savedAt");
     one.next.value = integer_of(entry.value("next", json{}), "next");
+    one.unsaved_epoch = integer_of(entry.value("unsavedEpoch", json(0)), "unsavedEpoch");
     for (const auto& message : entry["open"]) {
       if (!message.is_array() || message.size() != 4) throw refuse();
       one.open.push_back({{integer_of(message[0], "open")},

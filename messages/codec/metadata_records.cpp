@@ -78,7 +78,8 @@ json entry_of(const pop_changes& entry) {
   const auto row = [&](const pop_changes::of_queue& one) {
     const auto& now = one.progress;
     return json::array({now.queue.topic.value, now.queue.id.value, now.since, now.saved_at,
-                        now.next.value, rows_of(now.open, open), values_of(one.finished)});
+                        now.next.value, rows_of(now.open, open), values_of(one.finished),
+                        now.unsaved_epoch});
   };
   return json::array(
     {"pops", entry.group.value, rows_of(entry.changed, row), rows_of(entry.removed, row_of)});
@@ -171,7 +172,8 @@ pop_changes::of_queue pops_in(const json& row) {
            number_of(row.at(2)),
            number_of(row.at(3)),
            {number_of(row.at(4))},
-           read_rows(row.at(5), open)},
+           read_rows(row.at(5), open),
+           number_of(row.at(7))},
           read_rows(row.at(6), [](const json& one) { return queue_offset{number_of(one)}; })};
 }
 

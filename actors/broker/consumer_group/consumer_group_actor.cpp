@@ -403,7 +403,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
 
 void stop(pointer self, caf::error why) {
   save(self);
-  save_pops(self);
+  save_pops(self, true);
   lite::refuse_waiting(
     self, make_error(errc::service_not_available,
                      "group " + self->state.parts.group.value + " has stopped on this broker"));

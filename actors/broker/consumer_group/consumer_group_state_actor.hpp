@@ -23,6 +23,7 @@
 #include "actors/broker/consumer_group/ownership_table.hpp"
 #include "actors/broker/consumer_group/popped_queue.hpp"
 #include "actors/broker/consumer_group/progress_table.hpp"
+#include "actors/broker/consumer_group/unsaved_pops.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
@@ -80,6 +81,7 @@ struct popped_state {
     std::uint64_t empty_for = 0; ///< there was nothing new when this pop came
     /// The broker does not let reads wait for news (longPollingEnable): the next one is then.
     popped_queue::time_point rests_until{};
+    unsaved_pops unsaved{};
   };
   struct waiting_pop {
     pop_messages wanted;

@@ -7,6 +7,7 @@
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/pop_selection_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
+#include "actors/broker/metadata_messages.hpp"
 #include "actors/rules/pop_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
@@ -36,6 +37,17 @@ void note_change(pointer self, popped_state::one_queue& of) {
   save_soon(self);
 }
 
+std::int64_t log_epoch_of(const consumer_group_state& state) {
+  return state.parts.past.epoch ? state.parts.past.epoch() : 0;
+}
+
+pop_progress progress_of(pointer self, const local_queue& queue, const popped_state::one_queue& of,
+                         bool is_open) {
+  auto result = of.content.progress(queue, self->clock().now(), self->state.parts.clock());
+  result.unsaved_epoch = of.unsaved.epoch_for(result.next, is_open ? log_epoch_of(self->state) : 0);
+  return result;
+}
+
 /// Null while another member has the queue: it is asked to give it back.
 popped_state::one_queue* open(pointer self, const local_queue& queue, consume_from from) {
   auto& state = self->state;
@@ -49,8 +61,35 @@ popped_state::one_queue* open(pointer self, const local_queue& queue, consume_fr
                                                                       state.parts.clock()},
                                                          ++state.pops.last_number})
                  .first->second;
+  made.unsaved = {begin, log_epoch_of(state), state.parts.bounds(queue).max};
   note_change(self, made);
   return &made;
+}
+
+/// New messages of these queues are read once the log has recorded that they are popped, or has
+/// failed to: consumers go on without replicas and on a full disk.
+void record_opened(pointer self, const topic_name& topic) {
+  std::vector<std::pair<local_queue, std::uint64_t>> opened;
+  for (const auto& [queue, of] : queues_in(self->state.pops, topic))
+    if (of->unsaved.take_needs_record() && log_epoch_of(self->state) != 0) {
+      of->reads = popped_state::reading::what_is_there;
+      opened.emplace_back(*queue, of->number);
+    }
+  if (opened.empty()) return;
+  commit_pops(self);
+  tell_offsets(self);
+  self->state.pops.is_unsaved = true;
+  save_pops(self);
+  const auto resume = [=] {
+    auto& queues = self->state.pops.queues;
+    for (const auto& [queue, number] : opened)
+      if (const auto of = queues.find(queue); of != queues.end() && of->second.number == number)
+        of->second.reads = popped_state::reading::nothing;
+    serve(self, topic);
+  };
+  make_request(self, caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
+               caf::infinite, confirm_metadata{})
+    .then([=](const send_receipt&) { resume(); }, [=](const caf::error&) { resume(); });
 }
 
 // -- dead letters ---------------------------------------------------------------------------------
@@ -211,6 +250,7 @@ void serve(pointer self, const topic_name& topic) {
     for (const auto& one : waiting)
       if (one.wanted.queue.value < last.queues)
         open(self, {topic, one.wanted.queue}, one.wanted.from);
+  record_opened(self, topic);
   for (const auto& [queue, of] : queues_in(pops, topic)) {
     of->content.expire(self->clock().now());
     bury_all(self, *queue, *of, last.deliveries_max);
@@ -358,12 +398,13 @@ void commit_pops(pointer self) {
   }
 }
 
-void save_pops(pointer self) {
+void save_pops(pointer self, bool is_last) {
   auto& state = self->state;
+  state.pops.is_unsaved |= is_last && !state.pops.queues.empty();
   if (!std::exchange(state.pops.is_unsaved, false)) return;
   save_popped all{state.parts.group, {}};
   for (const auto& [queue, of] : state.pops.queues)
-    all.popped.push_back(of.content.progress(queue, self->clock().now(), state.parts.clock()));
+    all.popped.push_back(progress_of(self, queue, of, !is_last));
   for (const auto& known : state.parts.popped) // nobody has popped there since
     if (!state.pops.queues.contains(known.queue)) all.popped.push_back(known);
   lite::save_progress(self, all.popped);
@@ -425,7 +466,7 @@ void keep_popped_queues(pointer self) {
   if (unused.empty()) return;
   commit_pops(self);
   for (const auto& queue : unused) { // whoever pops again later goes on there
-    auto progress = state.pops.queues.at(queue).content.progress(queue, now, state.parts.clock());
+    auto progress = progress_of(self, queue, state.pops.queues.at(queue), false);
     forget_progress(state, queue);
     state.parts.popped.push_back(std::move(progress));
     give_back(self, queue);

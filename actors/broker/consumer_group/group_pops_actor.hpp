@@ -18,7 +18,8 @@ void look_at_pops(pointer self, const look_at_popped& reminder);
 /// The group's offsets follow what was popped, since somebody looks at them or saves them.
 void commit_pops(pointer self);
 /// For the next leader of the group.
-void save_pops(pointer self);
+/// `is_last`: the group pops no more in this process.
+void save_pops(pointer self, bool is_last = false);
 /// Keeps the queues while members pop. Without any they go to other members.
 void keep_popped_queues(pointer self);
 /// An operator moves the group in this queue: what was popped is void.

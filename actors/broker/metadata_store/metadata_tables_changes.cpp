@@ -24,7 +24,8 @@ bool is_same_delivery(const open_message& one, const open_message& other, wall_t
 /// nullopt: they differ only in when they were saved.
 std::optional<pop_changes::of_queue> difference(const pop_progress& before,
                                                 const pop_progress& after, wall_time_ms now) {
-  pop_changes::of_queue result{{after.queue, after.since, after.saved_at, after.next}};
+  pop_changes::of_queue result{
+    {after.queue, after.since, after.saved_at, after.next, {}, after.unsaved_epoch}};
   auto known = before.open.begin();
   for (const auto& one : after.open) {
     for (; known != before.open.end() && known->offset < one.offset; ++known)
@@ -38,6 +39,7 @@ std::optional<pop_changes::of_queue> difference(const pop_progress& before,
   // A lite topic keeps the time of its newest message there.
   const bool is_lite_topic = !lite_name_in(after.queue).value_or("").empty();
   const bool is_same = before.since == after.since && before.next == after.next
+                       && before.unsaved_epoch == after.unsaved_epoch
                        && (!is_lite_topic || before.saved_at == after.saved_at)
                        && result.progress.open.empty() && result.finished.empty();
   return is_same ? std::nullopt : std::optional{std::move(result)};

@@ -33,6 +33,15 @@ void offer_newest(const store_contents& contents, const local_queue& queue,
       return;
 }
 
+pending_rule either(const std::optional<pending_rule>& one, const pending_rule& other) {
+  if (!one) return other;
+  return {std::min(one->from, other.from),
+          [one = *one, other](queue_offset offset, const queue_unit& unit) {
+            return (offset >= other.from && other.holds(offset, unit))
+                   || (offset >= one.from && one.holds(offset, unit));
+          }};
+}
+
 } // namespace
 
 consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics)
@@ -43,6 +52,10 @@ consumer_positions::consumer_positions(std::vector<group_progress> groups, topic
       const auto from = committed(group.group.value, progress.queue).value_or(queue_offset{});
       for (const auto& one : progress.open)
         if (one.offset >= from) popped_[progress.queue].insert(one.offset);
+      if (progress.unsaved_epoch != 0)
+        unsaved_[progress.queue].push_back(
+          {progress.unsaved_epoch,
+           {std::max(from, progress.next), progress.next + unsaved_pops_max}});
     }
 }
 
@@ -68,6 +81,23 @@ const std::set<queue_offset>* consumer_positions::popped(const local_queue& queu
   return found == popped_.end() ? nullptr : &found->second;
 }
 
+std::vector<consumer_positions::offset_range>
+consumer_positions::maybe_popped(const store_contents& contents, const local_queue& queue) const {
+  const auto found = unsaved_.find(queue);
+  if (found == unsaved_.end()) return {};
+  const auto stored = contents.queues.find(queue.topic.value, queue.id);
+  const auto epochs = contents.epochs.all();
+  if (!stored || epochs.empty()) return {};
+  std::vector<offset_range> result;
+  for (auto [epoch, offsets] : found->second) {
+    if (epoch == epochs.back().number) continue;
+    if (const auto newer = stored->units.first_at_or_behind(epochs.back().start))
+      offsets.end = std::min(offsets.end, *newer);
+    if (offsets.begin < offsets.end) result.push_back(offsets);
+  }
+  return result;
+}
+
 const pending_rule* pending_rules::of(const local_queue& queue) {
   if (planted(bug::expire_what_is_owed)) return nullptr;
   const auto [known, is_new] = rules_.try_emplace(queue);
@@ -75,12 +105,13 @@ const pending_rule* pending_rules::of(const local_queue& queue) {
   if (is_new) {
     rule = by_topic(queue);
     if (const auto* popped = consumers_.popped(queue))
-      rule =
-        pending_rule{std::min(*popped->begin(), rule ? rule->from : *popped->begin()),
-                     [popped, other = rule](queue_offset offset, const queue_unit& unit) {
-                       return popped->contains(offset)
-                              || (other && offset >= other->from && other->holds(offset, unit));
-                     }};
+      rule = either(rule, {*popped->begin(), [popped](queue_offset offset, const queue_unit&) {
+                             return popped->contains(offset);
+                           }});
+    for (const auto range : consumers_.maybe_popped(contents_, queue))
+      rule = either(rule, {range.begin, [range](queue_offset offset, const queue_unit&) {
+                             return offset < range.end;
+                           }});
   }
   return rule ? &*rule : nullptr;
 }

@@ -31,10 +31,26 @@ public:
   /// The messages that a group has popped and not acknowledged; null if there are none.
   const std::set<queue_offset>* popped(const local_queue& queue) const;
 
+  /// A group's last pops before a crash or failover are among so many messages after its saved
+  /// ones.
+  static constexpr std::int64_t unsaved_pops_max = 100'000;
+  struct offset_range {
+    queue_offset begin;
+    queue_offset end;
+  };
+  /// The messages that a group may have popped from an earlier master, which did not save that.
+  std::vector<offset_range> maybe_popped(const store_contents& contents,
+                                         const local_queue& queue) const;
+
 private:
   bool is_known_ = false;
   std::vector<group_progress> groups_; ///< sorted by name
   std::map<local_queue, std::set<queue_offset>> popped_;
+  struct unsaved_range {
+    std::int64_t epoch = 0;
+    offset_range offsets;
+  };
+  std::map<local_queue, std::vector<unsaved_range>> unsaved_;
   topic_retentions topics_;
 };
 

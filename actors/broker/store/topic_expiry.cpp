@@ -78,7 +78,10 @@ void move_start(const store_contents& contents, stored_queue& queue,
     const auto first = first_younger(contents, queue, limit);
     const auto* popped = consumers.popped(queue.name);
     queue.first_kept = first.value;
-    queue.first_readable = std::min(first, popped == nullptr ? first : *popped->begin()).value;
+    auto readable = std::min(first, popped == nullptr ? first : *popped->begin());
+    for (const auto& range : consumers.maybe_popped(contents, queue.name))
+      readable = std::min(readable, range.begin);
+    queue.first_readable = readable.value;
     return;
   }
   // With the broker's retention a message is readable until its segment goes, unless that was
