@@ -9,6 +9,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/metadata_log.hpp"
 
 namespace cafmq {
 
@@ -24,7 +25,8 @@ void commit_log_state::open_burst() {
 caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   follow_settings();
   if (!may_store()) return not_master();
-  const bool wants_sync = config.flush_disk == flush_disk_type::sync_flush && batch.wait_store
+  const bool wants_sync = ((config.flush_disk == flush_disk_type::sync_flush && batch.wait_store)
+                           || (is_only_copy() && batch.topic.value != metadata_topic))
                           && !planted(bug::acknowledge_before_sync);
   std::optional<earlier_send> earlier;
   if (batch.repeated) {

@@ -86,7 +86,14 @@ void commit_log_state::watch_copies() {
 }
 
 void commit_log_state::advance_copies(const copies_advanced& news) {
+  const bool had_replicas = !is_only_copy();
   copies.advance(news.copied, news.has_copies, news.replicas);
+  if (had_replicas && is_only_copy()) {
+    sync_asked = true;
+    close_burst();
+    if (store().unsynced_bytes() > 0)
+      static_cast<void>(store().sync()); // a failure stops the store
+  }
   tell_advanced(store().confirm(news.copied));
   settle_copies();
 }

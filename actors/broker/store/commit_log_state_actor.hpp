@@ -163,6 +163,11 @@ struct commit_log_state {
   bool may_store() const;
   /// Why new messages would have too few replicas; nullopt: they would not.
   std::optional<std::string> replica_shortage() const;
+  /// D20: timers and consumers go on below minInSyncReplicas. A message is then synced before it is
+  /// shown, or its source is marked as done, so that a power failure cannot take it back.
+  bool is_only_copy() const {
+    return copies.rule() == copy_rule::all_copies && copies.lacks_replicas();
+  }
   void acknowledge(waiting_send send);
   void answer(waiting_send& send, copy_verdict verdict);
   void settle_copies();
