@@ -74,10 +74,11 @@ struct outgoing {
   bool in_doubt = false;   ///< an attempt got no answer: it may be stored
   bool gone = false;       ///< has ended, or goes another way, while its records are under way
   std::int16_t refusals = 0;
-  delay_class delay = not_delayed;                  ///< all sends of a request have the same
-  std::unique_ptr<queue_choice> choice{};           ///< null: the producer takes the queues in turn
-  send_completion done{};                           ///< empty: nobody wants to know
-  std::chrono::steady_clock::time_point deadline{}; ///< set when it is accepted
+  delay_class delay = not_delayed;        ///< all sends of a request have the same
+  std::unique_ptr<queue_choice> choice{}; ///< null: the producer takes the queues in turn
+  std::unique_ptr<std::vector<message_queue>> left_in_doubt{}; ///< queues that may have stored it
+  send_completion done{};                                      ///< empty: nobody wants to know
+  std::chrono::steady_clock::time_point deadline{};            ///< set when it is accepted
 };
 
 /// Sends of one topic in their order, their draft records (without queue ids) one behind another.

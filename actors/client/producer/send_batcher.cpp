@@ -115,6 +115,7 @@ void send_batcher::place(topic_state& topic, outgoing send, std::span<const std:
 }
 
 void send_batcher::gather(lane& to, outgoing send, std::span<const std::uint8_t> records) {
+  if (send.left_in_doubt && repeat_where_stored(to, send, records)) return;
   if (to.sends.empty()) to.behind = last_number_;
   if (send.delay != not_delayed && to.broker->takes_delayed_alone) send.alone = true;
   to.sends.add(std::move(send), records);

@@ -219,6 +219,8 @@ private:
   void go_on(lane& from, gathering sends, reach how);
   void repeat_first(lane& to, parcel content);
   void leave_for_others(lane& from, parcel& what, bool may_be_stored);
+  void put_first(lane& to, gathering sends);
+  bool repeat_where_stored(lane& to, outgoing& send, std::span<const std::uint8_t> records);
   void try_alone(flight landed);
   bool waits_for_room(const outgoing& send, const caf::error& why) const;
   void back_off(lane& from, const caf::error& why);

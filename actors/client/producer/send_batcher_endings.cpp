@@ -6,6 +6,16 @@ namespace cafmq {
 
 // What becomes of sends whose request has ended, or whose time is up.
 
+namespace {
+
+void note_possible_copy(outgoing& send, const message_queue& queue) {
+  send.in_doubt = true;
+  if (!send.left_in_doubt) send.left_in_doubt = std::make_unique<std::vector<message_queue>>();
+  if (std::ranges::count(*send.left_in_doubt, queue) == 0) send.left_in_doubt->push_back(queue);
+}
+
+} // namespace
+
 void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) {
   auto landed = land(number);
   if (!landed) return;
@@ -103,11 +113,37 @@ void send_batcher::leave_for_others(lane& from, parcel& what, bool may_be_stored
   if (next == nullptr) return;
   gathering leaving;
   what.take_if(is_free, [&](outgoing send, std::span<const std::uint8_t> records) {
-    send.in_doubt = send.in_doubt || may_be_stored;
+    if (may_be_stored) note_possible_copy(send, from.queue);
     leaving.add(std::move(send), records);
   });
-  next->sends.add_first(std::move(leaving));
-  list(*next);
+  put_first(*next, std::move(leaving));
+}
+
+void send_batcher::put_first(lane& to, gathering sends) {
+  gathering rest;
+  parcel{byte_block{std::move(sends.drafts)}, std::move(sends.sends)}.take_all(
+    [&](outgoing send, std::span<const std::uint8_t> records) {
+      if (!send.left_in_doubt || !repeat_where_stored(to, send, records))
+        rest.add(std::move(send), records);
+    });
+  if (!rest.sends.empty()) to.sends.add_first(std::move(rest));
+  list(to);
+}
+
+/// A send that returns to a broker which may have stored it is a repeat on the same queue, so that
+/// the broker finds its copy. False: it has not been at the broker of `to`.
+bool send_batcher::repeat_where_stored(lane& to, outgoing& send,
+                                       std::span<const std::uint8_t> records) {
+  const auto queue =
+    std::ranges::find(*send.left_in_doubt, to.queue.broker, &message_queue::broker);
+  if (queue == send.left_in_doubt->end()) return false;
+  auto& earlier = lane_of(*to.topic, *queue);
+  std::vector<outgoing> alone;
+  alone.push_back(std::move(send));
+  parcel repeated{byte_block{{records.begin(), records.end()}}, std::move(alone)};
+  repeated.lost_at = last_look_;
+  repeat_first(earlier, std::move(repeated));
+  return true;
 }
 
 // -- refusals -----------------------------------------------------------------------------------
@@ -134,6 +170,7 @@ void send_batcher::refused(flight landed, const caf::error& why, time_point now)
     if (!waits) ++send.refusals;
     // D12: the remoting protocol also reports a failure after the append with this code.
     if (code == errc::system_error) send.in_doubt = true;
+    if (landed.content.lost_at && !send.choice) note_possible_copy(send, from.queue);
     if (!waits && is_final(send))
       finish(send, why);
     else
@@ -185,8 +222,7 @@ void send_batcher::go_on(lane& from, gathering sends, reach how) {
     next = &from;
     from.rests = true;
   }
-  next->sends.add_first(std::move(sends));
-  list(*next);
+  put_first(*next, std::move(sends));
 }
 
 /// One bad send must not harm those that travelled with it: each is sent by itself, in order.
