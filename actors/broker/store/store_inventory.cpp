@@ -1,6 +1,7 @@
 #include "actors/broker/store/store_inventory.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace cafmq {
 
@@ -28,6 +29,19 @@ bool has_short_file(const store_contents& contents, const consume_queue& units) 
         last && !last->empty() && last->front().size <= 0)
       return true;
   return false;
+}
+
+/// A copy from before a truncation can be long enough, and point to records that are gone.
+bool has_stale_units(const consume_queue& units, queue_offset listed_max, log_position listed_end) {
+  const auto unlisted = units.read(std::max(listed_max, units.min()), 1);
+  return unlisted && !unlisted->empty() && unlisted->front().position < listed_end;
+}
+
+bool lacks_unit(const consume_queue& units, const store_checkpoint_contents::queue_range& listed) {
+  if (units.max() < listed.max) return true;
+  const auto last = units.read(listed.max + -1, 1);
+  return last && !last->empty()
+         && last->front().position + last->front().size != listed.end_position;
 }
 
 /// After a clean stop, this shows that another broker has run on the store.
@@ -162,14 +176,23 @@ caf::expected<std::vector<std::string>> check_inventory(store_contents& contents
 
 std::string incomplete_folder(const store_contents& contents,
                               const store_checkpoint_contents& expected) {
+  const auto folder_of = [](const local_queue& queue) {
+    return "consumequeue/" + queue.topic.value + "/" + std::to_string(queue.id.value);
+  };
+  std::map<local_queue, queue_offset> listed;
   for (const auto& one : expected.queues) {
+    listed.emplace(one.queue, one.max);
     if (one.end_position <= contents.log.begin() || is_deleted(contents, one)) continue;
     const auto queue = contents.queues.find(one.queue.topic.value, one.queue.id);
-    const bool lacks_end = !queue || queue->units.max() < one.max;
+    const bool lacks_end = !queue || lacks_unit(queue->units, one);
     if (lacks_end || has_short_file(contents, queue->units)
         || (one.min_position >= contents.log.begin() && queue->units.min() > one.min))
-      return "consumequeue/" + one.queue.topic.value + "/" + std::to_string(one.queue.id.value);
+      return folder_of(one.queue);
   }
+  for (const auto& queue : contents.queues.all())
+    if (const auto max = listed[queue->name];
+        queue->units.max() > max && has_stale_units(queue->units, max, expected.end))
+      return folder_of(queue->name);
   if (!contents.config.message_index_enable) return {};
   const auto ranges = contents.index.ranges();
   for (const auto end : expected.index_ends)
