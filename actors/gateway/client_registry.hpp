@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
@@ -39,6 +40,22 @@ public:
   private:
     std::lock_guard<std::mutex> lock_;
     const std::map<client_id, entry>& clients_;
+  };
+
+  /// Removes a session's entry when it ends. An actor that nothing refers to ends without a
+  /// message.
+  class registration {
+  public:
+    registration(std::shared_ptr<client_registry> in, client_id client, caf::actor_addr session)
+        : registry_(std::move(in)), client_(std::move(client)), session_(std::move(session)) {}
+    registration(const registration&) = delete;
+    registration& operator=(const registration&) = delete;
+    ~registration() { registry_->leave(client_, session_); }
+
+  private:
+    std::shared_ptr<client_registry> registry_;
+    client_id client_;
+    caf::actor_addr session_;
   };
 
   void enter(const client_id& client, entry now) {

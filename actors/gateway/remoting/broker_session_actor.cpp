@@ -324,7 +324,6 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
                                                    broker_session_parts parts) {
   make_safe(self);
   self->set_down_handler([=](const caf::down_msg&) {
-    self->state.parts->clients->leave(self->state.client, self->address());
     self->state.sends.drain();
     self->quit();
   });

@@ -122,7 +122,8 @@ struct broker_session_state {
   broker_port broker;
   session_output output;
   client_id client; ///< as the last heartbeat says
-  principal user;   ///< of the last heartbeat
+  std::optional<client_registry::registration> registered;
+  principal user; ///< of the last heartbeat
   std::map<group_name, consumer> consumers;
   std::set<group_name> producers;
   /// Pulls that wait for messages, by the client's number.

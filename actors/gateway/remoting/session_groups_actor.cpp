@@ -102,8 +102,7 @@ void take_heartbeat(session_pointer self, const command& request, const request_
   std::vector<join_consumer_group> joinings;
   for (auto& consumer : beat->consumers)
     if (!is_permitted(self, to, joinings.emplace_back(joining_of(beat->client, consumer)))) return;
-  if (session.client != beat->client)
-    session.parts->clients->leave(session.client, self->address());
+  if (session.client != beat->client) session.registered.reset();
   session.client = beat->client;
   session.user = to.who;
   const auto open = answer_after(self, to, beat->producers.size() + joinings.size());

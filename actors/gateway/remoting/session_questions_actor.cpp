@@ -93,6 +93,8 @@ void enter_directory(session_pointer self, std::int32_t version) {
                              session.producers, version};
   for (const auto& [group, member] : session.consumers)
     now.styles[group] = {member.style.type, member.style.from};
+  if (!session.registered)
+    session.registered.emplace(session.parts->clients, session.client, self->address());
   session.parts->clients->enter(session.client, std::move(now));
 }
 

@@ -31,4 +31,14 @@ TEST_CASE("client_registry: sessions of several threads enter, list and leave at
   CHECK(registry.all().size() == std::size_t{threads} * clients / 2);
 }
 
+TEST_CASE("client_registry: an entry ends with its registration") {
+  const auto registry = std::make_shared<gateway::client_registry>();
+  {
+    const gateway::client_registry::registration registered{registry, {"client"}, {}};
+    registry->enter({"client"}, {});
+    CHECK(registry->all().size() == 1);
+  }
+  CHECK(registry->all().size() == 0);
+}
+
 } // namespace cafmq::client_registry_test
