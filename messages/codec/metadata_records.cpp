@@ -96,7 +96,12 @@ json entry_of(const save_owners& entry) {
 json entry_of(const shared_settings& entry) { return json::array({"settings", entry.values}); }
 
 json entry_of(const log_expiry& entry) {
-  return json::array({"expiry", entry.begin.value, entry.time});
+  const auto row = [](const auto& one) {
+    return json::array({one.first.value, one.second.count()});
+  };
+  auto result = json::array({"expiry", entry.begin.value, entry.time});
+  if (!entry.former_retentions.empty()) result.push_back(rows_of(entry.former_retentions, row));
+  return result;
 }
 
 json entry_of(const log_identity& entry) { return json::array({"identity", entry.id}); }
@@ -181,6 +186,14 @@ queue_owner owner_in(const json& row) {
   return {queue_in(row), {text_at(row, 2)}, row.at(3).get<bool>()};
 }
 
+log_expiry expiry_in(const json& entry) {
+  log_expiry result{{number_of(entry.at(1))}, number_of(entry.at(2))};
+  if (entry.size() > 3)
+    for (const auto& row : entry.at(3).get_ref<const json::array_t&>())
+      result.former_retentions.emplace(topic_name{text_at(row, 0)}, number_of(row.at(1)));
+  return result;
+}
+
 std::optional<metadata_entry> read_entry(const json& entry) {
   const auto kind = text_at(entry, 0);
   if (kind == "topics")
@@ -200,7 +213,7 @@ std::optional<metadata_entry> read_entry(const json& entry) {
   if (kind == "owners") return save_owners{{text_at(entry, 1)}, read_rows(entry.at(2), owner_in)};
   if (kind == "settings")
     return shared_settings{entry.at(1).get<std::map<std::string, std::string>>()};
-  if (kind == "expiry") return log_expiry{{number_of(entry.at(1))}, number_of(entry.at(2))};
+  if (kind == "expiry") return expiry_in(entry);
   if (kind == "identity") return log_identity{text_at(entry, 1)};
   return std::nullopt;
 }

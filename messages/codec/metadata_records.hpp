@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -61,6 +62,8 @@ struct shared_settings {
 struct log_expiry {
   log_position begin;
   wall_time_ms time = 0; ///< 0: it never has
+  /// As they were at `time`, of the topics whose retention has changed since. 0: the broker's.
+  std::map<topic_name, std::chrono::milliseconds> former_retentions{};
 
   bool operator==(const log_expiry&) const = default;
 };

@@ -31,7 +31,6 @@ void metadata_history::open(metadata_tables& tables, checkpoint_files& files) {
   const auto counts = [&](auto which) {
     return files.is_foreign(which) || files.mark_of(which) == cursor_.mark;
   };
-  if (std::ranges::all_of(checkpoint_files::all, counts) && !is_foreign_) return;
   // The offsets are written after a sync. If their last record is gone, they count too much.
   auto known = files.mark_of(offsets).value_or(log_mark{});
   if (known.end > log_.end()) known = {};
@@ -40,7 +39,9 @@ void metadata_history::open(metadata_tables& tables, checkpoint_files& files) {
   auto taken = newer_parts(*log, tables, known.position);
   taken = {taken.topics && !counts(topics), taken.groups && !counts(groups),
            taken.progress && !counts(offsets)};
-  tables.take(std::move(log->tables), taken);
+  if (!taken.progress && !is_foreign_ && log->is_complete) tables.take_unfiled(log->tables);
+  if (taken.topics || taken.groups || taken.progress || is_foreign_)
+    tables.take(std::move(log->tables), taken);
   if (taken.topics) files.note_changed(topics);
   if (taken.groups) files.note_changed(groups);
   if (taken.progress) files.note_changed(offsets);

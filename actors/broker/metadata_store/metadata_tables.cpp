@@ -158,6 +158,10 @@ bool metadata_tables::forget(const forget_offsets& what) {
   std::size_t dropped = 0;
   for (auto& [group, topics] : offsets_)
     dropped += topics.erase(what.topic);
+  for (auto& [group, owners] : owners_)
+    dropped +=
+      std::erase_if(owners, [&](const auto& one) { return one.queue.topic == what.topic; });
+  std::erase_if(owners_, [](const auto& one) { return one.second.empty(); });
   return dropped > 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/broker/metadata_store/metadata_tables.hpp"
 #include "actors/rules/lite_rules.hpp"
+#include "messages/topic_retention.hpp"
 
 // The tables as entries of the log. Master and slaves apply them with the same code.
 
@@ -87,6 +88,7 @@ bool metadata_tables::apply(const metadata_entry& entry) {
 bool metadata_tables::apply_one(const topic_changes& changes) {
   const auto drop_offsets = [this](const topic_name& topic) {
     has_offsets_to_save_ |= forget({topic, {}});
+    expiry_.former_retentions.erase(topic);
   };
   for (const auto& topic : changes.removed)
     drop_offsets(topic);
@@ -95,6 +97,10 @@ bool metadata_tables::apply_one(const topic_changes& changes) {
     // The offsets of a recovered topic must be saved with its new time of creation.
     has_offsets_to_save_ |= has_unlisted_offsets_ && !topics_.topics.contains(topic.topic);
     unlisted_.erase(topic.topic);
+    if (const auto known = topics_.topics.find(topic.topic);
+        known != topics_.topics.end() && expiry_.time != 0
+        && retention_of(known->second) != retention_of(topic))
+      expiry_.former_retentions.emplace(topic.topic, retention_of(known->second));
   }
   change(topics_, changes);
   return true;
@@ -182,9 +188,10 @@ metadata_change metadata_tables::snapshot() const {
   all.changed.reserve(topics_.topics.size());
   for (const auto& [name, topic] : topics_.topics)
     all.changed.push_back(topic);
-  metadata_change result{log_identity{log_id_}, settings_, expiry_,
+  metadata_change result{log_identity{log_id_}, settings_,
                          group_changes{groups_.version, groups_.groups}};
   result.emplace_back(std::move(all));
+  result.emplace_back(expiry_); // after the topics, whose changes it notes
   for (const auto& [group, topics] : offsets_)
     if (!topics.empty()) result.emplace_back(save_offsets{group, offsets_of(group)});
   for (const auto& [group, queues] : popped_) {
@@ -196,6 +203,14 @@ metadata_change metadata_tables::snapshot() const {
   for (const auto& [group, owners] : owners_)
     result.emplace_back(save_owners{group, owners});
   return result;
+}
+
+void metadata_tables::take_unfiled(const metadata_tables& logged) {
+  expiry_ = logged.expiry_;
+  for (auto [group, owners] : logged.owners_) {
+    std::erase_if(owners, [](const queue_owner& one) { return one.is_locked; });
+    set_owners({group, std::move(owners)});
+  }
 }
 
 void metadata_tables::take(metadata_tables other, parts taken) {

@@ -46,7 +46,7 @@ get_consumer_positions commit_log_state::positions_query() {
 }
 
 void commit_log_state::take_facts(retention_facts& facts) {
-  consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics)};
+  consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics), facts.expiry};
   master_expiry = facts.expiry;
 }
 

@@ -249,7 +249,8 @@ private:
   retention_decision due_segments(wall_time_ms now, int hour) const;
   void keep_unchecked(retention_decision& decision);
   caf::expected<void> expire(const retention_decision& decision,
-                             const consumer_positions& consumers, wall_time_ms now);
+                             const consumer_positions& consumers, wall_time_ms now,
+                             bool reviews_retained);
   caf::expected<void> remove_segments(const retention_decision& decision, carry_forward& steps);
   caf::expected<void> review_retained(carry_forward& steps);
   caf::expected<void> expire_derived(const consumer_positions& consumers, wall_time_ms now);

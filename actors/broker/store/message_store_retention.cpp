@@ -85,7 +85,16 @@ caf::expected<void> message_store::clean(wall_time_ms wall, int hour,
   }
   if (now == 0) return caf::unit; // the master has expired nothing so far
   caf::expected<void> removed = caf::unit;
-  if (decision.segments_to_remove > 0 || review_from_) removed = expire(decision, consumers, now);
+  // D23: what the master has dropped stays dropped, even if a retention has grown since.
+  const auto& logged = consumers.master_expiry();
+  auto decided = decision;
+  keep_from(decided, contents_->log, logged.begin);
+  if (decided.segments_to_remove > 0 && !logged.former_retentions.empty()) {
+    removed = expire(decided, consumers.at_master_expiry(), logged.time, false);
+    cleaned_.has_more = static_cast<bool>(removed);
+  } else if (decision.segments_to_remove > 0 || review_from_) {
+    removed = expire(decision, consumers, now, true);
+  }
   // Even when nothing went now: a former round may have failed here.
   if (auto expired = expire_derived(consumers, now); !expired) return expired;
   // What went may have made room enough.
@@ -98,7 +107,8 @@ caf::expected<void> message_store::clean(wall_time_ms wall, int hour,
 }
 
 caf::expected<void> message_store::expire(const retention_decision& decision,
-                                          const consumer_positions& consumers, wall_time_ms now) {
+                                          const consumer_positions& consumers, wall_time_ms now,
+                                          bool reviews_retained) {
   // A record counts as finished only if a power failure cannot undo what finished it. A broken
   // store cannot sync, and may need the room to recover.
   if (!repair_.is_broken())
@@ -109,7 +119,7 @@ caf::expected<void> message_store::expire(const retention_decision& decision,
   pending_rules rules{*contents_, consumers, jumps_, now, cause};
   carry_forward steps{*contents_, rules};
   auto done = remove_segments(decision, steps);
-  if (done && !cleaned_.has_more) done = review_retained(steps);
+  if (done && !cleaned_.has_more && reviews_retained) done = review_retained(steps);
   cleaned_.carried = steps.done().carried;
   if (const auto count = steps.done().damaged; count > 0)
     cleaned_.dropped.push_back(

@@ -44,8 +44,10 @@ pending_rule either(const std::optional<pending_rule>& one, const pending_rule& 
 
 } // namespace
 
-consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics)
-    : is_known_(true), groups_(std::move(groups)), topics_(std::move(topics)) {
+consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics,
+                                       log_expiry expiry)
+    : is_known_(true), groups_(std::move(groups)), topics_(std::move(topics)),
+      expiry_(std::move(expiry)) {
   std::ranges::sort(groups_, {}, &group_progress::group);
   for (const auto& group : groups_)
     for (const auto& progress : group.popped) {
@@ -74,6 +76,16 @@ std::optional<std::chrono::milliseconds>
 consumer_positions::retention(const topic_name& topic) const {
   const auto found = topics_.find(topic);
   return found == topics_.end() ? std::nullopt : std::optional{found->second};
+}
+
+consumer_positions consumer_positions::at_master_expiry() const {
+  auto result = *this;
+  for (const auto& [topic, former] : expiry_.former_retentions)
+    if (former.count() > 0)
+      result.topics_.insert_or_assign(topic, former);
+    else
+      result.topics_.erase(topic);
+  return result;
 }
 
 const std::set<queue_offset>* consumer_positions::popped(const local_queue& queue) const {

@@ -19,11 +19,16 @@ class consumer_positions {
 public:
   /// Nothing is known, so every retry counts as unread.
   consumer_positions() = default;
-  explicit consumer_positions(std::vector<group_progress> groups, topic_retentions topics = {});
+  explicit consumer_positions(std::vector<group_progress> groups, topic_retentions topics = {},
+                              log_expiry expiry = {});
 
   bool is_known() const { return is_known_; }
   /// nullopt: the topic has the broker's retention.
   std::optional<std::chrono::milliseconds> retention(const topic_name& topic) const;
+
+  const log_expiry& master_expiry() const { return expiry_; }
+  /// With the retentions that the master applied then.
+  consumer_positions at_master_expiry() const;
 
   const std::vector<group_progress>& groups() const { return groups_; }
   /// 0 if the group has no offset there; nullopt if it does not exist.
@@ -52,6 +57,7 @@ private:
   };
   std::map<local_queue, std::vector<unsaved_range>> unsaved_;
   topic_retentions topics_;
+  log_expiry expiry_;
 };
 
 /// Which records of one queue retention must keep.

@@ -49,6 +49,8 @@ TEST_CASE("metadata_records: the stored format stays, and later releases may add
   REQUIRE(read);
   CHECK(encode_metadata_change(*read)
         == R"([["offsets","g",[["orders",1,17,99]]],["expiry",4096,5]])");
+  const std::string with_retentions = R"([["expiry",4096,5,[["audit",0],["orders",7000]]]])";
+  CHECK(encode_metadata_change(*decode_metadata_change(with_retentions)) == with_retentions);
   CHECK(encode_metadata_part({{3}, {8}, false, 12, "text"}) == "1 3 8 0 12\ntext");
 }
 
