@@ -35,11 +35,14 @@ struct group_moved {
 struct claim_queue {
   client_id client;
   local_queue queue;
+  queue_offset from = no_offset; ///< where a push consumer pulls
+  /// The client has `from` from before its connection, so perhaps from an earlier topic or log.
+  bool is_carried = false;
+  bool is_start = false; ///< `from` is 0, or the broker has just named it as a place to begin
 };
 struct queue_claimed {
-  bool is_granted = false; ///< false: ask again
-  /// The topic was deleted and created again, and the group has no offset in the new queue.
-  bool is_recreated = false;
+  bool is_granted = false;            ///< false: ask again
+  queue_offset resume_at = no_offset; ///< if a carried position could skip messages
 };
 
 /// The client leaves the choice to the broker: where does it get messages of this topic? Error:

@@ -16,6 +16,7 @@ bool client_queues::pull(const group_name& group, const local_queue& queue, time
 void client_queues::granted(const group_name& group, const local_queue& queue, time_point now) {
   auto& used = used_[{group, queue}];
   used.claimed = used.pulled = now;
+  unchecked_.erase({group, queue});
 }
 
 void client_queues::doubt(const group_name& group) {
@@ -40,6 +41,7 @@ client_queues::take_unused(const group_name& group, time_point now,
 void client_queues::forget(const group_name& group) {
   std::erase_if(used_, [&](const auto& one) { return one.first.first == group; });
   std::erase_if(pulled_, [&](const auto& one) { return one.first.first == group; });
+  std::erase_if(unchecked_, [&](const auto& one) { return one.first.first == group; });
 }
 
 void client_queues::offset_fetched(const group_name& group, const queue_position& committed) {
@@ -65,15 +67,23 @@ void client_queues::offer(const queue_position& start) {
   if (start.offset.value > 0) offered_[start.queue] = start.offset;
 }
 
-bool client_queues::is_position_carried(const group_name& group, const local_queue& queue,
-                                        queue_offset from) const {
+client_queues::origin client_queues::note_origin(const group_name& group, const local_queue& queue,
+                                                 queue_offset from) {
+  const group_queue place{group, queue};
+  if (const auto last = pulled_.find(place);
+      from.value > 0 && last != pulled_.end() && last->second.first == from) {
+    const auto earlier = unchecked_.find(place);
+    return earlier == unchecked_.end() ? origin::checked : earlier->second;
+  }
   const auto offered = offered_.find(queue);
-  if (offered != offered_.end() && offered->second == from) return false;
-  return from.value > 0 && history_at(group, queue, from).topic_created == 0;
+  const bool is_start = from.value <= 0 || (offered != offered_.end() && offered->second == from);
+  return unchecked_[place] = is_start ? origin::start : origin::carried;
 }
 
 queue_position client_queues::with_generation(const group_name& group,
                                               queue_position committed) const {
+  const auto unchecked = unchecked_.find({group, committed.queue});
+  if (unchecked != unchecked_.end() && unchecked->second == origin::carried) return committed;
   if (const auto last = pulled_.find({group, committed.queue}); last != pulled_.end())
     committed.history.topic_created = last->second.second.topic_created;
   return committed;

@@ -68,9 +68,14 @@ public:
                            queue_offset from) const;
   /// The client asked for the end of the queue or for the offset of a time, and may begin there.
   void offer(const queue_position& start);
-  /// Whether `from` may be of an earlier topic: this session has not told it to the client.
-  bool is_position_carried(const group_name& group, const local_queue& queue,
-                           queue_offset from) const;
+  /// Where a push consumer has its position from.
+  enum class origin : std::uint8_t {
+    checked, ///< its group has heard of it
+    start,   ///< offset 0, or an offered one
+    carried, ///< this session has not told it to the client, so it may be of an earlier topic
+  };
+  /// The client pulls from there. The result holds for later pulls too, until `granted`.
+  origin note_origin(const group_name& group, const local_queue& queue, queue_offset from);
   /// What the client commits, with the topic generation that it has pulled from last.
   queue_position with_generation(const group_name& group, queue_position committed) const;
 
@@ -86,6 +91,7 @@ private:
   std::map<group_queue, queue_offset> moved_;
   std::map<group_queue, std::pair<queue_offset, queue_history>> pulled_;
   std::map<local_queue, queue_offset> offered_;
+  std::map<group_queue, origin> unchecked_;
 };
 
 } // namespace cafmq::gateway

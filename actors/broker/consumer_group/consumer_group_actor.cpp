@@ -315,6 +315,8 @@ void forget(pointer self, const topic_name& topic) {
   schedule_rebalance(self);
   state.progress.forget(topic);
   state.former.forget(topic);
+  state.restarted.forget_topics([&](const topic_name& one) { return one == topic; });
+  std::erase_if(state.saved_owners, [&](const auto& one) { return one.queue.topic == topic; });
   forget_popped(self, topic);
   if (state.offsets.forget(topic))
     self->send(state.parts.metadata_store, forget_offsets{topic, state.parts.group});
@@ -349,7 +351,9 @@ caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   const auto& members = self->state.membership;
   if (members.was_replaced(who.client, who.process) && !members.members().contains(who.client))
     return make_error(errc::already_member, "the process that replaced this client has left");
-  return queue_claimed{claim(self, who, wanted.queue), is_recreated(self->state, wanted.queue)};
+  if (members.model() == message_model::broadcasting)
+    return queue_claimed{true, check_broadcast_position(self, wanted)};
+  return queue_claimed{claim(self, who, wanted.queue), check_position(self->state, wanted)};
 }
 
 /// Only a queue's owner may lock it; one that has to give it back may keep its lock until it has.

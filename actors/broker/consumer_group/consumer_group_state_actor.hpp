@@ -12,6 +12,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/consumer_group/broadcast_readers.hpp"
 #include "actors/broker/consumer_group/cluster_queues.hpp"
 #include "actors/broker/consumer_group/commit_round.hpp"
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
@@ -152,6 +153,8 @@ struct consumer_group_state {
   std::vector<queue_owner> saved_owners; ///< as the metadata store knows them
   bool is_deserted = false;    ///< its last members did not say goodbye: they may still be at work
   std::set<client_id> resumed; ///< since a lossy takeover: they go on at the stored offsets
+  broadcast_readers resumed_readers; ///< the same for broadcasting members
+  broadcast_readers restarted;       ///< they have begun in a recreated topic; saved as its owners
   offset_table offsets;
   progress_table progress;
   /// Who joined members, monitored while one of them is in, or was replaced and still lives.
@@ -172,6 +175,11 @@ struct consumer_group_state {
 };
 
 using pointer = inbox::stateful_pointer<consumer_group_state>;
+
+/// Whether the log still holds an earlier topic of this name.
+inline bool was_deleted(const consumer_group_state& state, const topic_name& topic) {
+  return state.parts.was_deleted && state.parts.was_deleted(topic);
+}
 
 void schedule_rebalance(pointer self);
 /// Whenever a queue may have another owner than before, or may be locked.

@@ -1,5 +1,6 @@
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
 
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/queue_assignment.hpp"
 #include "actors/rules/queue_allocation.hpp"
 #include "config/planted_bug.hpp"
@@ -77,15 +78,34 @@ void resume_after_takeover(pointer self, const group_member& who,
   move_member(self, who, std::move(to));
 }
 
-bool is_recreated(const consumer_group_state& state, const local_queue& queue) {
-  return state.offsets.find(queue).offset == no_offset && state.parts.was_deleted
-         && state.parts.was_deleted(queue.topic);
+queue_offset check_position(const consumer_group_state& state, const claim_queue& wanted) {
+  if (!wanted.is_carried || !was_deleted(state, wanted.queue.topic)) return no_offset;
+  const auto stored = std::max(state.offsets.find(wanted.queue).offset, queue_offset{0});
+  return stored < wanted.from ? stored : no_offset;
+}
+
+queue_offset check_broadcast_position(pointer self, const claim_queue& wanted) {
+  auto& state = self->state;
+  const auto& [queue, client] = std::tie(wanted.queue, wanted.client);
+  if (was_deleted(state, queue.topic)) {
+    if (wanted.is_start && state.restarted.add(queue, client)) save_soon(self);
+    if (wanted.is_carried && !state.restarted.contains(queue, client)) return {0};
+  }
+  if (!doubts_positions(state)) return no_offset;
+  const auto& past = state.parts.past;
+  const auto kept = past.settle(queue, wanted.from, past.epoch() - 1);
+  if (wanted.is_carried && kept < wanted.from && !state.resumed_readers.contains(queue, client))
+    return kept;
+  state.resumed_readers.add(queue, client);
+  return no_offset;
 }
 
 caf::error check_carried(const consumer_group_state& state, const commit_offsets& request) {
   if (!request.may_be_carried) return {};
   const auto is_of_former_topic = [&](const queue_position& one) {
-    return one.offset.value > 0 && one.history.topic_created == 0 && is_recreated(state, one.queue);
+    return one.offset.value > 0 && one.history.topic_created == 0
+           && was_deleted(state, one.queue.topic)
+           && one.offset > state.offsets.find(one.queue).offset;
   };
   if (!request.client.value.empty() && std::ranges::any_of(request.positions, is_of_former_topic))
     return make_error(errc::system_busy,

@@ -28,8 +28,11 @@ void resume_at_committed(pointer self, const group_member& who);
 /// Moves such a member to the stored offsets, the first time that it joins.
 void resume_after_takeover(pointer self, const group_member& who,
                            const join_consumer_group& joined);
-/// As in `queue_claimed`: an offset that such a member brings along may be of the former topic.
-bool is_recreated(const consumer_group_state& state, const local_queue& queue);
+/// `queue_claimed::resume_at`. In a recreated topic, a carried position may be of the former one.
+queue_offset check_position(const consumer_group_state& state, const claim_queue& wanted);
+/// The same for a broadcasting member, which has no stored offset: it is moved back once per
+/// recreation, and once per lossy takeover.
+queue_offset check_broadcast_position(pointer self, const claim_queue& wanted);
 /// Error: system_busy, if the commit may bring a position of either kind.
 caf::error check_carried(const consumer_group_state& state, const commit_offsets& request);
 

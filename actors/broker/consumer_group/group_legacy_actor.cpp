@@ -21,13 +21,19 @@ constexpr std::chrono::seconds popped_save_delay{1};
 /// broker is cut off: they go on elsewhere, with the queues that they had.
 void tell_owners(pointer self) {
   auto& state = self->state;
-  if (state.is_deserted && state.membership.members().empty()) return;
+  const bool broadcasts = state.membership.model() == message_model::broadcasting;
+  const bool has_members = !state.membership.members().empty();
+  state.restarted.forget_topics([&](const topic_name& topic) {
+    return (has_members && !broadcasts) || !was_deleted(state, topic);
+  });
+  if (!has_members && (state.is_deserted || !state.restarted.empty())) return;
   auto owners = state.owners.owners();
   for (auto& one : state.former.waiting())
     if (state.owners.state_of(one.queue) == ownership_table::state::free)
       owners.push_back(std::move(one));
-  std::sort(owners.begin(), owners.end(),
-            [](const auto& x, const auto& y) { return x.queue < y.queue; });
+  if (broadcasts) owners = state.restarted.saved();
+  std::stable_sort(owners.begin(), owners.end(),
+                   [](const auto& x, const auto& y) { return x.queue < y.queue; });
   if (owners == state.saved_owners) return;
   state.saved_owners = owners;
   self->send(state.parts.metadata_store, save_owners{state.parts.group, std::move(owners)});
@@ -100,6 +106,7 @@ void await_former_owners(pointer self, const broker_config& config) {
   const former_owners::time_limits limits{.locked = config.rebalance_lock_max_live_time};
   state.former = former_owners{owners, limits, self->clock().now()};
   state.saved_owners = owners;
+  state.restarted = broadcast_readers{owners};
   self->delayed_send(self, limits.settling, rebalance{});
   if (std::any_of(owners.begin(), owners.end(), [](const auto& one) { return one.is_locked; }))
     self->delayed_send(self, limits.locked, rebalance{});

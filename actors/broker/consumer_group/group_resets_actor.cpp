@@ -97,7 +97,7 @@ bool move_free_queues(pointer self) {
   group_moved news{state.parts.group, {}};
   const auto moved = std::erase_if(state.resets, [&](const auto& one) {
     const auto& [queue, offset] = one;
-    if (!state.owners.owner_of(queue).client.value.empty()) return false;
+    if (state.owners.is_in_use(queue)) return false;
     const auto before = state.offsets.find(queue);
     state.offsets.commit({queue, offset, {before.history.topic_created, 0}});
     state.progress.moved(queue, self->clock().now());

@@ -76,12 +76,15 @@ queue_bounds bounds_for_group(const consumer_group_state& state, const local_que
   if (committed == no_offset || committed >= bounds.min) return bounds;
   const auto& saved = state.parts.popped;
   pop_progress popped;
-  if (const auto open = state.pops.queues.find(queue); open != state.pops.queues.end())
+  if (const auto open = state.pops.queues.find(queue); open != state.pops.queues.end()) {
     popped = open->second.content.progress(queue, {}, 0);
-  else if (const auto known = std::ranges::find(saved, queue, &pop_progress::queue);
-           known != saved.end())
+    popped.unsaved_epoch = open->second.unsaved.epoch_for(popped.next, 0);
+  } else if (const auto known = std::ranges::find(saved, queue, &pop_progress::queue);
+             known != saved.end()) {
     popped = *known;
+  }
   popped.advance(committed);
+  if (popped.unsaved_epoch != 0) bounds.min = std::min(bounds.min, popped.next);
   if (!popped.open.empty()) bounds.min = std::min(bounds.min, popped.open.front().offset);
   return bounds;
 }

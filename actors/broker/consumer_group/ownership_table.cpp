@@ -157,9 +157,19 @@ ownership_table::news ownership_table::revoke(const local_queue& queue) {
   told_members told;
   const auto known = queues_.find(queue);
   if (known == queues_.end() || known->second.is != state::claimed) return {};
+  if (known->second.is_locked) { // O3: its owner may be processing a message
+    known->second.is_void = true;
+    return {};
+  }
   evict(queue, known->second);
   give(queue, known->second, told);
   return tell(told);
+}
+
+bool ownership_table::is_in_use(const local_queue& queue) const {
+  const auto known = queues_.find(queue);
+  if (known == queues_.end() || known->second.is == state::free) return false;
+  return known->second.is != state::claimed || !known->second.is_void;
 }
 
 bool ownership_table::lock(const group_member& who, const local_queue& queue) {

@@ -78,7 +78,10 @@ public:
   /// What `want` cannot give away.
   std::set<local_queue> claimed() const;
   /// Takes a claimed queue from its owner, whose commits do not count until it claims it again.
+  /// A locked queue stays closed to others.
   news revoke(const local_queue& queue);
+  /// False: it is free or revoked.
+  bool is_in_use(const local_queue& queue) const;
 
   // -- all members -------------------------------------------------------------------------------
   /// `who` has stopped to consume the queues that it was asked to give back, or that it had
@@ -135,7 +138,7 @@ private:
     time_point time{};       ///< moving: when it is to be free; claimed: when that was said last
     time_point claimed_at{}; ///< by `claimant`
     bool is_locked = false;
-    bool is_void = false; ///< the owner has it from a topic that was deleted since
+    bool is_void = false; ///< its topic was deleted, or it was revoked while locked
   };
   struct eviction {
     client_id client;

@@ -342,6 +342,9 @@ std::optional<queue_consumer::time_point> queue_consumer::next_event(time_point 
 std::optional<queue_offset> queue_consumer::committable() const {
   // Whoever gets a queue again may be told to go on elsewhere.
   if (!located_ || state_ == returning) return std::nullopt;
+  // It is about to go back, and its position may be of another log or topic.
+  if (state_ == restarting && start_.offset != no_offset && start_.offset < own_position())
+    return std::nullopt;
   return own_position();
 }
 

@@ -89,18 +89,19 @@ void start_pull(session_pointer self, const pull_messages& letter, const request
 
 /// Pulls when the queue is the client's; else the client is told later that nothing has come.
 void claim_and_pull(session_pointer self, const choosing_group& group, pull_messages letter,
-                    const request_context& to) {
+                    client_queues::origin origin, const request_context& to) {
   const local_queue queue{letter.topic, letter.queue};
   const auto later = [=] { self->delayed_send(self, wait_for_queue, end_pull{to.opaque}); };
-  make_request(self, group, caf::infinite, claim_queue{self->state.client, queue})
+  make_request(self, group, caf::infinite,
+               claim_queue{self->state.client, queue, letter.from,
+                           origin == client_queues::origin::carried,
+                           origin == client_queues::origin::start})
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
-        auto& queues = self->state.queues;
-        if (answer.is_recreated && may_be_push_consumer(self->state, letter.group)
-            && queues.is_position_carried(letter.group, queue, letter.from))
-          return take_move(self, {letter.group, {{queue, {0}}}});
-        queues.granted(letter.group, queue, self->clock().now());
+        if (answer.resume_at != no_offset)
+          return take_move(self, {letter.group, {{queue, answer.resume_at}}});
+        self->state.queues.granted(letter.group, queue, self->clock().now());
         start_pull(self, letter, to);
       },
       [=](const caf::error&) { // the group's actor has ended, or this client's standby
@@ -138,8 +139,12 @@ void take_pull(session_pointer self, const command& request, const request_conte
   }
   if (const auto most = session.parts->facts.pull_count_max; most > 0)
     letter.count_max = std::min(letter.count_max, most);
+  const bool is_push = may_be_push_consumer(session, letter.group);
+  const auto origin = is_push ? session.queues.note_origin(letter.group, queue, letter.from)
+                              : client_queues::origin::checked;
+  // An offset beyond the pull's own is from before the client was moved back.
   if (const queue_position position{queue, pull->committed};
-      pull->committed != no_offset
+      pull->committed != no_offset && pull->committed <= letter.from
       && session.queues.may_commit_again(letter.group, position, self->clock().now()))
     commit(self, to, letter.group, position);
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
@@ -147,12 +152,15 @@ void take_pull(session_pointer self, const command& request, const request_conte
   const auto group = session.groups.find(letter.group);
   // Its last heartbeat may have come while this broker was a slave.
   if (group == session.groups.end()) rejoin(self, letter.group);
-  if (member == session.consumers.end() || broadcasts || group == session.groups.end())
+  if (member == session.consumers.end() || (broadcasts && !is_push)
+      || group == session.groups.end())
     return start_pull(self, letter, to);
-  if (session.queues.pull(letter.group, queue, self->clock().now(),
-                          session.parts->facts.claim_lifetime))
+  if (origin != client_queues::origin::carried
+      && !(broadcasts && origin == client_queues::origin::start)
+      && session.queues.pull(letter.group, queue, self->clock().now(),
+                             session.parts->facts.claim_lifetime))
     return start_pull(self, letter, to);
-  claim_and_pull(self, group->second, std::move(letter), to);
+  claim_and_pull(self, group->second, std::move(letter), origin, to);
 }
 
 void stand_by(session_pointer self, const group_name& group) {

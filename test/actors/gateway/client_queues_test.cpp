@@ -77,16 +77,30 @@ TEST_CASE("client_queues: an old reset is not applied to a client that takes the
 
 TEST_CASE("client_queues: a position is carried unless this session has told it to the client") {
   client_queues queues;
-  CHECK_FALSE(queues.is_position_carried(billing, first, {0}));
-  CHECK(queues.is_position_carried(billing, first, {4}));
+  using enum client_queues::origin;
+  CHECK(queues.note_origin(billing, first, {0}) == start);
+  CHECK(queues.note_origin(billing, first, {4}) == carried);
   queues.offset_fetched(billing, {first, no_offset});
-  CHECK(queues.is_position_carried(billing, first, {4}));
+  CHECK(queues.note_origin(billing, first, {4}) == carried);
   queues.offer({first, {4}});
-  CHECK_FALSE(queues.is_position_carried(billing, first, {4}));
+  CHECK(queues.note_origin(billing, first, {4}) == start);
+  queues.granted(billing, first, {});
   queues.pulled(billing, {first, {10}, {1'000, 3}});
-  CHECK_FALSE(queues.is_position_carried(billing, first, {10}));
-  CHECK(queues.is_position_carried(billing, first, {11}));
-  CHECK(queues.is_position_carried(billing, second, {4}));
+  CHECK(queues.note_origin(billing, first, {10}) == checked);
+  CHECK(queues.note_origin(billing, first, {11}) == carried);
+  CHECK(queues.note_origin(billing, second, {4}) == carried);
+}
+
+TEST_CASE("client_queues: a position stays carried until its group has checked it") {
+  client_queues queues;
+  using enum client_queues::origin;
+  CHECK(queues.note_origin(billing, first, {4}) == carried);
+  queues.pulled(billing, {first, {10}, {1'000, 3}});
+  CHECK(queues.note_origin(billing, first, {10}) == carried);
+  CHECK(queues.with_generation(billing, {first, {10}}).history.topic_created == 0);
+  queues.granted(billing, first, {});
+  CHECK(queues.note_origin(billing, first, {10}) == checked);
+  CHECK(queues.with_generation(billing, {first, {10}}).history.topic_created == 1'000);
 }
 
 TEST_CASE("client_queues: a pull continues in the generation of the previous one") {

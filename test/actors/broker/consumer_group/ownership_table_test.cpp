@@ -465,4 +465,17 @@ TEST_CASE_FIXTURE(
   CHECK(table.check_invariants().empty());
 }
 
+TEST_CASE_FIXTURE(fixture, "ownership_table: a revoked queue stays closed while it is locked") {
+  REQUIRE(table.claim(a, q0, start).is_granted);
+  REQUIRE(table.lock(a, q0));
+  CHECK(table.is_in_use(q0));
+  table.revoke(q0);
+  CHECK_FALSE(table.is_in_use(q0));
+  CHECK_FALSE(table.may_commit(a, q0));
+  CHECK_FALSE(table.claim(b, q0, start).is_granted);
+  REQUIRE(table.claim(a, q0, start).is_granted);
+  CHECK(table.may_commit(a, q0));
+  CHECK(table.check_invariants().empty());
+}
+
 } // namespace cafmq::ownership_table_test::ownership_table_test
