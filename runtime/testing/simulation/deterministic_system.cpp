@@ -125,12 +125,21 @@ void deterministic_scheduler::kill_process(process_number process) {
   processes_[at(process)].ending = true;
   is_killing_ = true;
   freeze(process, false);
+  // An actor that awaits a response skips the exit message. It gets the response when the others
+  // have died, and then needs another exit message.
+  for (auto alive = SIZE_MAX, before = alive; (alive = kill_actors(process)) < before && alive > 0;)
+    before = alive;
+  is_killing_ = false;
+  processes_[at(process)].ending = false;
+}
+
+std::size_t deterministic_scheduler::kill_actors(process_number process) {
   std::set<caf::resumable*> dying;
   for (std::size_t i = 0; i < actors_.size(); ++i) {
     const auto& known = actors_[i];
     if (known.process != process) continue;
     auto strong = caf::actor_cast<caf::strong_actor_ptr>(known.address);
-    if (!strong) continue;
+    if (!strong || strong->get()->getf(caf::abstract_actor::is_terminated_flag)) continue;
     dying.insert(dynamic_cast<caf::resumable*>(strong->get()));
     // Urgent, so that nothing that waits in the mailbox is handled any more.
     strong->enqueue(nullptr, caf::make_message_id(caf::message_priority::high),
@@ -143,8 +152,7 @@ void deterministic_scheduler::kill_process(process_number process) {
     std::rotate(jobs.begin(), next, next + 1);
     run_first();
   }
-  is_killing_ = false;
-  processes_[at(process)].ending = false;
+  return dying.size();
 }
 
 void deterministic_scheduler::kill_all() {

@@ -99,6 +99,8 @@ private:
 
   static std::size_t at(process_number process) { return static_cast<std::size_t>(process); }
   bool run_first();
+  /// Returns how many were alive before.
+  std::size_t kill_actors(process_number process);
   void note(caf::resumable* job);
 
   std::optional<std::mt19937_64> chance_;

@@ -30,7 +30,7 @@ public:
 
   /// Empty if the message has more copies than the faults explain. Pre: it has several.
   std::vector<allowance> explain(const message_fate& message) const {
-    const std::set<std::string_view> brokers{message.stored_on.begin(), message.stored_on.end()};
+    const auto brokers = receivers_of(message);
     std::vector<allowance> reasons;
     if (may_change_broker(message)) reasons.assign(brokers.size() - 1, allowance::resend_elsewhere);
     const auto add = [&](allowance why, std::int64_t copies) {
@@ -55,6 +55,14 @@ public:
 private:
   const client_role& client_of(const message_fate& message) const {
     return seen_.of.clients[static_cast<std::size_t>(message.sender)];
+  }
+
+  /// The broker names that may have received it. A drain has moved a copy that was still waiting.
+  std::set<std::string_view> receivers_of(const message_fate& message) const {
+    std::set<std::string_view> brokers{message.stored_on.begin(), message.stored_on.end()};
+    for (const auto& one : seen_.of.steps)
+      if (one.what == deed::drain && message.waits()) brokers.insert(one.who.front());
+    return brokers;
   }
 
   /// A send without a fixed queue leaves a broker that has exited, was replaced or is silent.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "messages/names.hpp"
@@ -261,7 +262,8 @@ private:
     const auto has_joined = [&](story_time by) {
       return std::ranges::any_of(lives_, [&](const event* one) {
         return one->what == happening::started && one->at + 500ms <= by
-               && std::ranges::count(consumers, one->who, &client_role::name) > 0;
+               && std::ranges::count(consumers, one->who, &client_role::name) > 0
+               && !ends_before_joining(*one);
       });
     };
     if (!has_joined(entry.sent->at)) return allowance::late_group;
@@ -272,6 +274,18 @@ private:
         || is_unknown_to_master(consumers, entry.sent->at))
       return allowance::forgotten_group;
     return std::nullopt;
+  }
+
+  /// The consumer that has started here ends at once, before it has taken a queue.
+  bool ends_before_joining(const event& start) const {
+    const auto after =
+      std::span{run_.events}.subspan(static_cast<std::size_t>(&start - run_.events.data()) + 1);
+    const auto next = std::ranges::find_if(after, [&](const event& one) {
+      return one.who == start.who
+             && (one.what <= happening::lost_power || one.what == happening::took_queue
+                 || one.what == happening::begun);
+    });
+    return next != after.end() && next->what <= happening::lost_power && next->at == start.at;
   }
 
   /// The master began with an empty store and without its replicas' offsets, and none of these

@@ -151,13 +151,21 @@ std::string unfinished_group(deterministic_system& system, const broker_handle& 
 
 std::string unfinished_member(deterministic_system& system, const consumer_handle& member,
                               const std::string& name, const broker_handle& broker,
-                              const std::string& broker_name, const std::string& topic) {
+                              const std::string& broker_name, const member_role& role) {
+  const auto& topic = role.topic;
   const auto stats = system.await<topic_stats>(broker, get_topic_stats{{topic}}, answer_limit);
   if (!stats) return {}; // deleted
   const auto now = system.await<consumer_status>(member, get_consumer_status{}, answer_limit);
   if (!now) return name + " does not answer";
+  const auto group =
+    system.await<group_description>(broker, describe_group{{role.group}}, answer_limit);
+  const bool has_joined = group && std::ranges::any_of(group->members, [&](const auto& one) {
+                            return one.client.value == name;
+                          });
   for (const auto& [id, bounds] : stats->queues) {
     if (bounds.max == bounds.min) continue;
+    // Until then its offsets may be of another log.
+    if (!has_joined) return name + " has not joined its group on " + broker_name + " yet";
     const message_queue queue{{topic}, {broker_name}, id};
     const auto known = std::ranges::find(now->queues, queue, &consumed_queue::queue);
     if (known == now->queues.end() || known->committable < bounds.max || known->messages > 0)

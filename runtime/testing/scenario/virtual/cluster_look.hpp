@@ -30,7 +30,7 @@ std::string unfinished_group(simulation::deterministic_system& system, const bro
 std::string unfinished_member(simulation::deterministic_system& system,
                               const consumer_handle& member, const std::string& name,
                               const broker_handle& broker, const std::string& broker_name,
-                              const std::string& topic);
+                              const member_role& role);
 /// What a name server does not know yet of a broker's topics, in a sentence; empty: nothing.
 std::string untold_topic(simulation::deterministic_system& system, const name_server_handle& server,
                          const std::string& name, const broker_handle& broker,

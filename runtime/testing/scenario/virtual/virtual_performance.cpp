@@ -291,7 +291,7 @@ std::string virtual_performance::unfinished_at(const std::string& broker) {
   for (const auto& [name, client] : clients_)
     if (const auto* role = std::get_if<member_role>(&client.role.does);
         role && role->broadcasting && client.consumer && problem.empty())
-      problem = unfinished_member(system, client.consumer, name, handle, broker, role->topic);
+      problem = unfinished_member(system, client.consumer, name, handle, broker, *role);
   for (const auto& server : story_.name_servers)
     if (problem.empty())
       problem = untold_topic(system, cluster_.name_server(server), server, handle, broker);
