@@ -348,7 +348,10 @@ std::vector<store_file_ptr> key_index::take_written_files() {
 caf::expected<void> key_index::truncate(log_position end) {
   std::lock_guard lock{mutex_};
   waiting_.clear();
-  while (!files_.empty() && files_.back().index->begin_position() >= end.value) {
+  // A power cut can leave files without a header, also in front of others.
+  while (!files_.empty()
+         && (files_.back().index->begin_position() >= end.value
+             || files_.back().index->end_time() == 0)) {
     if (auto removed = directory_.remove(folder_ + "/" + files_.back().name); !removed)
       return removed.error();
     files_.pop_back();
@@ -375,6 +378,7 @@ caf::expected<std::vector<index_chain>> key_index::chains(const index_query& que
   std::vector<index_chain> result;
   for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
     const auto& index = *file->index;
+    if (index.end_time() == 0) continue; // it is empty
     if (index.begin_time() <= query.end && index.end_time() >= query.begin) {
       auto chain = index.chain(query.hash);
       if (!chain) return chain.error();
