@@ -126,8 +126,11 @@ private:
       for (auto& one : sends.split())
         store(std::move(one));
     else
-      for (const auto& one : sends.members)
+      for (const auto& one : sends.members) {
+        if constexpr (requires { one.to.in_doubt(one.sent); })
+          if (code == errc::outcome_unknown) one.to.in_doubt(one.sent);
         one.to.refused(why);
+      }
   }
 
   void send_back(const principal& who, translated_send send, const Ticket& to) {

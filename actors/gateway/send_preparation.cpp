@@ -119,6 +119,8 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
   const auto properties = request.message.properties;
   translated_send result;
   result.sent.queue = request.queue;
+  result.sent.born_timestamp = request.born_timestamp;
+  result.sent.topic_hash = std::hash<std::string_view>{}(request.topic);
   result.is_plain = true;
   result.drafts.reserve(request.message.body.size() + properties.size() + 256);
   const bool is_batch = !request.batch.empty();

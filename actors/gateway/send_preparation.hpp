@@ -23,6 +23,14 @@ struct sent_messages {
   std::string recall_handle{}; ///< of a message with a delivery time of its own
   std::vector<std::int64_t>
     starts{}; ///< of the second record and the others, in bytes from the first
+  wall_time_ms born_timestamp = 0;
+  std::size_t topic_hash = 0;
+};
+
+/// What a client changes when it repeats a send.
+struct first_attempt {
+  queue_id queue;
+  wall_time_ms born_timestamp = 0;
 };
 
 /// A client's send as brokers want it.

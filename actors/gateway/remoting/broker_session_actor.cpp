@@ -57,7 +57,12 @@ countdown answer_after(session_pointer self, const answer_slip& to, std::size_t 
 }
 
 void send_ticket::stored(const send_receipt& receipt, sent_messages sent) const {
+  if (!self->state.doubted.empty()) self->state.doubted.settle(sent, self->clock().now());
   answer(self, to, answer_of(receipt, std::move(sent), self->state.parts->facts));
+}
+
+void send_ticket::in_doubt(const sent_messages& sent) const {
+  self->state.doubted.add(sent, self->clock().now());
 }
 
 void send_ticket::refused(const caf::error& why) const { refuse(self, to, why); }
@@ -69,8 +74,12 @@ namespace {
 void take_send(session_pointer self, const command& request, const request_context& to) {
   auto& parts = self->state.parts;
   auto read = read_send(request, parts->facts, parts->keys, parts->clock());
+  const auto first = read && !self->state.doubted.empty()
+                       ? self->state.doubted.find(read->sent, self->clock().now())
+                       : std::nullopt;
+  if (first) read = read_send(request, parts->facts, parts->keys, parts->clock(), first);
   if (!read) return refuse(self, to, read.error());
-  if (to.is_repeated) mark_repeated(*read);
+  if (to.is_repeated || first) mark_repeated(*read);
   self->state.sends.submit(to.who, std::move(*read), {self, to});
 }
 

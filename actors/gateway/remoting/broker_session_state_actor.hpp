@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "actors/gateway/client_queues.hpp"
+#include "actors/gateway/doubted_sends.hpp"
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/read_ahead.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
@@ -99,6 +100,7 @@ struct send_ticket {
 
   void stored(const send_receipt& receipt, sent_messages sent) const;
   void refused(const caf::error& why) const;
+  void in_doubt(const sent_messages& sent) const;
 };
 
 /// The inside of a session. broker_session_actor.cpp has frames and messages,
@@ -123,6 +125,7 @@ struct broker_session_state {
   session_output output;
   client_id client; ///< as the last heartbeat says
   std::optional<client_registry::registration> registered;
+  doubted_sends doubted;
   principal user; ///< of the last heartbeat
   std::map<group_name, consumer> consumers;
   std::set<group_name> producers;

@@ -54,7 +54,7 @@ caf::error read_batch(std::string_view body, std::vector<decoded_message>& resul
 
 caf::expected<translated_send> read_send(const remoting::command& request,
                                          const session_facts& facts, unique_key_source& keys,
-                                         wall_time_ms now) {
+                                         wall_time_ms now, std::optional<first_attempt> repeats) {
   const auto code = static_cast<request_code>(request.code);
   const bool is_long = code == request_code::send_message || code == request_code::send_reply;
   const auto& names = is_long ? long_names : short_names;
@@ -73,6 +73,10 @@ caf::expected<translated_send> read_send(const remoting::command& request,
     ++send.reconsume_times;
   send.sys_flag = fields.small_number(names.sys_flag);
   send.born_timestamp = fields.number(names.born);
+  if (repeats) {
+    send.queue = repeats->queue;
+    send.born_timestamp = repeats->born_timestamp;
+  }
   send.any_type = true;
   send.message = {request.body, fields.text_or(names.properties, {}),
                   fields.small_number(names.flag)};

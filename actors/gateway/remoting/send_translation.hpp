@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <optional>
 
 #include "actors/gateway/send_preparation.hpp"
 #include "messages/admin.hpp"
@@ -13,7 +14,8 @@ namespace cafmq::gateway {
 /// Errors: system_error for fields that are missing, message_illegal for a batch that is none.
 caf::expected<translated_send> read_send(const remoting::command& request,
                                          const session_facts& facts, unique_key_source& keys,
-                                         wall_time_ms now);
+                                         wall_time_ms now,
+                                         std::optional<first_attempt> repeats = {});
 
 /// Reads request 370: a message that waits for its delivery time is not to be delivered. Errors:
 /// system_error, invalid_parameter.
