@@ -289,7 +289,10 @@ caf::expected<void> consume_queue::write_out() {
 
 caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit& unit) {
   assert(offset >= min() && offset < max());
-  return overwrite(offset, unit);
+  if (auto written = overwrite(offset, unit); !written) return written;
+  const std::lock_guard lock{mutex_};
+  if (offset.value + 1 == end()) end_position_ = unit.position + unit.size;
+  return caf::unit;
 }
 
 /// From the back to the front, so that the files never have a blank behind a unit.

@@ -68,7 +68,9 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   if (!how.is_anew && how.common_bytes > 0
       && crc_before(*contents_, how.keep_until, how.common_bytes) != how.common_crc
       && sound_before(*contents_, how.keep_until, how.common_bytes) == how.common_bytes) {
-    if (recovered_.exit == last_exit::crash) doubt_end(how);
+    // Records beyond the end of a clean stop may be from an older copy of the segment.
+    const bool has_grown = recovered_.records > 0 && recovered_.rebuilt_for.empty();
+    if (recovered_.exit == last_exit::crash || has_grown) doubt_end(how);
     return make_error(errc::store_corrupt, "this log and the master's differ before position "
                                              + std::to_string(how.keep_until.value)
                                              + ", although they should be replicas of one log");
