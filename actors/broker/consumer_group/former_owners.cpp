@@ -40,8 +40,9 @@ former_owners::held_queues former_owners::hold(const std::vector<group_member>& 
 }
 
 void former_owners::forget(const topic_name& topic) {
-  std::erase_if(queues_, [&](const auto& one) { return one.first.topic == topic; });
-  std::erase_if(locks_, [&](const auto& one) { return one.first.topic == topic; });
+  // O3: the holder of a lock may still be processing a message of the deleted topic.
+  std::erase_if(queues_,
+                [&](const auto& one) { return one.first.topic == topic && !one.second.is_locked; });
 }
 
 bool former_owners::is_locked_against(const local_queue& queue, const client_id& client,

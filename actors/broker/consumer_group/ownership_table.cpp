@@ -276,7 +276,7 @@ group_member ownership_table::owner_of(const local_queue& queue) const {
 std::vector<queue_owner> ownership_table::owners() const {
   std::vector<queue_owner> result;
   for (const auto& [queue, what] : queues_)
-    if (what.is != state::free && !what.is_void)
+    if (what.is != state::free && (!what.is_void || what.is_locked))
       result.push_back({queue, what.owner.client, what.is_locked});
   return result;
 }

@@ -159,8 +159,8 @@ bool metadata_tables::forget(const forget_offsets& what) {
   for (auto& [group, topics] : offsets_)
     dropped += topics.erase(what.topic);
   for (auto& [group, owners] : owners_)
-    dropped +=
-      std::erase_if(owners, [&](const auto& one) { return one.queue.topic == what.topic; });
+    dropped += std::erase_if(
+      owners, [&](const auto& one) { return one.queue.topic == what.topic && !one.is_locked; });
   std::erase_if(owners_, [](const auto& one) { return one.second.empty(); });
   return dropped > 0;
 }
