@@ -263,7 +263,7 @@ private:
       return std::ranges::any_of(lives_, [&](const event* one) {
         return one->what == happening::started && one->at + 500ms <= by
                && std::ranges::count(consumers, one->who, &client_role::name) > 0
-               && !ends_before_joining(*one);
+               && !fails_to_join(*one, by);
       });
     };
     if (!has_joined(entry.sent->at)) return allowance::late_group;
@@ -276,8 +276,9 @@ private:
     return std::nullopt;
   }
 
-  /// The consumer that has started here ends at once, before it has taken a queue.
-  bool ends_before_joining(const event& start) const {
+  /// The consumer that has started here has no queue by then, because it was ended at once or found
+  /// no name server.
+  bool fails_to_join(const event& start, story_time by) const {
     const auto after =
       std::span{run_.events}.subspan(static_cast<std::size_t>(&start - run_.events.data()) + 1);
     const auto next = std::ranges::find_if(after, [&](const event& one) {
@@ -285,7 +286,15 @@ private:
              && (one.what <= happening::lost_power || one.what == happening::took_queue
                  || one.what == happening::begun);
     });
-    return next != after.end() && next->what <= happening::lost_power && next->at == start.at;
+    if (next != after.end() && next->what > happening::lost_power && next->at <= by) return false;
+    const auto is_down = [&](const std::string& server) {
+      const event* last = nullptr;
+      for (const auto* one : lives_)
+        if (one->who == server && one->at <= start.at) last = one;
+      return last != nullptr && last->what != happening::started && last->what != happening::thawed;
+    };
+    return (next != after.end() && next->at == start.at)
+           || std::ranges::all_of(story_.name_servers, is_down);
   }
 
   /// The master began with an empty store and without its replicas' offsets, and none of these
