@@ -170,7 +170,11 @@ std::optional<parked_decision> parked_decision_of(const record_view& record) {
 
 std::vector<std::uint8_t> at_once(const record_view& message) {
   std::vector<std::uint8_t> draft;
-  encode_copy(draft, message, message.topic, properties_without(message.properties, is_spent));
+  auto properties = properties_without(message.properties, is_spent);
+  if (const auto named = find_property(message.properties, property::deliver_at);
+      !named.empty() && find_property(properties, past_delivery_property).empty())
+    append_property(properties, past_delivery_property, named); // the name is shorter, so it fits
+  encode_copy(draft, message, message.topic, properties);
   return draft;
 }
 

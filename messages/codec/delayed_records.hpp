@@ -60,6 +60,8 @@ std::optional<parked_decision> parked_decision_of(const record_view& record);
 
 /// A message that is due already, as a draft for its own topic.
 std::vector<std::uint8_t> at_once(const record_view& message);
+/// Where `at_once` keeps the delivery time that the sender has named.
+inline constexpr std::string_view past_delivery_property = "TIMER_PAST_MS";
 
 /// What the unit of a message says that waits for a time of its own: when that is; negative: that
 /// another message of that time was recalled; 0: it does not say.

@@ -40,6 +40,9 @@ using gateway::client_output;
 /// A reminder to a connection: has its client said anything?
 struct look_at_client {};
 
+/// To a connection: the server stops. To the acceptor: the connections have had their time.
+struct stop_serving {};
+
 /// A client that has just come; its socket is closed if nobody takes it.
 struct new_client {
   std::shared_ptr<caf::detail::socket_guard> socket;
@@ -55,6 +58,7 @@ struct more_clients {
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::look_at_client)
+CAFMQ_LOCAL_MESSAGE(cafmq::stop_serving)
 CAFMQ_LOCAL_MESSAGE(cafmq::new_client)
 CAFMQ_LOCAL_MESSAGE(cafmq::more_clients)
 
@@ -72,6 +76,9 @@ constexpr std::size_t open_bytes_max = 8 * 1024 * 1024;
 constexpr std::size_t unread_bytes_max = 64 * 1024 * 1024;
 /// RocketMQ's clients send heartbeats every 30 s, and give a silent server up after 120 s.
 constexpr std::chrono::seconds silence_max{120};
+
+/// How long gRPC clients get to finish their calls when the server stops.
+constexpr std::chrono::seconds stop_grace{3};
 
 /// What the connections of a port share.
 struct client_terms {
@@ -336,6 +343,12 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
       adjust_reading(self);
     },
     [=](const io::connection_closed_msg&) { self->quit(); },
+    [=](stop_serving) {
+      if (self->state.session && self->state.is_grpc.value_or(false))
+        self->send(self->state.session, client_input{{}, {}, true});
+      else
+        self->quit();
+    },
     [=](look_at_client) {
       if (!std::exchange(self->state.is_heard, false)) hang_up(self);
     },
@@ -396,16 +409,29 @@ private:
 caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
   make_safe(self);
   const auto lines = std::make_shared<connection_table>(self->system());
-  self->set_down_handler([=](const caf::down_msg& down) { lines->forget(down.source); });
+  const auto ending = std::make_shared<std::optional<caf::error>>();
+  self->set_down_handler([=](const caf::down_msg& down) {
+    lines->forget(down.source);
+    if (*ending && lines->all().empty()) self->quit(**ending);
+  });
+  // Anonymous: an I/O broker that has ended keeps its unread messages, and so their senders.
   self->set_exit_handler([=](const caf::exit_msg& message) {
-    // Anonymous: an I/O broker that has ended keeps its unread messages, and so their senders.
+    if (lines->all().empty()) return self->quit(message.reason);
+    *ending = message.reason;
     for (const auto& [address, line] : lines->all())
-      caf::anon_send(line.connection, caf::exit_msg{self->address(), message.reason});
-    self->quit(message.reason);
+      caf::anon_send(line.connection, stop_serving{});
+    self->delayed_anon_send(self, stop_grace, stop_serving{});
   });
   self->delayed_send(self, silence_max, look_at_client{});
   return {
-    [=](const new_client& news) { self->monitor(lines->open(news.socket->release(), terms)); },
+    [=](const new_client& news) {
+      if (!*ending) self->monitor(lines->open(news.socket->release(), terms));
+    },
+    [=](stop_serving) {
+      for (const auto& [address, line] : lines->all())
+        caf::anon_send(line.connection, caf::exit_msg{self->address(), **ending});
+      self->quit(**ending);
+    },
     [=](const more_clients& port) {
       auto& backend =
         dynamic_cast<io::network::default_multiplexer&>(self->system().middleman().backend());

@@ -16,6 +16,7 @@
 #include "actors/broker/consumer_group/group_views_actor.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 
@@ -316,7 +317,8 @@ void forget(pointer self, const topic_name& topic) {
   state.progress.forget(topic);
   state.former.forget(topic);
   state.restarted.forget_topics([&](const topic_name& one) { return one == topic; });
-  std::erase_if(state.saved_owners, [&](const auto& one) { return one.queue.topic == topic; });
+  std::erase_if(state.saved_owners,
+                [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; });
   forget_popped(self, topic);
   if (state.offsets.forget(topic))
     self->send(state.parts.metadata_store, forget_offsets{topic, state.parts.group});
@@ -441,7 +443,13 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const unlock_queues& notice) { unlock(self, notice); },
     [=](const topic_queues_changed& news) {
       if (!self->state.membership.subscriptions().contains(news.topic)) return;
-      self->state.queues.set(news.topic, news.queues);
+      auto& queues = self->state.queues;
+      const bool is_created =
+        queues.knows(news.topic) && queues.of(news.topic).empty() && !news.queues.empty();
+      queues.set(news.topic, news.queues);
+      if (is_created && !is_retry_topic(news.topic))
+        tell_choosing_members(
+          self, members_changed{self->state.parts.group, self->state.notifies_members});
       schedule_rebalance(self);
     },
     [=](const forget_topic& letter) { forget(self, letter.topic); },

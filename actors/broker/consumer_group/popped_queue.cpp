@@ -149,7 +149,11 @@ std::optional<queue_offset> popped_queue::before(std::uint32_t order, queue_offs
 bool popped_queue::may_go(const giving& to, std::uint32_t order, queue_offset offset) const {
   if (order == 0) return true;
   const auto earlier = before(order, offset);
-  return !earlier || to.offsets.contains(*earlier); // that one goes with all before it
+  if (!earlier) return true;
+  if (!to.offsets.contains(*earlier)) return false; // that one goes with all before it
+  // A consumer that keeps passing over one message must not work through the rest of its group.
+  const auto known = open_.find(offset);
+  return !to.overtaken.contains(order) || (known != open_.end() && known->second.count > 0);
 }
 
 void popped_queue::hand_out(giving& to, queue_offset offset, const place& record,
@@ -167,6 +171,7 @@ void popped_queue::hand_out(giving& to, queue_offset offset, const place& record
     orders_.emplace(order, offset);
   }
   if (to.wanted.order == pop_order::in_runs) to.offsets.insert(offset);
+  if (mine.is_overtaken) to.overtaken.insert(order);
   held_.emplace(mine.visible_at, offset);
   given_end_ = std::max(given_end_, offset + 1);
   ++to.messages.count;
@@ -311,6 +316,8 @@ bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
   auto& one = known->second;
   if (one.count != receipt.delivery) return false;
   if (outcome == pop_outcome::done && !follows_failure(one, receipt.offset)) {
+    if (const auto earlier = one.order == 0 ? std::nullopt : before(one.order, receipt.offset))
+      open_.at(*earlier).is_overtaken = true;
     finish(receipt.offset);
     return true;
   }

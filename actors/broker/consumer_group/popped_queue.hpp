@@ -97,6 +97,7 @@ private:
     bool has_failed = false;   ///< for the last member that had it, or one before it has
     bool was_done = false;     ///< it comes again only since one before it has failed
     bool is_suspended = false; ///< the next delivery has the same number; this is not saved
+    bool is_overtaken = false; ///< a later one of its run is finished; this is not saved
     std::uint32_t attempt = 0; ///< of the member that had it last, which may ask once more
     place record{};            ///< only while it waits to be given out again
   };
@@ -111,7 +112,8 @@ private:
     time_point now;
     popped_messages messages{};
     std::vector<std::uint8_t> records{};
-    std::set<queue_offset> offsets{}; ///< only of runs
+    std::set<queue_offset> offsets{};    ///< only of runs
+    std::set<std::uint32_t> overtaken{}; ///< the groups of such messages
 
     bool has_room(const place& record) const {
       return messages.count == 0 || std::ssize(records) + record.size <= wanted.bytes_max;

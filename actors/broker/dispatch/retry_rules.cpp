@@ -69,13 +69,12 @@ caf::expected<std::vector<std::uint8_t>> draft_of(record_view message, std::int3
     message.properties = properties;
     return put_off(message, queue, plan.due);
   }
-  if (properties.size() > properties_bytes_max)
-    return make_error(errc::message_illegal, "a dead letter has "
-                                               + std::to_string(properties.size())
-                                               + " bytes of properties; the limit is "
-                                               + std::to_string(properties_bytes_max));
+  // Without room for its origin, it is a dead letter as it is. Else it would block its consumer.
   std::vector<std::uint8_t> draft;
-  encode_copy(draft, message, plan.topic.value, properties);
+  encode_copy(draft, message, plan.topic.value,
+              properties.size() > properties_bytes_max
+                ? properties_without(message.properties, is_spent)
+                : properties);
   return draft;
 }
 

@@ -17,6 +17,8 @@ using namespace std::chrono_literals;
 
 constexpr std::string_view method_prefix = "/apache.rocketmq.v2.MessagingService/";
 constexpr std::string_view telemetry_method = "Telemetry";
+constexpr std::string_view health_check = "/grpc.health.v1.Health/Check";
+constexpr std::string_view health_watch = "/grpc.health.v1.Health/Watch";
 constexpr std::size_t client_id_bytes_max = 255;
 /// They are repeated for each queue of a route.
 constexpr std::size_t endpoints_bytes_max = 2'048;
@@ -94,6 +96,40 @@ void take_assignment_query(pointer self, const call& to, pb::QueryAssignmentRequ
   self->state.relay->submit(std::move(wanted));
 }
 
+// -- health ---------------------------------------------------------------------------------------
+
+/// A HealthCheckResponse has one field: 1 is SERVING, and 2 NOT_SERVING.
+void write_health(pointer self, stream_id stream) {
+  if (auto* room = self->state.transport.add_message(stream, 2)) {
+    room[0] = 0x08;
+    room[1] = self->state.is_stopping ? 2 : 1;
+  }
+}
+
+/// Load balancers ask without a client id or a user.
+void take_health_call(pointer self, const call_event& event) {
+  auto& watches = self->state.health_watches;
+  if (watches.contains(event.stream)) return;
+  write_health(self, event.stream);
+  if (event.headers->path == health_check) return finish(self, event.stream);
+  std::erase_if(watches, [&](stream_id one) { return !self->state.transport.is_open(one); });
+  watches.insert(event.stream);
+}
+
+/// Calls that could wait for long are answered now. The others end by themselves.
+void begin_stopping(pointer self) {
+  auto& session = self->state;
+  session.is_stopping = true;
+  session.transport.stop_accepting();
+  for (const auto stream : std::exchange(session.health_watches, {})) {
+    write_health(self, stream);
+    finish(self, stream);
+  }
+  for (const auto& [key, known] : session.members)
+    finish(self, known.telemetry, call_status::unavailable, "the server is stopping");
+  end_receives(self);
+}
+
 // -- calls ----------------------------------------------------------------------------------------
 
 template <class Request, void (*Serve)(pointer, const call&, Request&)>
@@ -145,6 +181,8 @@ void serve(pointer self, const call_event& event) {
   auto& session = self->state;
   const auto& headers = *event.headers;
   if (!session.transport.is_open(event.stream) || session.open_calls.contains(event.stream)) return;
+  if (headers.path == health_check || headers.path == health_watch)
+    return take_health_call(self, event);
   const auto* found = find_method(headers.path);
   if (found == nullptr)
     return finish(self, event.stream, call_status::unimplemented,
@@ -175,6 +213,7 @@ void take_input(pointer self, const client_input& input) {
   for (const auto& event :
        session.transport.receive({input.frames.data(), input.frames.size()}, self->clock().now()))
     serve(self, event);
+  if (input.is_stopping) begin_stopping(self);
   session.relay->flush();
   send_soon(self);
 }
@@ -232,6 +271,7 @@ void finish(pointer self, stream_id stream, call_status status, std::string_view
   auto& session = self->state;
   if (const auto open = session.open_calls.extract(stream); !open.empty())
     session.open_bytes -= open.mapped();
+  session.receives.erase(stream);
   session.transport.finish(stream, status, reason);
   send_soon(self);
 }

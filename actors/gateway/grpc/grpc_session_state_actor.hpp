@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -58,6 +59,7 @@ struct renewal {
   pop_receipt receipt;
   time_point received;
   time_point renewed;
+  std::uint32_t attempt = 0; ///< of the receive that got it
 };
 using renewal_key = std::tuple<topic_name, broker_name, queue_id, queue_offset>;
 
@@ -72,6 +74,7 @@ struct member {
   pb::ClientType type = pb::CLIENT_TYPE_UNSPECIFIED; ///< as its settings say
   lite_topic_set lite_topics;
   std::uint32_t broker_turn = 0;
+  std::map<broker_name, time_point> retries_due; ///< when to look at the retry topic again
 };
 
 /// The inside of a session. grpc_session_actor.cpp has calls and routes, session_members_actor.cpp
@@ -87,6 +90,9 @@ struct session_state {
   std::size_t open_bytes = 0;                  ///< their sum
   std::size_t unsettled_bytes = 0;             ///< of input, as the connection counts it
   bool is_output_due = false;
+  bool is_stopping = false;
+  std::set<stream_id> receives;       ///< that are open
+  std::set<stream_id> health_watches; ///< likewise
   std::map<member_key, member> members;
   std::uint32_t send_turn = 0;
   std::uint32_t broker_turn = 0;
@@ -136,6 +142,8 @@ void take_dead_letter(pointer self, const call& to,
                       pb::ForwardMessageToDeadLetterQueueRequest& request);
 /// Settles messages that the client has not got, or will not settle. Nobody waits for the result.
 void give_back(pointer self, const call& from, const broker_name& broker, settle_popped messages);
+/// Answers the waiting receives with no message.
+void end_receives(pointer self);
 void renew_messages(pointer self);
 /// The messages of a member that has gone come again soon.
 void release_messages(pointer self, const member_key& key, const member& gone);

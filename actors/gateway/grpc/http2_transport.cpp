@@ -103,7 +103,8 @@ struct http2_transport::callbacks {
     // The rest of a request that has its response is not wanted (RFC 9113, section 8.1).
     if (ends_stream(*frame) && nghttp2_session_get_stream_remote_close(session, id) == 0)
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
-    if (frame->hd.type == NGHTTP2_GOAWAY && of(self).problem_.empty())
+    if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code != NGHTTP2_NO_ERROR
+        && of(self).problem_.empty())
       of(self).problem_ =
         std::string{"it violates HTTP/2: "} + nghttp2_http2_strerror(frame->goaway.error_code);
     return 0;
@@ -270,7 +271,8 @@ void http2_transport::respond(stream_id id, stream& call) {
     return;
   }
   const auto status = std::to_string(static_cast<int>(call.status));
-  const std::array headers{header(":status", "200"), header("content-type", "application/grpc"),
+  const std::array headers{header(":status", call.headers->is_grpc ? "200" : "415"),
+                           header("content-type", "application/grpc"),
                            header("grpc-status", status), header("grpc-message", call.reason)};
   const nghttp2_data_provider source{{}, callbacks::read_output};
   if (call.is_finished) // without a message, the trailers are part of the headers
@@ -302,6 +304,12 @@ void http2_transport::finish(stream_id id, call_status status, std::string_view 
   call->status = status;
   call->reason = percent_encoded(reason);
   respond(id, *call);
+}
+
+void http2_transport::stop_accepting() {
+  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
+                        nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR,
+                        nullptr, 0);
 }
 
 void http2_transport::give_up(std::string problem) {

@@ -75,6 +75,9 @@ public:
   std::uint8_t* add_message(stream_id id, std::size_t size);
   void finish(stream_id id, call_status status = call_status::ok, std::string_view reason = {});
 
+  /// Sends GOAWAY: the client repeats later calls elsewhere. It is over when the open ones are.
+  void stop_accepting();
+
   /// What can be sent now.
   std::vector<char> take_output();
   std::size_t unsent_bytes() const { return unsent_bytes_; }

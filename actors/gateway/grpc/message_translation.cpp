@@ -27,6 +27,7 @@ constexpr std::string_view transaction_property = "TRAN_MSG";
 // The limits of Apache's proxy, where a record has none of its own.
 constexpr std::size_t message_group_bytes_max = 63;
 constexpr int user_properties_max = 128;
+constexpr std::size_t user_property_bytes_max = std::size_t{16} * 1024;
 constexpr std::size_t messages_max = 1'024;
 
 /// RocketMQ: STRING_HASH_SET in MessageConst.java. Ascending.
@@ -39,7 +40,8 @@ constexpr std::string_view reserved_names[] = {
   "ORIGIN_MESSAGE_ID", "PGROUP", "POP_CK", "POP_CK_OFFSET", "PUSH_REPLY_TIME", "REAL_QID",
   "REAL_TOPIC", "RECONSUME_TIME", "REPLY_TO_CLIENT", "RETRY_TOPIC", "TAGS", "TIMER_DELAY_LEVEL",
   "TIMER_DELAY_MS", "TIMER_DELAY_SEC", "TIMER_DELIVER_MS", "TIMER_DEL_UNIQKEY", "TIMER_DEQUEUE_MS",
-  "TIMER_ENQUEUE_MS", "TIMER_OUT_MS", "TIMER_ROLL_TIMES", "TRACE_ON", "TRANSFER_FLAG", "TRAN_MSG",
+  "TIMER_ENQUEUE_MS", "TIMER_OUT_MS", "TIMER_PAST_MS", "TIMER_ROLL_TIMES", "TRACE_ON",
+  "TRANSFER_FLAG", "TRAN_MSG",
   "TRAN_PREPARED_QUEUE_OFFSET", "TTL", "UNIQ_KEY", "WAIT", "_SYS_MSG_PRIORITY_", "__BORNHOST",
   "__CRC32#", "__LITE_TOPIC",
   // clang-format on
@@ -102,7 +104,13 @@ verdict check_user_properties(const pb::Message& message) {
   if (message.user_properties_size() > user_properties_max)
     return {pb::MESSAGE_PROPERTIES_TOO_LARGE,
             "a message may have " + std::to_string(user_properties_max) + " user properties"};
+  std::size_t bytes = 0;
   for (const auto& one : message.user_properties()) {
+    bytes += one.key().size() + one.value().size();
+    if (bytes > user_property_bytes_max)
+      return {pb::MESSAGE_PROPERTIES_TOO_LARGE, "the user properties of a message may take "
+                                                  + std::to_string(user_property_bytes_max)
+                                                  + " bytes"};
     if (is_reserved(one.key()))
       return {pb::ILLEGAL_MESSAGE_PROPERTY_KEY, "the property " + one.key() + " is reserved"};
     if (!is_plain(one.key()) || has_control(one.value()))
@@ -196,7 +204,7 @@ void write_property(pb::Message& to, std::string_view name, std::string_view val
   if (name == lite_topic_property) own.set_lite_topic(valid_text(value));
   if (name == trace_context_property) own.set_trace_context(valid_text(value));
   if (name == born_host_property) own.set_born_host(valid_text(value));
-  if (name == property::deliver_at)
+  if (name == property::deliver_at || name == past_delivery_property)
     write(*own.mutable_delivery_timestamp(), positive_number(value));
   if (name == property::priority)
     own.set_priority(
@@ -285,6 +293,8 @@ void write(pb::Message& to, const record_view& record) {
     own.set_message_id(offset_message_id(record.store_host, record.position));
   if (own.born_host().empty()) own.set_born_host(host_text(record.born_host));
   own.set_message_type(wire_type_of(record));
+  if (own.message_type() == pb::NORMAL && own.has_delivery_timestamp())
+    own.set_message_type(pb::DELAY);
   write(*own.mutable_born_timestamp(), record.born_timestamp);
   write(*own.mutable_store_timestamp(), record.store_timestamp);
   own.set_store_host(host_text(record.store_host));

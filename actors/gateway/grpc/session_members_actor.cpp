@@ -63,7 +63,8 @@ void join_at(pointer self, const member_key& key, const relay_attempt& attempt,
   };
   if (mine == nullptr) return joined();
   if (is_producer(key))
-    return attempt.join({producer_group_of(attempt.queue().topic), key.first, true},
+    return attempt.join({producer_group_of(attempt.queue().topic), key.first,
+                         self->state.transport.is_open(mine->telemetry)},
                         on_reply<std::int32_t>{[=](std::int32_t body_bytes_max) {
                           if (auto* known = find_member(self, key))
                             known->body_bytes_max = body_bytes_max;

@@ -11,6 +11,7 @@
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq::gateway::grpc {
 
@@ -33,6 +34,11 @@ constexpr milliseconds polling_margin = 500ms;
 constexpr milliseconds lite_polling_max = 1s;
 /// Beyond it a connection gets no more messages until it has read the earlier ones.
 constexpr std::size_t unread_messages_bytes_max = unsent_bytes_max / 2;
+
+/// How often a consumer looks for resent dead letters at a broker.
+constexpr milliseconds retry_topic_interval = 5s;
+/// In front of the receipt handle of a message from the group's retry topic.
+constexpr std::string_view retry_handle_prefix = "retry ";
 
 renewal_key key_of(const broker_name& broker, const pop_receipt& receipt) {
   return {receipt.queue.topic, broker, receipt.queue.id, receipt.offset};
@@ -89,12 +95,23 @@ void refuse_receive(pointer self, const receive& wanted, const verdict& why) {
   end_receive(self, wanted);
 }
 
+/// Whether it comes from the group's retry topic in place of the topic that the client names.
+bool is_resent(const receive& wanted, const local_queue& queue) {
+  return is_retry_topic(queue.topic) && queue.topic != wanted.pop.topic;
+}
+
 void write_delivery(pointer self, const receive& wanted, const record_view& record,
                     const delivery& what) {
   pb::ReceiveMessageResponse response;
   write(*response.mutable_message(), record);
   auto& own = *response.mutable_message()->mutable_system_properties();
   own.set_receipt_handle(encode_delivery(what));
+  if (is_resent(wanted, what.receipt.queue)) {
+    const auto origin = find_property(record.properties, property::retry_topic);
+    response.mutable_message()->mutable_topic()->set_name(origin.empty() ? wanted.pop.topic.value
+                                                                         : valid_text(origin));
+    own.mutable_receipt_handle()->insert(0, retry_handle_prefix);
+  }
   own.set_delivery_attempt(static_cast<std::int32_t>(std::min<std::int64_t>(
     std::int64_t{std::max(record.reconsume_times, 0)} + what.receipt.delivery, INT32_MAX)));
   write(*own.mutable_invisible_duration(), wanted.pop.invisible);
@@ -103,7 +120,7 @@ void write_delivery(pointer self, const receive& wanted, const record_view& reco
   if (!wanted.renews || known == self->state.members.end()) return;
   const auto now = self->clock().now();
   known->second.renewals.insert_or_assign(key_of(what.broker, what.receipt),
-                                          renewal{what.receipt, now, now});
+                                          renewal{what.receipt, now, now, wanted.pop.attempt});
 }
 
 /// The broker compares hashes of tags, and the SDKs compare nothing.
@@ -119,7 +136,8 @@ void deliver(pointer self, const receive& wanted, const relay_attempt& attempt,
   for_each_record(popped.records.span(), [&](const record_view& record) {
     const pop_receipt receipt{popped.queue, popped.history, popped.since, record.offset,
                               popped.deliveries.at(next++)};
-    if (!wanted.filter.accepts(find_property(record.properties, property::tags)))
+    if (!is_resent(wanted, popped.queue)
+        && !wanted.filter.accepts(find_property(record.properties, property::tags)))
       return unwanted.receipts.push_back(receipt);
     if (!is_awaited || transport.unsent_bytes() > unread_messages_bytes_max)
       return unsent.receipts.push_back(receipt);
@@ -134,6 +152,48 @@ void deliver(pointer self, const receive& wanted, const relay_attempt& attempt,
   end_receive(self, wanted);
   give_back(self, wanted.to, broker, std::move(unwanted));
   give_back(self, wanted.to, broker, std::move(unsent));
+}
+
+/// Resent dead letters wait in the retry topic, and so do the retries of earlier remoting
+/// consumers.
+void pop_retries_first(pointer self, const relay_attempt& attempt, const pop_messages& wanted,
+                       const on_reply<popped_messages>& done) {
+  const auto pop_topic = [=] { attempt.port().request(attempt.who(), wanted, done, attempt); };
+  const member_key key{wanted.client, wanted.group};
+  auto& due = self->state.members.at(key).retries_due[attempt.queue().broker];
+  const auto now = self->clock().now();
+  if (now < due || is_retry_topic(wanted.topic) || is_dead_letter_topic(wanted.topic))
+    return pop_topic();
+  due = now + retry_topic_interval;
+  auto retries = wanted;
+  retries.topic = retry_topic_of(wanted.group);
+  retries.from = consume_from::first_offset;
+  retries.suspend = 0ms;
+  retries.filter = {};
+  const auto popped = [=](const popped_messages& found) {
+    if (found.count == 0) return pop_topic();
+    if (auto* mine = find_member(self, key)) mine->retries_due.erase(attempt.queue().broker);
+    done(found);
+  };
+  attempt.port().request(attempt.who(), std::move(retries), popped,
+                         [=](const caf::error&) { pop_topic(); });
+}
+
+/// An SDK repeats its attempt id if it got no response. The broker takes a renewal for a sign that
+/// the client has the message, so it would not give it to that attempt again.
+void return_unreceived(pointer self, const receive& wanted) {
+  auto* mine = find_member(self, {wanted.to.client, wanted.pop.group});
+  if (mine == nullptr || wanted.pop.attempt == 0) return;
+  std::map<std::pair<topic_name, broker_name>, std::vector<pop_receipt>> receipts;
+  std::erase_if(mine->renewals, [&](const auto& known) {
+    const auto& [place, one] = known;
+    if (one.attempt != wanted.pop.attempt) return false;
+    receipts[{std::get<topic_name>(place), std::get<broker_name>(place)}].push_back(one.receipt);
+    return true;
+  });
+  for (auto& [place, some] : receipts)
+    give_back(self, wanted.to, place.second,
+              {wanted.pop.group, std::move(some), pop_outcome::untried});
 }
 
 void pop(pointer self, const std::shared_ptr<receive>& wanted) {
@@ -163,7 +223,7 @@ void pop(pointer self, const std::shared_ptr<receive>& wanted) {
     // Go's push consumer goes on with a run while a failed message of it waits for its retry.
     if (const auto& group = known->second.group; group && group->consume_orderly)
       message.order = wanted->renews ? pop_order::one_by_one : pop_order::in_runs;
-    attempt.port().request(attempt.who(), std::move(message), popped, attempt);
+    pop_retries_first(self, attempt, message, popped);
   };
   self->state.relay->submit(std::move(request));
 }
@@ -221,7 +281,10 @@ verdict verdict_of_late(pointer self, const delivery& what) {
 /// Ends the renewal, too.
 std::optional<delivery> take_handle(pointer self, const call& to, const group_name& group,
                                     const pb::Resource& topic, const std::string& handle) {
-  auto found = decode_delivery(handle, {topic.name()});
+  const bool is_retry = handle.starts_with(retry_handle_prefix);
+  auto found = is_retry
+                 ? decode_delivery(handle.substr(retry_handle_prefix.size()), retry_topic_of(group))
+                 : decode_delivery(handle, {topic.name()});
   if (const auto known = self->state.members.find({to.client, group});
       found && known != self->state.members.end())
     known->second.renewals.erase(key_of(found->broker, found->receipt));
@@ -304,6 +367,8 @@ void take_receive(pointer self, const call& to, pb::ReceiveMessageRequest& reque
   if (wanted->renews && count_renewals(self->state) >= renewals_max)
     return refuse_receive(self, *wanted,
                           {pb::TOO_MANY_REQUESTS, "too many messages are not acknowledged"});
+  self->state.receives.insert(to.stream);
+  return_unreceived(self, *wanted);
   ensure_member(self, to, wanted->pop.group, topic, [=](const caf::error& why) {
     why ? refuse_receive(self, *wanted, verdict_of(why)) : pop(self, wanted);
   });
@@ -317,14 +382,17 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
       {pb::BAD_REQUEST, "the request needs 1 to " + std::to_string(pop_count_limit) + " entries"});
   const group_name group{request.group().name()};
   const auto response = std::make_shared<pb::AckMessageResponse>();
-  std::map<broker_name, std::vector<std::pair<pb::Status*, delivery>>> by_broker;
+  std::map<std::pair<broker_name, topic_name>, std::vector<std::pair<pb::Status*, delivery>>>
+    by_broker;
   for (const auto& one : request.entries()) {
     auto& entry = *response->add_entries();
     entry.set_message_id(one.message_id());
     entry.set_receipt_handle(one.receipt_handle());
     const auto what = take_handle(self, to, group, request.topic(), one.receipt_handle());
     write(*entry.mutable_status(), what ? verdict{} : void_handle());
-    if (what) by_broker[what->broker].emplace_back(entry.mutable_status(), *what);
+    if (what)
+      by_broker[{what->broker, what->receipt.queue.topic}].emplace_back(entry.mutable_status(),
+                                                                        *what);
   }
   const countdown open{by_broker.size(),
                        [=](const caf::error&) { respond_to_acks(self, to, *response); }};
@@ -344,7 +412,7 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
         write(*one.first, verdict_of_settling(why));
       open.finish();
     };
-    settle(self, to, part.first, std::move(messages), settled, failed);
+    settle(self, to, part.first.first, std::move(messages), settled, failed);
   }
 }
 
@@ -353,12 +421,14 @@ void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationReques
   if (after < 0ms || after > invisible_limit)
     return respond(self, to, {pb::ILLEGAL_INVISIBLE_TIME, "the invisible time must be 0 to 12 h"});
   const auto outcome = request.suspend() ? pop_outcome::suspended : pop_outcome::again;
+  const bool is_retry = request.receipt_handle().starts_with(retry_handle_prefix);
   settle_one(self, to, request, outcome, after, [=](delivery what, bool is_late) {
     if (is_late) return respond(self, to, void_handle());
     what.visible_at = self->state.parts->clock() + after.count();
     pb::ChangeInvisibleDurationResponse response;
     write(*response.mutable_status(), {});
-    response.set_receipt_handle(encode_delivery(what));
+    response.set_receipt_handle(std::string{is_retry ? retry_handle_prefix : ""}
+                                + encode_delivery(what));
     respond(self, to, response);
   });
 }
@@ -375,6 +445,14 @@ void give_back(pointer self, const call& from, const broker_name& broker, settle
   const call own{0, from.client, from.from, self->clock().now() + upkeep_interval};
   settle(
     self, own, broker, std::move(messages), [](const popped_settled&) {}, [](const caf::error&) {});
+}
+
+void end_receives(pointer self) {
+  for (const auto stream : std::exchange(self->state.receives, {})) {
+    receive waiting;
+    waiting.to.stream = stream;
+    refuse_receive(self, waiting, {pb::MESSAGE_NOT_FOUND, "no new message"});
+  }
 }
 
 void renew_messages(pointer self) {

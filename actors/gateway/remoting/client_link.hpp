@@ -26,6 +26,7 @@ struct tunnel_origin;
 struct client_input {
   std::vector<char> frames;
   std::shared_ptr<const tunnel_origin> tunnel{}; ///< null: they come from a socket
+  bool is_stopping = false; ///< the server stops: a gRPC session finishes its calls, and ends
 };
 
 /// Frames for the client.

@@ -113,8 +113,16 @@ TEST_CASE("retry_rules: what is no message is refused") {
   CHECK(code_for(nothing) == errc::message_illegal);
   auto large = returned(pulled("orders", {{"a", std::string(32'700, 'x')}}, 0), 1);
   CHECK(code_for(large) == errc::message_illegal);
+}
+
+TEST_CASE("retry_rules: a message without room for its origin still becomes a dead letter") {
+  auto large = returned(pulled("orders", {{"a", std::string(32'700, 'x')}}, 0), 1);
   large.delay_level = -1;
-  CHECK(code_for(large) == errc::message_illegal);
+  const auto batches = retry_batches(large, plan_retry(large, {}), {}, 10'000);
+  REQUIRE(batches);
+  const auto stored = check_record(batches->at(0).drafts.span()).record;
+  CHECK(is_dead_letter_topic(batches->at(0).topic));
+  CHECK(find_property(stored.properties, "a").size() == 32'700);
 }
 
 } // namespace retry_rules_test

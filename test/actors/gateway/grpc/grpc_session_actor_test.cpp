@@ -265,6 +265,116 @@ TEST_CASE_FIXTURE(stage, "grpc_session: a FIFO group gets a message group in ord
   CHECK(dead.system_properties().dead_letter_queue().topic() == "orders");
 }
 
+TEST_CASE_FIXTURE(stage, "grpc_session: a repeated attempt gets its message after renewals") {
+  set_group(true, 2);
+  client.send(in_group("1"));
+  client.send(in_group("2"));
+  auto wanted = push_receive();
+  wanted.set_attempt_id("lost");
+  CHECK(bodies(client.receive(wanted)) == "1");
+  system.advance(40s);
+  const auto again = client.receive(wanted);
+  REQUIRE(bodies(again) == "1");
+  CHECK(again[0].system_properties().delivery_attempt() == 1);
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: no new message follows one that has timed out") {
+  set_group(true, 5);
+  for (const auto* body : {"1", "2", "3", "4"})
+    client.send(in_group(body));
+  auto wanted = receive_of();
+  wanted.set_batch_size(3);
+  const auto run = client.receive(wanted);
+  REQUIRE(bodies(run) == "123");
+  CHECK(client.ack(run[1]) == pb::OK);
+  system.advance(21s);
+  const auto again = client.receive(wanted);
+  REQUIRE(bodies(again) == "13");
+  for (const auto& one : again)
+    CHECK(client.ack(one) == pb::OK);
+  CHECK(bodies(client.receive(wanted)) == "4");
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: a message in the retry topic comes with its own topic") {
+  set_group(false, 2);
+  client.send(send_of("x"));
+  const auto first = client.receive().at(0);
+  CHECK(client.ack(first) == pb::OK);
+  pull_messages pull;
+  pull.group = {"billing"};
+  pull.client = {"former"};
+  pull.topic = {"orders"};
+  pull.queue = {first.system_properties().queue_id()};
+  return_messages failed;
+  failed.group = pull.group;
+  failed.records = ask<pulled_messages>(pull).records;
+  failed.failures = failed.delay_level = 1;
+  ask<send_receipt>(failed);
+  system.advance(6s);
+  auto again = client.receive().at(0);
+  CHECK(again.body() == "x");
+  CHECK(again.topic().name() == "orders");
+  auto change = about<pb::ChangeInvisibleDurationRequest>(again);
+  change.mutable_invisible_duration()->set_seconds(15);
+  again.mutable_system_properties()->set_receipt_handle(
+    client.call<pb::ChangeInvisibleDurationResponse>("ChangeInvisibleDuration", change)
+      .receipt_handle());
+  CHECK(client.ack(again) == pb::OK);
+  system.advance(1min);
+  CHECK(client.receive().empty());
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: a delivery time that has passed stays with its message") {
+  auto request = send_of("late");
+  own_of(request).mutable_delivery_timestamp()->set_seconds(1'000);
+  client.send(request);
+  const auto got = client.receive().at(0);
+  CHECK(got.system_properties().delivery_timestamp().seconds() == 1'000);
+  CHECK(got.system_properties().message_type() == pb::DELAY);
+  CHECK(got.user_properties().empty());
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: user properties may take 16 KiB") {
+  auto request = send_of("x");
+  auto& added = *request.mutable_messages(0)->add_user_properties();
+  added.set_key("k");
+  added.set_value(std::string((16 * 1024) - 1, 'v'));
+  CHECK(client.code_of("SendMessage", request) == pb::OK);
+  added.set_key("kk");
+  CHECK(client.code_of("SendMessage", request) == pb::MESSAGE_PROPERTIES_TOO_LARGE);
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: checks wait for a producer that can receive them") {
+  const auto half = client.send(half_of("open"));
+  for (int i = 0; i < 60; ++i) {
+    system.advance(30s);
+    CHECK(client.code_of("Heartbeat", nothing) == pb::OK);
+  }
+  CHECK(end(half, pb::COMMIT) == pb::OK);
+}
+
+TEST_CASE_FIXTURE(stage, "grpc_session: a stopping server finishes its calls, and ends") {
+  const auto health = [&](const std::string& method) {
+    return client.http.start("", framed(""), {{":path", "/grpc.health.v1.Health/" + method}});
+  };
+  const auto check = health("Check"), watch = health("Watch");
+  auto wanted = receive_of();
+  wanted.mutable_long_polling_timeout()->set_seconds(9);
+  const auto waiting = client.start("ReceiveMessage", wanted);
+  const auto settings = client.start("Telemetry", consumer_settings());
+  system.advance(1s);
+  client.exchange();
+  const std::string serving = "\x08\x01", not_serving = "\x08\x02";
+  CHECK(client.http.calls.at(check).messages() == std::vector{serving});
+  CHECK(client.http.calls.at(check).status() == 0);
+  CHECK(members() == 1);
+  client.stop_server();
+  CHECK(client.http.calls.at(waiting).is_closed);
+  CHECK(client.received_by(waiting).empty());
+  CHECK(client.http.calls.at(watch).messages() == std::vector{serving, not_serving});
+  CHECK(client.http.calls.at(settings).status() == 14);
+}
+
 TEST_CASE_FIXTURE(stage, "grpc_session: a delayed message comes in time, unless it is recalled") {
   pb::RecallMessageRequest recall;
   recall.mutable_topic()->set_name("orders");

@@ -153,6 +153,11 @@ public:
     }
   }
 
+  void stop_server() {
+    system_.send(session_, gateway::client_input{{}, {}, true});
+    exchange();
+  }
+
   /// Lets time pass until the call has ended, or has so many messages.
   template <class Response>
   std::vector<Response> await(std::int32_t id, std::size_t count = SIZE_MAX) {

@@ -85,7 +85,9 @@ TEST_CASE("http2_transport: a call that breaks a limit is refused, and the conne
   CHECK(c.status_of(c.client.start("A", std::string{"\0\1\0\0\1", 5}, {}, true)) == 8);
   CHECK(c.status_of(c.client.start("A", framed("x", 1))) == 12);
   CHECK(c.status_of(c.client.start("A", framed("xyz").substr(0, 6))) == 13);
-  CHECK(c.status_of(c.client.start("A", framed("x"), {{"content-type", "text/plain"}})) == 3);
+  const auto not_grpc = c.client.start("A", framed("x"), {{"content-type", "text/plain"}});
+  CHECK(c.status_of(not_grpc) == 3);
+  CHECK(c.client.calls.at(not_grpc).headers.at(":status") == "415");
   CHECK(c.messages.empty());
   c.client.start("A", framed("x"));
   c.exchange();
