@@ -34,15 +34,20 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
                           std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max);
     return found ? std::move(*found) : std::vector<log_position>{};
   }
-  const auto queue = contents.queues.find(batch.topic.value, batch.queue);
-  if (!queue) return {};
-  const auto max = queue->units.max();
-  const auto from = std::max(queue->units.min(), max + -units_looked_at_max);
-  const auto units = queue->units.read(from, static_cast<std::size_t>(max - from));
   std::vector<log_position> positions;
-  if (!units) return positions;
-  for (const auto& unit : *units)
-    positions.push_back(unit.position);
+  const auto add_newest = [&](const stored_queue& queue) {
+    const auto max = queue.units.max();
+    const auto from = std::max(queue.units.min(), max + -units_looked_at_max);
+    if (const auto units = queue.units.read(from, static_cast<std::size_t>(max - from)))
+      for (const auto& unit : *units)
+        positions.push_back(unit.position);
+  };
+  if (batch.was_accepted) { // the topic may have had other queues at the first attempt
+    for (const auto& queue : contents.queues.all())
+      if (queue->name.topic == batch.topic) add_newest(*queue);
+  } else if (const auto queue = contents.queues.find(batch.topic.value, batch.queue)) {
+    add_newest(*queue);
+  }
   return positions;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "actors/broker/store/dispatch.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -62,6 +64,14 @@ caf::error check_log_end(const store_contents& contents, store_checkpoint_conten
     return incomplete_store(contents.directory, path,
                             "is older than the rest of the store: it ends before position "
                               + std::to_string(expected.end.value));
+  // A copy from before a truncation has another record there.
+  if (const auto other = check_record(log.written(expected.last_record), body_check::crc);
+      other.kind == record_kind::valid && other.record.position == expected.last_record
+      && expected.last_record + other.size != expected.end)
+    return incomplete_store(
+      contents.directory, path,
+      "is older than the rest of the store: it has another record at position "
+        + std::to_string(expected.last_record.value));
   const auto last = check_record(bytes, body_check::crc);
   if (last.kind != record_kind::valid || last.record.position != expected.last_record)
     expected = {}; // recovery reports corruption
@@ -200,6 +210,28 @@ std::string incomplete_folder(const store_contents& contents,
         && std::ranges::none_of(
           ranges, [end](const auto& range) { return range.first <= end && end <= range.second; }))
       return "index";
+  return {};
+}
+
+caf::error check_epoch_starts(const store_contents& contents, log_position synced_end) {
+  for (const auto& epoch : contents.epochs.all()) {
+    const auto at = epoch.start;
+    if (at < contents.log.begin() || at >= synced_end || contents.damage.covers(at)) continue;
+    const auto [kind, size, record] = check_record(contents.log.written(at), body_check::crc);
+    if (kind != record_kind::valid || record.position != at) continue;
+    const auto queue = contents.queues.find(record.topic, record.queue);
+    // A queue that begins later belongs to a recreated topic.
+    if (!queue || !takes_offset(record) || record.offset < queue->units.min()
+        || queue->units.min() == queue->units.max() || queue->units.min_position() > at)
+      continue;
+    const auto units = queue->units.read(std::min(record.offset, queue->units.max()), 1);
+    if (!units || (!units->empty() && contents.damage.covers(units->front().position))) continue;
+    if (units->empty() || units->front().position != at || units->front().size != size)
+      return incomplete_store(
+        contents.directory, segment_path(contents.log, at),
+        "is older than the rest of the store: it has a truncated record at position "
+          + std::to_string(at.value));
+  }
   return {};
 }
 

@@ -27,6 +27,10 @@ caf::expected<std::vector<std::string>> check_inventory(store_contents& contents
 std::string incomplete_folder(const store_contents& contents,
                               const store_checkpoint_contents& expected);
 
+/// A log is truncated where an epoch starts, so an old copy of a segment has another record there
+/// than its queue says. Pre: the queues are complete. Error: as `incomplete_store`.
+caf::error check_epoch_starts(const store_contents& contents, log_position synced_end);
+
 /// Queues whose messages have all expired continue at their former offsets. Error: io_error.
 caf::expected<void> restore_expired_queues(store_contents& contents,
                                            const store_checkpoint_contents& expected);

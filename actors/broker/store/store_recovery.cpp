@@ -375,6 +375,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
     walked = rebuild(contents, former, now);
   }
   if (!walked) return walked.error();
+  if (auto refused = check_epoch_starts(contents, expected.end)) return refused;
   auto result = *walked;
   result->rebuilt_for = lacking;
   if (result->newest_time == 0) result->newest_time = store_time_before(contents, result->end);
