@@ -355,7 +355,12 @@ caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
     return make_error(errc::already_member, "the process that replaced this client has left");
   if (members.model() == message_model::broadcasting)
     return queue_claimed{true, check_broadcast_position(self, wanted)};
-  return queue_claimed{claim(self, who, wanted.queue), check_position(self->state, wanted)};
+  const queue_claimed result{claim(self, who, wanted.queue), check_position(self->state, wanted)};
+  // The client commits seconds later. If it died before, its group would begin again at the end.
+  if (result.is_granted && wanted.is_start && wanted.from.value > 0
+      && self->state.offsets.find(wanted.queue).offset == no_offset)
+    commit(self, who, {{wanted.queue, wanted.from}});
+  return result;
 }
 
 /// Only a queue's owner may lock it; one that has to give it back may keep its lock until it has.
@@ -404,6 +409,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   state.parts = std::move(parts);
   state.parts.committed.clear();
   self->state.pops.retention = config.store.file_reserved_time;
+  self->state.pops.has_successor = !config.controller_addr.empty();
   await_former_owners(self, config);
 }
 

@@ -102,6 +102,7 @@ struct popped_state {
   wall_time_ms last_since = 0; ///< as in `pop_progress`
   bool is_unsaved = false;
   bool is_save_due = false;
+  bool has_successor = false; ///< with controllers: the next master may be unable to log its pops
   std::chrono::milliseconds retention{0}; ///< fileReservedTime
 };
 

@@ -5,6 +5,7 @@
 
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/rules/lite_rules.hpp"
+#include "actors/rules/pop_merging.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq::consumers {
@@ -91,10 +92,10 @@ void merge(pointer self, const merge_progress& theirs) {
       state.progress.moved(position.queue, self->clock().now());
       end_popping(self, position.queue);
     }
-    for (const auto& popped : one.popped) // as the metadata store has it now
+    for (const auto& popped : one.popped)
       if (!state.pops.queues.contains(popped.queue)
           && !state.lite.queues.contains(stored_queue_of(popped.queue)))
-        state.parts.popped.push_back(popped);
+        merge_pops(state.parts.popped, popped, theirs.is_newer);
   }
   if (state.offsets.has_changes()) save_soon(self);
 }

@@ -61,13 +61,17 @@ popped_state::one_queue* open(pointer self, const local_queue& queue, consume_fr
                                                                       state.parts.clock()},
                                                          ++state.pops.last_number})
                  .first->second;
-  made.unsaved = {begin, log_epoch_of(state), state.parts.bounds(queue).max};
+  // A new master does not show its newest messages yet, and the former one may have.
+  const auto& past = state.parts.past;
+  made.unsaved = {begin, log_epoch_of(state),
+                  past.max ? past.max(queue) : state.parts.bounds(queue).max};
   note_change(self, made);
   return &made;
 }
 
 /// New messages of these queues are read once the log has recorded that they are popped, or has
-/// failed to: consumers go on without replicas and on a full disk.
+/// failed to: consumers go on without replicas and on a full disk. They do not at a master without
+/// a lease, which may be replaced already.
 void record_opened(pointer self, const topic_name& topic) {
   std::vector<std::pair<local_queue, std::uint64_t>> opened;
   for (const auto& [queue, of] : queues_in(self->state.pops, topic))
@@ -80,16 +84,25 @@ void record_opened(pointer self, const topic_name& topic) {
   tell_offsets(self);
   self->state.pops.is_unsaved = true;
   save_pops(self);
-  const auto resume = [=] {
+  const auto resume = [=](const caf::error& why) {
+    const auto& is_copy = self->state.parts.past.is_copy;
+    const bool lacks_lease =
+      why && (code_of(why) == errc::is_slave || code_of(why) == errc::outcome_unknown)
+      && !(is_copy && is_copy());
     auto& queues = self->state.pops.queues;
     for (const auto& [queue, number] : opened)
-      if (const auto of = queues.find(queue); of != queues.end() && of->second.number == number)
+      if (const auto of = queues.find(queue); of != queues.end() && of->second.number == number) {
         of->second.reads = popped_state::reading::nothing;
-    serve(self, topic);
+        if (lacks_lease) of->second.unsaved.record_again();
+      }
+    if (!lacks_lease) return serve(self, topic);
+    refuse_pops(self, topic,
+                make_error(errc::service_not_available,
+                           "this broker may no longer be the master; try again"));
   };
   make_request(self, caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
                caf::infinite, confirm_metadata{})
-    .then([=](const send_receipt&) { resume(); }, [=](const caf::error&) { resume(); });
+    .then([=](const send_receipt&) { resume({}); }, resume);
 }
 
 // -- dead letters ---------------------------------------------------------------------------------
@@ -404,7 +417,7 @@ void save_pops(pointer self, bool is_last) {
   if (!std::exchange(state.pops.is_unsaved, false)) return;
   save_popped all{state.parts.group, {}};
   for (const auto& [queue, of] : state.pops.queues)
-    all.popped.push_back(progress_of(self, queue, of, !is_last));
+    all.popped.push_back(progress_of(self, queue, of, !is_last || state.pops.has_successor));
   for (const auto& known : state.parts.popped) // nobody has popped there since
     if (!state.pops.queues.contains(known.queue)) all.popped.push_back(known);
   lite::save_progress(self, all.popped);

@@ -21,6 +21,8 @@ public:
   /// True once: the record must be replicated before the first new message is popped.
   bool take_needs_record() { return std::exchange(needs_record_, false); }
 
+  void record_again() { needs_record_ = true; }
+
   /// The value to save with `next`. `open_in`: the log epoch; 0 if no more pops follow.
   std::int64_t epoch_for(queue_offset next, std::int64_t open_in) const {
     return former_epoch_ != 0 && next < former_end_ ? former_epoch_ : open_in;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/rules/lite_rules.hpp"
+#include "actors/rules/pop_merging.hpp"
 #include "messages/delay.hpp"
 #include "messages/topic_retention.hpp"
 
@@ -17,23 +18,6 @@ namespace {
 /// Of the log that all offsets of a group belong to; 0: unknown.
 std::int64_t epoch_of(const group_progress& progress) {
   return progress.offsets.empty() ? 0 : progress.offsets.front().history.log_epoch;
-}
-
-/// A replica that has restarted no longer knows that consumers were with it; its pops show it.
-bool is_ahead(const pop_progress& one, const pop_progress& other) {
-  return std::tie(one.since, one.next) > std::tie(other.since, other.next);
-}
-
-/// A message is finished if it is finished on either replica.
-pop_progress merged_pops(const pop_progress& mine, pop_progress theirs) {
-  std::erase_if(theirs.open, [&](const open_message& one) {
-    return one.offset < mine.next
-           && !std::ranges::binary_search(mine.open, one.offset, {}, &open_message::offset);
-  });
-  for (const auto& one : mine.open)
-    if (one.offset >= theirs.next) theirs.open.push_back(one);
-  theirs.next = std::max(theirs.next, mine.next);
-  return theirs;
 }
 
 } // namespace
@@ -249,12 +233,9 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
   auto popped = progress_of(theirs.group).popped;
   for (auto one : theirs.popped) {
     one.cut(past.settle(stored_queue_of(one.queue), {INT64_MAX}, epoch_of(theirs)));
-    const auto mine = std::ranges::lower_bound(popped, one.queue, {}, &pop_progress::queue);
-    if (mine == popped.end() || mine->queue != one.queue)
-      popped.insert(mine, std::move(one));
-    else if (is_newer ? mine->since <= one.since : is_ahead(one, *mine))
-      *mine = merged_pops(*mine, std::move(one));
+    merge_pops(popped, std::move(one), is_newer);
   }
+  std::ranges::sort(popped, {}, &pop_progress::queue);
   set_popped({theirs.group, std::move(popped)});
   return set_offsets(better) || owners_changed;
 }
