@@ -15,6 +15,9 @@
 
 namespace cafmq::remoting {
 
+/// In a send: as `send_batch::repeated`. Other brokers ignore it.
+inline constexpr std::string_view repeated_field = "repeated";
+
 inline constexpr std::string_view native_type_field = "type";
 /// The broker passes the request on to its controller at this address.
 inline constexpr std::string_view native_controller_field = "controller";

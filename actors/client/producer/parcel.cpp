@@ -15,6 +15,7 @@ std::vector<parcel> parcel::split(std::size_t longest) && {
     auto& made = runs.emplace_back(byte_block{std::exchange(records, {})}, std::exchange(run, {}));
     made.number = number;
     made.lost_at = lost_at;
+    made.is_pinned = is_pinned;
   };
   auto rest = drafts.span();
   for (auto& send : sends) {

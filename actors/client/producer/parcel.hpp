@@ -25,6 +25,7 @@ struct parcel {
   std::size_t open = 0;              ///< sends that still wait for its outcome
   std::uint64_t number = 0;          ///< of the first request that it left in
   std::optional<time_point> lost_at; ///< no answer came: set for a repetition
+  bool is_pinned = false; ///< its broker has stored it, so it goes to no other broker name
 
   parcel() = default;
   parcel(byte_block records, std::vector<outgoing> content)

@@ -59,6 +59,11 @@ void send_batcher::failed(std::uint64_t number, const caf::error& why, time_poin
   }
   heard_from(*landed->to->broker);
   auto code = code_of(why);
+  if (code == errc::outcome_unknown) { // a master without a lease
+    landed->content.is_pinned = true;
+    landed->to->rests = true;
+    return keep_in_doubt(std::move(*landed), now);
+  }
   if (code == errc::is_slave) return turned_away(std::move(*landed), now);
   found_master(*landed->to->broker);
   if (is_quota_error(why)) note_progress(*landed->to, number);
@@ -104,6 +109,7 @@ void send_batcher::repeat_first(lane& to, parcel content) {
 /// Sends to a broker that stays away, or silent, go to one that answers. Those whose queue was
 /// chosen stay.
 void send_batcher::leave_for_others(lane& from, parcel& what, bool may_be_stored) {
+  if (what.is_pinned) return;
   auto is_free = [=](const outgoing& send) {
     return send.choice == nullptr && !(may_be_stored && send.mode == send_mode::oneway);
   };
@@ -170,7 +176,8 @@ void send_batcher::refused(flight landed, const caf::error& why, time_point now)
     if (!waits) ++send.refusals;
     // D12: the remoting protocol also reports a failure after the append with this code.
     if (code == errc::system_error) send.in_doubt = true;
-    if (landed.content.lost_at && !send.choice) note_possible_copy(send, from.queue);
+    if ((landed.content.lost_at || code == errc::system_error) && !send.choice)
+      note_possible_copy(send, from.queue);
     if (!waits && is_final(send))
       finish(send, why);
     else

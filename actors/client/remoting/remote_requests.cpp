@@ -11,6 +11,7 @@
 #include "messages/message.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
+#include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
 
 namespace cafmq::remote {
@@ -68,7 +69,8 @@ std::string half_properties(std::string_view own, const group_name& group) {
 caf::error error_in(const command& answer) {
   const auto code = static_cast<response_code>(answer.code);
   if (code == response_code::success) return {};
-  if (code == response_code::service_not_available) return remoting::error_in_native(answer);
+  if (code == response_code::service_not_available || code == response_code::system_error)
+    return remoting::error_in_native(answer);
   return make_error(remoting::errc_of(code), std::string{answer.remark});
 }
 
@@ -93,6 +95,7 @@ call call_of(const send_batch& batch) {
                {"j", text(first.reconsume_times)},
                {"k", "false"},
                {"m", is_batch ? "true" : "false"}}};
+  if (batch.repeated) result.fields.emplace_back(remoting::repeated_field, "true");
   if (is_batch)
     for_each_record(batch.drafts.span(), [&](const record_view& message) {
       is_mixed ? append_uncompressed_part(result.body, message) : append_part(result.body, message);

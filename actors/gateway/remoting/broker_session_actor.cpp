@@ -41,7 +41,9 @@ void refuse(session_pointer self, const answer_slip& to, const caf::error& why) 
     return answer(self, to,
                   remoting::native_failure(make_error(errc::outcome_unknown, sentence(why))));
   // RocketMQ has no code for is_slave. Proxies and CafMQ's clients wait for the new master then.
-  if (to.via || cafmq::code_of(why) == errc::is_slave)
+  // Nor for outcome_unknown, after which CafMQ's clients repeat a send at the same broker.
+  if (to.via || cafmq::code_of(why) == errc::is_slave
+      || cafmq::code_of(why) == errc::outcome_unknown)
     return answer(self, to, remoting::native_failure(why));
   answer(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
 }
@@ -79,7 +81,9 @@ void take_send(session_pointer self, const command& request, const request_conte
                        : std::nullopt;
   if (first) read = read_send(request, parts->facts, parts->keys, parts->clock(), first);
   if (!read) return refuse(self, to, read.error());
-  if (to.is_repeated || first) mark_repeated(*read);
+  if (to.is_repeated || first
+      || (request.is_from_cafmq && request.find(remoting::repeated_field) != nullptr))
+    mark_repeated(*read);
   self->state.sends.submit(to.who, std::move(*read), {self, to});
 }
 
@@ -92,9 +96,12 @@ void take_back(session_pointer self, const command& request, const request_conte
   letter.retries_max = static_cast<std::int32_t>(fields.number_or("maxReconsumeTimes", -1));
   const log_position position{fields.number("offset")};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  self->state.broker.send_back(
-    to.who, std::move(letter), position, [=](const send_receipt&) { answer(self, to, {}); },
-    refusal{self, to});
+  const auto stored = [=, wants_receipt = request.is_from_cafmq](const send_receipt& receipt) {
+    remoting::answer confirmed;
+    if (wants_receipt) confirmed.fields = answer_of(receipt, {}, self->state.parts->facts).fields;
+    answer(self, to, confirmed);
+  };
+  self->state.broker.send_back(to.who, std::move(letter), position, stored, refusal{self, to});
 }
 
 /// A message that waits for its time does not come.
