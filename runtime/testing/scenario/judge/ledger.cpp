@@ -195,6 +195,7 @@ private:
   /// or not again after its retry was destroyed. Expiry must not hide that.
   bool was_skipped(const ledger_entry& entry) const {
     const auto* destroyed = last_destroyed_retry(entry);
+    if (destroyed != nullptr && !may_be_confirmed(entry, *destroyed)) return false;
     const auto since = destroyed == nullptr ? entry.acknowledged->at : destroyed->at;
     const auto is_tried = [&](const event* one) {
       return destroyed == nullptr || one->at >= since;
@@ -209,6 +210,15 @@ private:
              && std::ranges::count(consumers, one.who, &client_role::name) > 0
              && events_.at(one.message).front()->at >= since && !expiry_at(entry, one.at);
     });
+  }
+
+  /// A consumer keeps a failed message until a broker has confirmed its retry.
+  bool may_be_confirmed(const ledger_entry& entry, const audit_entry& destroyed) const {
+    const auto* failure = entry.first(happening::failed);
+    return failure == nullptr || std::ranges::any_of(run_.events, [&](const event& one) {
+             return one.what == happening::returned && one.at >= failure->at
+                    && one.at <= destroyed.at;
+           });
   }
 
   /// Its receipt names its place in its queue.
@@ -261,9 +271,9 @@ private:
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
     const auto has_joined = [&](story_time by) {
       return std::ranges::any_of(lives_, [&](const event* one) {
-        return one->what == happening::started && one->at + 500ms <= by
+        return one->what == happening::started
                && std::ranges::count(consumers, one->who, &client_role::name) > 0
-               && !fails_to_join(*one, by);
+               && joined_at(*one) <= by - 500ms;
       });
     };
     if (!has_joined(entry.sent->at)) return allowance::late_group;
@@ -276,25 +286,19 @@ private:
     return std::nullopt;
   }
 
-  /// The consumer that has started here has no queue by then, because it was ended at once or found
-  /// no name server.
-  bool fails_to_join(const event& start, story_time by) const {
+  /// When the consumer that has started here takes its first queue. One that pops takes none.
+  story_time joined_at(const event& start) const {
+    if (std::get<member_role>(clients_.at(start.who)->does).pops > 0s
+        || has_step(story_, {deed::switch_mode}))
+      return start.at;
     const auto after =
       std::span{run_.events}.subspan(static_cast<std::size_t>(&start - run_.events.data()) + 1);
     const auto next = std::ranges::find_if(after, [&](const event& one) {
       return one.who == start.who
-             && (one.what <= happening::lost_power || one.what == happening::took_queue
-                 || one.what == happening::begun);
+             && (one.what <= happening::lost_power || one.what == happening::took_queue);
     });
-    if (next != after.end() && next->what > happening::lost_power && next->at <= by) return false;
-    const auto is_down = [&](const std::string& server) {
-      const event* last = nullptr;
-      for (const auto* one : lives_)
-        if (one->who == server && one->at <= start.at) last = one;
-      return last != nullptr && last->what != happening::started && last->what != happening::thawed;
-    };
-    return (next != after.end() && next->at == start.at)
-           || std::ranges::all_of(story_.name_servers, is_down);
+    return next != after.end() && next->what == happening::took_queue ? next->at
+                                                                      : story_time::max();
   }
 
   /// The master began with an empty store and without its replicas' offsets, and none of these
