@@ -93,6 +93,8 @@ enum class request_code : std::int32_t {
   get_acl = 3'009,
   list_acls = 3'010,
   native_request = 30'001, ///< CafMQ only: see native_request.hpp
+  /// CafMQ only: as `send_batch_message`, for delayed messages. Apache would ignore their delays.
+  send_delayed_batch = 30'002,
   pop_message = 200'050,
   ack_message = 200'051,
   change_invisible_time = 200'053,

@@ -290,6 +290,7 @@ constexpr handler handlers[] = {
   {request_code::get_acl, pass_to_keeper},
   {request_code::list_acls, pass_to_keeper},
   {request_code::native_request, take_native},
+  {request_code::send_delayed_batch, take_send},
   {request_code::pop_message, take_pop},
   {request_code::ack_message, take_ack},
   {request_code::change_invisible_time, take_ack},

@@ -93,7 +93,7 @@ std::vector<row> remoting_rows() {
     for (const auto code : codes)
       rows.push_back({code, needs, fields, body});
   };
-  add({10, 310, 320, 324, 325, 370}, {on_topic(may_publish)});
+  add({10, 310, 320, 324, 325, 370, 30'002}, {on_topic(may_publish)});
   add({11, 361, 15, 34, 36, 41, 42, 400, 200'051, 200'053, 200'151}, consuming());
   add({200'050, 200'054, 200'055}, consuming(), {{"queueId", "-1"}});
   add({321}, {on_topic(may_subscribe), {"Group:TOOLS_CONSUMER", may_subscribe}});
