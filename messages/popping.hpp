@@ -29,8 +29,8 @@ inline constexpr const char* popping_strategy = "POP";
 enum class pop_order : std::uint8_t {
   none = 0,
   one_by_one = 1, ///< a message when all before it are done
-  /// All that are there go to one member, which works on them in turn. When it fails with one,
-  /// those behind it come again, too (RocketMQ: ConsumerOrderInfoManager.java).
+  /// All that are there go to one member, which works on them in turn. When it fails with one that
+  /// has no group, those behind it come again, too (RocketMQ: ConsumerOrderInfoManager.java).
   in_runs = 2,
 };
 

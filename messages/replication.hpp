@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -133,6 +134,18 @@ struct open_message {
 };
 CAFMQ_INSPECT(open_message, offset, deliveries, visible_at, order)
 
+/// What is known from `pop_progress::next` on, where blocked message groups were passed over. A
+/// reader that ignores it redelivers messages, and loses none.
+struct pop_lookahead {
+  /// All before it is finished, but for `open` and `backlogs`; 0: nothing was passed over.
+  queue_offset end{};
+  std::vector<open_message> open{}; ///< ascending
+  /// By `open_message::order`: no message of that message group was delivered from here on.
+  std::map<std::uint32_t, queue_offset> backlogs{};
+
+  bool operator==(const pop_lookahead&) const = default;
+};
+
 /// How far members that pop are in a queue: all before `next` is finished, but for `open`.
 struct pop_progress {
   local_queue queue;
@@ -144,6 +157,7 @@ struct pop_progress {
   /// Since this log epoch, members may have popped messages from `next` on that are not listed.
   /// 0: the list is complete. It is in the log and in the files, but not in this wire message.
   std::int64_t unsaved_epoch = 0;
+  pop_lookahead ahead{}; ///< not in this wire message either
 
   bool operator==(const pop_progress&) const = default;
   /// Where somebody goes on who knows nothing of single messages.
@@ -151,12 +165,15 @@ struct pop_progress {
   /// From `end` on, the queue has other messages now.
   void cut(queue_offset end) {
     next = std::min(next, end);
-    std::erase_if(open, [&](const open_message& one) { return one.offset >= end; });
+    ahead.end = std::min(ahead.end, end);
+    for (auto* some : {&open, &ahead.open})
+      std::erase_if(*some, [&](const open_message& one) { return one.offset >= end; });
   }
   /// Offsets are saved more often: everything before `offset` is finished.
   void advance(queue_offset offset) {
     next = std::max(next, offset);
-    std::erase_if(open, [&](const open_message& one) { return one.offset < offset; });
+    for (auto* some : {&open, &ahead.open})
+      std::erase_if(*some, [&](const open_message& one) { return one.offset < offset; });
   }
 };
 CAFMQ_INSPECT(pop_progress, queue, since, saved_at, next, open)

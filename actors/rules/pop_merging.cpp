@@ -21,6 +21,7 @@ pop_progress merged_pops(const pop_progress& mine, pop_progress theirs) {
   });
   for (const auto& one : mine.open)
     if (one.offset >= theirs.next) theirs.open.push_back(one);
+  if (mine.next > theirs.next) theirs.ahead = mine.ahead;
   theirs.next = std::max(theirs.next, mine.next);
   return theirs;
 }

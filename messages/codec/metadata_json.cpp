@@ -290,18 +290,31 @@ bool is_same_store(std::string_view copy_id, std::string_view other) {
 namespace {
 
 /// Each open message is a list of four numbers, since there may be thousands.
+json open_json(const std::vector<open_message>& messages) {
+  json open = json::array();
+  for (const auto& message : messages)
+    open.push_back({message.offset.value, message.deliveries, message.visible_at, message.order});
+  return open;
+}
+
+json lookahead_json(const pop_lookahead& ahead) {
+  json backlogs = json::array();
+  for (const auto& [order, from] : ahead.backlogs)
+    backlogs.push_back({order, from.value});
+  return {
+    {"end", ahead.end.value}, {"open", open_json(ahead.open)}, {"backlogs", std::move(backlogs)}};
+}
+
 json popped_json(const std::vector<pop_progress>& queues) {
   json out = json::array();
   for (const auto& one : queues) {
-    json open = json::array();
-    for (const auto& message : one.open)
-      open.push_back({message.offset.value, message.deliveries, message.visible_at, message.order});
     out.push_back({{"topic", one.queue.topic.value},
                    {"queue", one.queue.id.value},
                    {"since", one.since},
                    {"savedAt", one.saved_at},
                    {"next", one.next.value},
-                   {"open", std::move(open)}});
+                   {"open", open_json(one.open)}});
+    if (one.ahead.end > one.next) out.back()["ahead"] = lookahead_json(one.ahead);
     if (one.unsaved_epoch != 0) out.back()["unsavedEpoch"] = one.unsaved_epoch;
   }
   return out;
@@ -311,11 +324,25 @@ std::vector<pop_progress> popped_of(const std::string& group, const json& queues
   const auto refuse = [&]() -> shape_fault {
     return {"its popTable of group " + group + " has an unexpected format"};
   };
+  const auto rows_in = [&](const json& entry, const char* key, std::size_t width) -> const json& {
+    if (!entry.contains(key) || !entry[key].is_array()) throw refuse();
+    for (const auto& row : entry[key])
+      if (!row.is_array() || row.size() != width) throw refuse();
+    return entry[key];
+  };
+  const auto open_in = [&](const json& entry) {
+    std::vector<open_message> open;
+    for (const auto& message : rows_in(entry, "open", 4))
+      open.push_back({{integer_of(message[0], "open")},
+                      static_cast<std::int32_t>(integer_of(message[1], "open")),
+                      integer_of(message[2], "open"),
+                      static_cast<std::uint32_t>(integer_of(message[3], "open"))});
+    return open;
+  };
   std::vector<pop_progress> result;
   if (!queues.is_array()) throw refuse();
   for (const auto& entry : queues) {
-    if (!entry.is_object() || !entry.contains("topic") || !entry["topic"].is_string()
-        || !entry.contains("open") || !entry["open"].is_array())
+    if (!entry.is_object() || !entry.contains("topic") || !entry["topic"].is_string())
       throw refuse();
     auto& one = result.emplace_back();
     one.queue.topic.value = entry["topic"].get<std::string>();
@@ -325,13 +352,14 @@ std::vector<pop_progress> popped_of(const std::string& group, const json& queues
     one.saved_at = integer_of(entry.value("savedAt", json{}), "savedAt");
     one.next.value = integer_of(entry.value("next", json{}), "next");
     one.unsaved_epoch = integer_of(entry.value("unsavedEpoch", json(0)), "unsavedEpoch");
-    for (const auto& message : entry["open"]) {
-      if (!message.is_array() || message.size() != 4) throw refuse();
-      one.open.push_back({{integer_of(message[0], "open")},
-                          static_cast<std::int32_t>(integer_of(message[1], "open")),
-                          integer_of(message[2], "open"),
-                          static_cast<std::uint32_t>(integer_of(message[3], "open"))});
-    }
+    one.open = open_in(entry);
+    if (!entry.contains("ahead")) continue;
+    const auto& ahead = entry["ahead"];
+    one.ahead.open = open_in(ahead);
+    one.ahead.end.value = integer_of(ahead.value("end", json{}), "end");
+    for (const auto& backlog : rows_in(ahead, "backlogs", 2))
+      one.ahead.backlogs[static_cast<std::uint32_t>(integer_of(backlog[0], "backlogs"))].value =
+        integer_of(backlog[1], "backlogs");
   }
   return result;
 }

@@ -77,9 +77,14 @@ json entry_of(const pop_changes& entry) {
   };
   const auto row = [&](const pop_changes::of_queue& one) {
     const auto& now = one.progress;
-    return json::array({now.queue.topic.value, now.queue.id.value, now.since, now.saved_at,
-                        now.next.value, rows_of(now.open, open), values_of(one.finished),
-                        now.unsaved_epoch});
+    auto result = json::array({now.queue.topic.value, now.queue.id.value, now.since, now.saved_at,
+                               now.next.value, rows_of(now.open, open), values_of(one.finished),
+                               now.unsaved_epoch});
+    const auto backlog = [](const auto& of) { return json::array({of.first, of.second.value}); };
+    if (now.ahead.end > now.next)
+      result.push_back(json::array({now.ahead.end.value, rows_of(now.ahead.open, open),
+                                    rows_of(now.ahead.backlogs, backlog)}));
+    return result;
   };
   return json::array(
     {"pops", entry.group.value, rows_of(entry.changed, row), rows_of(entry.removed, row_of)});
@@ -173,12 +178,19 @@ pop_changes::of_queue pops_in(const json& row) {
                         number_of(one.at(2)),
                         number_of<std::uint32_t>(one.at(3))};
   };
+  pop_lookahead ahead;
+  if (row.size() > 8) {
+    ahead = {{number_of(row[8].at(0))}, read_rows(row[8].at(1), open)};
+    for (const auto& one : row[8].at(2))
+      ahead.backlogs[number_of<std::uint32_t>(one.at(0))].value = number_of(one.at(1));
+  }
   return {{queue_in(row),
            number_of(row.at(2)),
            number_of(row.at(3)),
            {number_of(row.at(4))},
            read_rows(row.at(5), open),
-           number_of(row.at(7))},
+           number_of(row.at(7)),
+           std::move(ahead)},
           read_rows(row.at(6), [](const json& one) { return queue_offset{number_of(one)}; })};
 }
 

@@ -99,6 +99,48 @@ TEST_CASE_FIXTURE(popping_stage, "M13: nobody else gets a message while it is in
     CHECK(offset == 5);
 }
 
+TEST_CASE_FIXTURE(popping_stage, "M13: a blocked message group blocks no other, across a restart") {
+  const auto send_in = [&](const std::string& group, int count) {
+    std::string properties;
+    append_property(properties, property::sharding_key, group);
+    std::vector<std::uint8_t> drafts;
+    for (int i = 0; i < count; ++i)
+      encode_draft(drafts, {.topic = "orders", .body = group, .properties = properties});
+    send_batch batch;
+    batch.producer_group.value = "shop";
+    batch.topic.value = "orders";
+    batch.count = count;
+    batch.drafts = byte_block{std::move(drafts)};
+    REQUIRE(system.ask<send_receipt>(broker(), batch));
+  };
+  for (int batch = 0; batch < 175; ++batch)
+    send_in("busy", 20);
+  send_in("quiet", 2);
+  const auto first = pop_all(1h, true);
+  REQUIRE(contents(first) == std::multiset<std::string>{"busy", "quiet"});
+  CHECK(settle({first[1]}) == 0);
+  pass(30s);
+  SUBCASE("a clean stop") { stop_broker(); }
+  SUBCASE("a crash") { kill_broker("broker-a"); }
+  start_broker();
+  pass(1s);
+  const auto second = pop_all(1h, true);
+  REQUIRE(second.size() == 1);
+  CHECK(second[0].receipt.offset.value == 3'501);
+  CHECK(settle({first[0], second[0]}) == 0);
+  auto runs = question(1'000);
+  runs.order = pop_order::in_runs;
+  std::int64_t next = 1;
+  for (auto more = pop(runs); !more.empty(); more = pop(runs)) {
+    for (const auto& one : more)
+      REQUIRE(one.receipt.offset.value == next++);
+    CHECK(settle(more) == 0);
+  }
+  CHECK(next == 3'500);
+  pass(1s);
+  CHECK(committed("billing").at(0) == 3'502);
+}
+
 TEST_CASE_FIXTURE(popping_stage, "M13: who has a message says when it comes again") {
   send("orders", 0, "a");
   send("orders", 1, "b");

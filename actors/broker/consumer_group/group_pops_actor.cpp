@@ -165,11 +165,13 @@ void read_again(pointer self, const local_queue& queue, popped_state::one_queue&
   const auto wanted = of.content.next_again();
   if (of.is_reading_again || !wanted) return;
   of.is_reading_again = true;
-  read(self, queue, question(self, queue, *wanted, reader_of_returned),
-       [=](popped_state::one_queue& mine, const pulled_messages* found) {
-         mine.is_reading_again = false;
-         if (found != nullptr) mine.content.take_again(*wanted, *found, self->clock().now());
-       });
+  auto pull = question(self, queue, *wanted, reader_of_returned);
+  if (wanted->is_backlog) pull.filter = self->state.pops.filters[queue.topic];
+  read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
+    mine.is_reading_again = false;
+    if (wanted->is_backlog && self->state.pops.filters[queue.topic] != pull.filter) return;
+    if (found != nullptr) mine.content.take_again(*wanted, *found, self->clock().now());
+  });
 }
 
 void read_new(pointer self, const local_queue& queue, popped_state::one_queue& of,
@@ -271,6 +273,7 @@ void serve(pointer self, const topic_name& topic) {
   answer_waiting(self, waiting);
   if (!waiting.empty())
     for (const auto& [queue, of] : queues_in(pops, topic)) {
+      of->content.make_room();
       read_again(self, *queue, *of);
       read_new(self, *queue, *of, waiting);
     }

@@ -85,7 +85,8 @@ queue_bounds bounds_for_group(const consumer_group_state& state, const local_que
   }
   popped.advance(committed);
   if (popped.unsaved_epoch != 0) bounds.min = std::min(bounds.min, popped.next);
-  if (!popped.open.empty()) bounds.min = std::min(bounds.min, popped.open.front().offset);
+  for (const auto* some : {&popped.open, &popped.ahead.open})
+    if (!some->empty()) bounds.min = std::min(bounds.min, some->front().offset);
   return bounds;
 }
 

@@ -2,51 +2,58 @@
 
 #include <algorithm>
 
-#include "messages/codec/properties.hpp"
-#include "messages/codec/record.hpp"
-
 namespace cafmq {
 
 namespace {
 
-constexpr std::size_t unused_max = 4'096; ///< also of those that wait for others of their group
+constexpr std::size_t again_max = 4'096;
 constexpr std::int32_t read_at_once = 1'024;
 constexpr std::chrono::milliseconds between_reads{100}; ///< of messages that are not readable yet
-
-/// FNV-1a. Two groups with one number only wait for each other.
-std::uint32_t order_of(std::span<const std::uint8_t> bytes) {
-  std::uint32_t hash = 2'166'136'261;
-  for (const auto letter :
-       find_property(check_record(bytes).record.properties, property::sharding_key))
-    hash = (hash ^ static_cast<std::uint8_t>(letter)) * 16'777'619;
-  return std::max<std::uint32_t>(hash, 1);
-}
 
 } // namespace
 
 popped_queue::popped_queue(const pop_progress& known, time_point now, wall_time_ms wall)
-    : since_(known.since), next_(known.next), given_end_(known.next) {
-  for (const auto& one : known.open) {
-    auto& mine = open_[one.offset];
-    mine.count = one.deliveries;
-    mine.order = one.order;
-    if (one.order != 0) orders_.emplace(one.order, one.offset);
-    // The clock of the former leader may have been far ahead.
-    const auto rest =
-      std::min({one.visible_at - wall, one.visible_at - known.saved_at, invisible_limit.count()});
-    if (one.deliveries == 0 || rest <= 0) {
-      unread_.insert(one.offset);
-      continue;
+    : since_(known.since), next_(std::max(known.next, known.ahead.end)), given_end_(next_) {
+  for (const auto* some : {&known.open, &known.ahead.open})
+    for (const auto& one : *some) {
+      // The clock of the former leader may have been far ahead.
+      const std::chrono::milliseconds rest{one.visible_at - std::max(wall, known.saved_at)};
+      reopen(one, std::min(rest, invisible_limit), now);
     }
-    mine.visible_at = now + std::chrono::milliseconds{rest};
-    held_.emplace(mine.visible_at, one.offset);
+  std::map<std::uint32_t, queue_offset> backlogs;
+  for (const auto& [order, from] : known.ahead.backlogs)
+    if (const auto first = std::max(from, known.next); first < next_)
+      backlogs.emplace(order, first);
+  unused_.reset(backlogs);
+}
+
+void popped_queue::reopen(const open_message& saved, std::chrono::milliseconds hidden_for,
+                          time_point now) {
+  auto& mine = open_[saved.offset];
+  mine.count = saved.deliveries;
+  mine.order = saved.order;
+  if (saved.order != 0) orders_.emplace(saved.order, saved.offset);
+  if (saved.deliveries == 0 || hidden_for.count() <= 0) {
+    unread_.insert(saved.offset);
+    return;
   }
+  mine.visible_at = now + hidden_for;
+  held_.emplace(mine.visible_at, saved.offset);
 }
 
 // -- reading --------------------------------------------------------------------------------------
 
+pop_buffer::blocked_check popped_queue::is_blocked() const {
+  return [this](std::uint32_t order) { return before(order, next_).has_value(); };
+}
+
+void popped_queue::make_room() {
+  if (!orders_.empty()) unused_.make_room(is_blocked());
+}
+
 std::optional<popped_queue::wish> popped_queue::next_new() const {
-  if (unused_.size() >= unused_max / 2 || open_.size() >= open_max) return std::nullopt;
+  if (unused_.is_full() || std::max(open_.size(), unused_.backlog_count()) >= open_max)
+    return std::nullopt;
   return wish{next_, read_at_once};
 }
 
@@ -58,7 +65,10 @@ void popped_queue::begin_at(const pulled_messages& found) {
     if (offset >= found.next) gone.push_back(offset);
   for (const auto offset : gone)
     finish(offset);
-  unused_.clear();
+  auto backlogs = unused_.as_backlogs();
+  std::erase_if(backlogs,
+                [&](const auto& one) { return found.next > next_ || one.second >= found.next; });
+  unused_.reset(backlogs);
   early_.clear();
   next_ = given_end_ = found.next;
 }
@@ -68,29 +78,34 @@ void popped_queue::take_new(const wish& asked, const pulled_messages& found) {
   history_ = found.history;
   if (found.status == pull_status::offset_illegal || found.status == pull_status::history_changed)
     return begin_at(found);
-  const auto bytes = found.records.span();
-  for (std::size_t at = 0; at < bytes.size();) {
-    const auto checked = check_record(bytes.subspan(at));
-    if (checked.kind != record_kind::valid) break;
-    const auto size = static_cast<std::uint32_t>(checked.size);
-    if (early_.erase(checked.record.offset) == 0)
-      unused_.push_back(
-        {checked.record.offset, {found.records, static_cast<std::uint32_t>(at), size}});
-    at += size;
-  }
+  for_each_pulled(found.records, [this](queue_offset offset, place record) {
+    if (early_.erase(offset) == 0) unused_.add(offset, std::move(record));
+  });
   next_ = found.next;
   early_.erase(early_.begin(), early_.lower_bound(next_));
 }
 
 std::optional<popped_queue::wish> popped_queue::next_again() const {
-  if (unread_.empty() || again_.size() >= unused_max) return std::nullopt;
-  const auto first = *unread_.begin();
-  // Neighbours come together, with those between them that nobody needs.
-  const auto behind = unread_.lower_bound(first + read_at_once);
-  return wish{first, static_cast<std::int32_t>(*std::prev(behind) - first) + 1};
+  if (!unread_.empty() && again_.size() < again_max) {
+    const auto first = *unread_.begin();
+    // Neighbours come together, with those between them that nobody needs.
+    const auto behind = unread_.lower_bound(first + read_at_once);
+    return wish{first, static_cast<std::int32_t>(*std::prev(behind) - first) + 1};
+  }
+  if (!orders_.empty()) // all that were read may wait for one of these
+    for (const auto offset : unread_)
+      if (!before(open_.at(offset).order, offset)) return wish{offset, 1};
+  const auto from = backlogs_readable_at_ ? std::nullopt : unused_.needed_backlog(is_blocked());
+  return from ? std::optional{wish{*from, read_at_once, true}} : std::nullopt;
 }
 
 void popped_queue::take_again(const wish& asked, const pulled_messages& found, time_point now) {
+  if (asked.is_backlog) {
+    if (found.next > asked.from)
+      return unused_.refill(found.records, asked.from, found.next, next_);
+    backlogs_readable_at_ = now + between_reads;
+    return;
+  }
   // A new master hides its newest messages until its slaves have confirmed them.
   if (found.status == pull_status::no_new_message) {
     for (auto i = unread_.lower_bound(asked.from); i != unread_.end(); i = unread_.erase(i)) {
@@ -102,17 +117,11 @@ void popped_queue::take_again(const wish& asked, const pulled_messages& found, t
     }
     return;
   }
-  const auto bytes = found.records.span();
-  for (std::size_t at = 0; at < bytes.size();) {
-    const auto checked = check_record(bytes.subspan(at));
-    if (checked.kind != record_kind::valid) break;
-    const auto size = static_cast<std::uint32_t>(checked.size);
-    if (const auto offset = checked.record.offset; unread_.erase(offset) > 0) {
-      open_.at(offset).record = {found.records, static_cast<std::uint32_t>(at), size};
-      again_.insert(offset);
-    }
-    at += size;
-  }
+  for_each_pulled(found.records, [this](queue_offset offset, place record) {
+    if (unread_.erase(offset) == 0) return;
+    open_.at(offset).record = std::move(record);
+    again_.insert(offset);
+  });
   // What did not come is not there any more: its file has expired, or the disk has damaged it.
   const auto tried = std::max(found.next, asked.from + 1);
   const std::vector<queue_offset> gone{unread_.lower_bound(asked.from), unread_.lower_bound(tried)};
@@ -122,20 +131,28 @@ void popped_queue::take_again(const wish& asked, const pulled_messages& found, t
 
 bool popped_queue::has_run(std::int32_t count_max, bool is_at_end) const {
   if (next_again()) return false;
-  return is_at_end || !next_new() || std::ssize(again_) + std::ssize(unused_) >= count_max;
+  return is_at_end || !next_new()
+         || std::ssize(again_) + std::ssize(unused_.messages()) >= count_max;
+}
+
+/// The progress can end here, with the buffered messages before it as open ones. Earlier releases
+/// know only that form. nullopt: they are too many.
+std::optional<queue_offset> popped_queue::end_without_backlogs() const {
+  const auto& buffered = unused_.messages();
+  if (unused_.backlog_count() > 0) return std::nullopt;
+  if (buffered.empty()) return next_;
+  if (buffered.front().offset >= given_end_) return buffered.front().offset;
+  if (open_.size() + buffered.size() > again_max) return std::nullopt;
+  return given_end_;
 }
 
 void popped_queue::drop_unused() {
-  if (unused_.empty()) return;
-  next_ = std::max(given_end_, unused_.front().offset);
-  for (const auto& one : unused_) {
-    if (one.offset >= next_) break; // others of their groups were not finished
-    const auto order = order_of(one.record.bytes());
-    open_[one.offset].order = order;
-    orders_.emplace(order, one.offset);
-    unread_.insert(one.offset);
-  }
-  unused_.clear();
+  const auto end = end_without_backlogs();
+  if (!end) return unused_.reset(unused_.as_backlogs());
+  next_ = *end;
+  for (const auto& one : unused_.messages())
+    if (one.offset < next_) reopen({one.offset, 0, 0, one.record.order()}, {}, {});
+  unused_.reset();
 }
 
 // -- giving ---------------------------------------------------------------------------------------
@@ -186,7 +203,7 @@ void popped_queue::give_again(giving& to) {
     const auto record = one.record;
     const bool is_kept =
       one.attempt != to.wanted.attempt && kept_.contains({one.visible_at, offset});
-    const auto order = to.wanted.order == pop_order::none ? 0 : order_of(record.bytes());
+    const auto order = to.wanted.order == pop_order::none ? 0 : one.record.order();
     if (is_kept || !may_go(to, order, offset)) {
       ++i;
       continue;
@@ -198,20 +215,16 @@ void popped_queue::give_again(giving& to) {
 }
 
 void popped_queue::give_new(giving& to) {
-  auto kept = unused_.begin();
-  auto i = unused_.begin();
-  for (; i != unused_.end() && to.messages.count < to.wanted.count_max && open_.size() < open_max;
-       ++i) {
-    const auto order = to.wanted.order == pop_order::none ? 0 : order_of(i->record.bytes());
-    if (!to.has_room(i->record)) break;
-    if (!may_go(to, order, i->offset)) {
-      if (kept != i) *kept = std::move(*i);
-      ++kept;
-      continue;
-    }
-    hand_out(to, i->offset, i->record, order);
-  }
-  unused_.erase(kept, i);
+  using choice = pop_buffer::choice;
+  unused_.offer([&](const pop_buffer::message& one) {
+    if (to.messages.count >= to.wanted.count_max || open_.size() >= open_max
+        || !to.has_room(one.record))
+      return choice::stop;
+    const auto order = to.wanted.order == pop_order::none ? 0 : one.record.order();
+    if (!may_go(to, order, one.offset)) return choice::keep;
+    hand_out(to, one.offset, one.record, order);
+    return choice::take;
+  });
 }
 
 void popped_queue::repeat(std::uint32_t attempt) {
@@ -231,7 +244,7 @@ void popped_queue::repeat(std::uint32_t attempt) {
 bool popped_queue::has_ready(const terms& wanted) const {
   const giving to{wanted, {}};
   const auto is_free = [&](queue_offset offset, const place& record) {
-    return wanted.order == pop_order::none || may_go(to, order_of(record.bytes()), offset);
+    return wanted.order == pop_order::none || may_go(to, record.order(), offset);
   };
   const auto is_own = [&](const auto& held) {
     const auto& one = open_.at(held.second);
@@ -241,7 +254,8 @@ bool popped_queue::has_ready(const terms& wanted) const {
                              [&](queue_offset one) { return is_free(one, open_.at(one).record); })
          || (open_.size() < open_max
              && std::ranges::any_of(
-               unused_, [&](const unused& one) { return is_free(one.offset, one.record); }))
+               unused_.messages(),
+               [&](const auto& one) { return is_free(one.offset, one.record); }))
          || (wanted.attempt != 0 && std::ranges::any_of(held_, is_own));
 }
 
@@ -296,9 +310,10 @@ void popped_queue::lie_ready(queue_offset offset) {
   if (!again_.contains(offset)) unread_.insert(offset);
 }
 
-/// Only in a run are there others behind it.
+/// Without message groups the queue is consumed as at Apache, where all behind a failed message of
+/// a run come again.
 bool popped_queue::follows_failure(const delivery& one, queue_offset offset) const {
-  if (one.order == 0) return false;
+  if (one.order != ungrouped_order) return false;
   const auto earlier = before(one.order, offset);
   return earlier && open_.at(*earlier).has_failed;
 }
@@ -337,6 +352,7 @@ bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
 }
 
 void popped_queue::expire(time_point now) {
+  if (backlogs_readable_at_ <= now) backlogs_readable_at_.reset();
   while (!kept_.empty() && kept_.begin()->first <= now)
     kept_.erase(kept_.begin());
   while (!held_.empty() && held_.begin()->first <= now)
@@ -344,32 +360,34 @@ void popped_queue::expire(time_point now) {
 }
 
 std::optional<popped_queue::time_point> popped_queue::next_expiry() const {
-  std::optional<time_point> next;
+  auto next = backlogs_readable_at_;
   for (const auto* some : {&held_, &kept_})
     if (!some->empty() && (!next || some->begin()->first < *next)) next = some->begin()->first;
   return next;
 }
 
 queue_offset popped_queue::committed() const {
-  auto first = unused_.empty() ? next_ : unused_.front().offset;
+  auto first = unused_.first().value_or(next_);
   if (!open_.empty()) first = std::min(first, open_.begin()->first);
   return first;
 }
 
 pop_progress popped_queue::progress(const local_queue& queue, time_point now,
                                     wall_time_ms wall) const {
-  pop_progress result{queue, since_, wall, next_};
-  if (!unused_.empty()) result.next = std::max(given_end_, unused_.front().offset);
+  const auto end = end_without_backlogs();
+  pop_progress result{queue, since_, wall, end ? *end : unused_.first().value_or(next_)};
+  if (!end) result.ahead = {next_, {}, unused_.as_backlogs()};
   for (const auto& [offset, one] : open_) {
     const auto rest =
       std::chrono::duration_cast<std::chrono::milliseconds>(one.visible_at - now).count();
     const std::pair until{one.visible_at, offset};
     const auto is_held = held_.contains(until) || kept_.contains(until);
-    result.open.push_back({offset, one.count, is_held ? wall + rest : 0, one.order});
+    (offset < result.next ? result.open : result.ahead.open)
+      .push_back({offset, one.count, is_held ? wall + rest : 0, one.order});
   }
-  for (const auto& one : unused_) // passed over, since others of their groups are not finished
-    if (one.offset < result.next)
-      result.open.push_back({one.offset, 0, 0, order_of(one.record.bytes())});
+  if (!end) return result;
+  for (const auto& one : unused_.messages()) // others of their groups are not finished
+    if (one.offset < *end) result.open.push_back({one.offset, 0, 0, one.record.order()});
   std::ranges::sort(result.open, {}, &open_message::offset);
   return result;
 }

@@ -2,13 +2,13 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "actors/broker/consumer_group/pop_buffer.hpp"
 #include "messages/popping.hpp"
 #include "messages/replication.hpp"
 
@@ -16,6 +16,9 @@ namespace cafmq {
 
 /// A queue of a group whose members pop. It knows which messages are given out, and which come
 /// again. Of those that are finished it keeps nothing: all before `next_` are, that are not listed.
+///
+/// The rule for FIFO: a message is delivered only if all earlier ones of its message group are
+/// finished, or are in the same response.
 class popped_queue {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -31,11 +34,15 @@ public:
   struct wish {
     queue_offset from;
     std::int32_t count = 0;
+    bool is_backlog = false; ///< nobody had these, so the filter applies
   };
+  /// Call it before reading for pops that wait: blocked message groups must not hold up others.
+  void make_room();
   /// Messages that nobody had yet; nothing while there are enough.
   std::optional<wish> next_new() const;
   void take_new(const wish& asked, const pulled_messages& found);
-  /// Messages that are given out again are read once more, and not kept meanwhile.
+  /// Messages that are given out again are read once more, and not kept meanwhile. So is the
+  /// backlog of a message group.
   std::optional<wish> next_again() const;
   void take_again(const wish& asked, const pulled_messages& found, time_point now);
   /// Whether all that is there was read, or more than is wanted. What lies behind a run has to wait
@@ -81,14 +88,8 @@ public:
   const queue_history& history() const { return history_; }
 
 private:
-  /// A record in a block that was pulled.
-  struct place {
-    byte_block block;
-    std::uint32_t at = 0;
-    std::uint32_t size = 0;
+  using place = pulled_record;
 
-    std::span<const std::uint8_t> bytes() const { return block.span().subspan(at, size); }
-  };
   struct delivery {
     std::int32_t count = 0;
     std::uint32_t order = 0;
@@ -100,10 +101,6 @@ private:
     bool is_overtaken = false; ///< a later one of its run is finished; this is not saved
     std::uint32_t attempt = 0; ///< of the member that had it last, which may ask once more
     place record{};            ///< only while it waits to be given out again
-  };
-  struct unused {
-    queue_offset offset;
-    place record;
   };
 
   /// What is given out at once.
@@ -122,6 +119,9 @@ private:
 
   /// The message of the same group that comes before this one and is not finished.
   std::optional<queue_offset> before(std::uint32_t order, queue_offset offset) const;
+  pop_buffer::blocked_check is_blocked() const;
+  std::optional<queue_offset> end_without_backlogs() const;
+  void reopen(const open_message& saved, std::chrono::milliseconds hidden_for, time_point now);
   bool may_go(const giving& to, std::uint32_t order, queue_offset offset) const;
   bool follows_failure(const delivery& one, queue_offset offset) const;
   void hand_out(giving& to, queue_offset offset, const place& record, std::uint32_t order);
@@ -135,7 +135,8 @@ private:
   wall_time_ms since_ = 0;
   queue_offset next_;         ///< the next message to read
   queue_offset given_end_{0}; ///< nothing behind was given out
-  std::deque<unused> unused_; ///< read and never given out, ascending
+  pop_buffer unused_;
+  std::optional<time_point> backlogs_readable_at_;
   queue_history history_;
   std::map<queue_offset, delivery> open_;              ///< all that are passed and not finished
   std::set<std::pair<time_point, queue_offset>> held_; ///< those that a member has

@@ -22,11 +22,18 @@ bool is_same_delivery(const open_message& one, const open_message& other, wall_t
          && (have_expired || std::abs(one.visible_at - other.visible_at) <= deadline_tolerance);
 }
 
+bool is_same_lookahead(const pop_lookahead& one, const pop_lookahead& other, wall_time_ms now) {
+  return one.end == other.end && one.backlogs == other.backlogs
+         && std::ranges::equal(one.open, other.open, [=](const auto& x, const auto& y) {
+              return x.offset == y.offset && is_same_delivery(x, y, now);
+            });
+}
+
 /// nullopt: they differ only in when they were saved.
 std::optional<pop_changes::of_queue> difference(const pop_progress& before,
                                                 const pop_progress& after, wall_time_ms now) {
   pop_changes::of_queue result{
-    {after.queue, after.since, after.saved_at, after.next, {}, after.unsaved_epoch}};
+    {after.queue, after.since, after.saved_at, after.next, {}, after.unsaved_epoch, after.ahead}};
   auto known = before.open.begin();
   for (const auto& one : after.open) {
     for (; known != before.open.end() && known->offset < one.offset; ++known)
@@ -41,6 +48,7 @@ std::optional<pop_changes::of_queue> difference(const pop_progress& before,
   const bool is_lite_topic = !lite_name_in(after.queue).value_or("").empty();
   const bool is_same = before.since == after.since && before.next == after.next
                        && before.unsaved_epoch == after.unsaved_epoch
+                       && is_same_lookahead(before.ahead, after.ahead, now)
                        && (!is_lite_topic || before.saved_at == after.saved_at)
                        && result.progress.open.empty() && result.finished.empty();
   return is_same ? std::nullopt : std::optional{std::move(result)};

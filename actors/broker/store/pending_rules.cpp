@@ -52,8 +52,9 @@ consumer_positions::consumer_positions(std::vector<group_progress> groups, topic
   for (const auto& group : groups_)
     for (const auto& progress : group.popped) {
       const auto from = committed(group.group.value, progress.queue).value_or(queue_offset{});
-      for (const auto& one : progress.open)
-        if (one.offset >= from) popped_[progress.queue].insert(one.offset);
+      for (const auto* some : {&progress.open, &progress.ahead.open})
+        for (const auto& one : *some)
+          if (one.offset >= from) popped_[progress.queue].insert(one.offset);
       if (progress.unsaved_epoch != 0)
         unsaved_[progress.queue].push_back(
           {progress.unsaved_epoch,

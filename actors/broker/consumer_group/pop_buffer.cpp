@@ -1,0 +1,128 @@
+#include "actors/broker/consumer_group/pop_buffer.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/message.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// Message groups with fewer buffered messages share the read for another one's backlog.
+constexpr std::size_t refill_threshold = 64;
+
+/// A few messages must not keep a block of dropped ones in memory.
+pulled_record in_own_block(const pulled_record& record) {
+  const auto bytes = record.bytes();
+  return {byte_block{{bytes.begin(), bytes.end()}}, 0, record.size, record.known_order};
+}
+
+} // namespace
+
+std::uint32_t pulled_record::order() const {
+  if (known_order != 0) return known_order;
+  auto hash = ungrouped_order; // FNV-1a
+  for (const auto byte :
+       find_property(check_record(bytes()).record.properties, property::sharding_key))
+    hash = (hash ^ static_cast<std::uint8_t>(byte)) * 16'777'619;
+  return known_order = std::max<std::uint32_t>(hash, 1);
+}
+
+void for_each_pulled(const byte_block& records,
+                     const std::function<void(queue_offset, pulled_record)>& use) {
+  const auto bytes = records.span();
+  for (std::uint32_t at = 0; at < bytes.size();) {
+    const auto checked = check_record(bytes.subspan(at));
+    if (checked.kind != record_kind::valid) break;
+    const auto size = static_cast<std::uint32_t>(checked.size);
+    use(checked.record.offset, {records, at, size});
+    at += size;
+  }
+}
+
+pop_buffer::backlog* pop_buffer::backlog_of(const pulled_record& record) {
+  if (backlogs_.empty()) return nullptr;
+  const auto found = backlogs_.find(record.order());
+  return found == backlogs_.end() ? nullptr : &found->second;
+}
+
+std::optional<queue_offset> pop_buffer::first() const {
+  std::optional<queue_offset> result;
+  if (!messages_.empty()) result = messages_.front().offset;
+  for (const auto& [order, rest] : backlogs_)
+    result = std::min(result.value_or(rest.from), rest.from);
+  return result;
+}
+
+std::map<std::uint32_t, queue_offset> pop_buffer::as_backlogs() const {
+  std::map<std::uint32_t, queue_offset> result;
+  for (const auto& one : messages_)
+    result.try_emplace(one.record.order(), one.offset);
+  for (const auto& [order, rest] : backlogs_)
+    result.try_emplace(order, rest.from);
+  return result;
+}
+
+void pop_buffer::reset(const std::map<std::uint32_t, queue_offset>& backlogs) {
+  messages_.clear();
+  backlogs_.clear();
+  for (const auto& [order, from] : backlogs)
+    backlogs_.emplace(order, backlog{from});
+}
+
+void pop_buffer::add(queue_offset offset, pulled_record record) {
+  if (backlog_of(record) != nullptr) return;
+  messages_.push_back({offset, backlogs_.empty() ? std::move(record) : in_own_block(record)});
+}
+
+void pop_buffer::make_room(const blocked_check& is_blocked) {
+  if (!is_full()) return;
+  std::map<std::uint32_t, std::size_t> seen; // messages of each blocked group
+  for (const auto& one : messages_)
+    if (is_blocked(one.record.order())) seen.try_emplace(one.record.order());
+  if (seen.empty()) return;
+  const auto share = capacity / 2 / seen.size();
+  for (auto& one : std::exchange(messages_, {})) {
+    const auto group = seen.find(one.record.order());
+    if (group == seen.end() || ++group->second <= share)
+      messages_.push_back(std::move(one));
+    else if (group->second == share + 1)
+      backlogs_[group->first] = {one.offset, share};
+  }
+}
+
+std::optional<queue_offset> pop_buffer::needed_backlog(const blocked_check& is_blocked) const {
+  std::optional<queue_offset> result;
+  if (is_full()) return result;
+  for (const auto& [order, rest] : backlogs_)
+    if (rest.buffered == 0 && (!result || rest.from < *result) && !is_blocked(order))
+      result = rest.from;
+  return result;
+}
+
+void pop_buffer::refill(const byte_block& records, queue_offset from, queue_offset to,
+                        queue_offset end) {
+  std::set<std::uint32_t> served;
+  for (const auto& [order, rest] : backlogs_)
+    if (rest.from >= from && rest.from < to && rest.buffered < refill_threshold)
+      served.insert(order);
+  const auto former = std::ssize(messages_);
+  for_each_pulled(records, [&](queue_offset offset, const pulled_record& record) {
+    auto* rest = served.contains(record.order()) ? backlog_of(record) : nullptr;
+    if (rest == nullptr || offset < rest->from || offset >= end) return;
+    messages_.push_back({offset, in_own_block(record)});
+    ++rest->buffered;
+  });
+  std::ranges::inplace_merge(messages_, messages_.begin() + former, {}, &message::offset);
+  for (const auto order : served)
+    if (to >= end)
+      backlogs_.erase(order);
+    else
+      backlogs_.at(order).from = to;
+}
+
+} // namespace cafmq
