@@ -44,6 +44,23 @@ TEST_CASE("consuming: a replaced member releases its queues as soon as its liste
   }
 }
 
+TEST_CASE(
+  "O3 consuming: a frozen member that is replaced keeps only the queues that it has locked") {
+  for (const bool orderly : {false, true}) {
+    CAPTURE(orderly);
+    auto config = group("billing");
+    config.orderly = orderly;
+    consuming_stage s;
+    s.consume("m1", config, orders());
+    s.pass(1s);
+    s.silence("m1");
+    s.consume("m1/2", config, orders());
+    s.send_many("orders", 4);
+    s.pass(1s);
+    CHECK(s.bodies("m1/2").size() == (orderly ? 0 : 4));
+  }
+}
+
 TEST_CASE("C2 consuming: members that come and go in turn repeat nothing") {
   consuming_stage s;
   auto first = s.consume("m1", group("billing"), orders());

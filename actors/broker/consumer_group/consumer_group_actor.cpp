@@ -148,11 +148,12 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
 }
 
 /// The client is back in another process. What the former one has is asked back from it as from any
-/// other owner, so that the two are never at work in one queue.
+/// other owner, so that the two are never at work in one queue. A frozen one is not waited for.
 void replace(pointer self, const group_member& former) {
   auto& state = self->state;
   log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
             " again from another process, which replaces the first");
+  state.owners.expect_by(former, self->clock().now() + std::chrono::milliseconds{500});
   schedule_rebalance(self); // first, since a release counts only once its queue is asked back
   self->send(state.processes.at(former.process), member_replaced{state.parts.group, state.broker});
 }

@@ -201,7 +201,14 @@ ownership_table::news ownership_table::keep_only(const group_member& who,
 
 void ownership_table::hear(const group_member& who, time_point now) {
   auto known = members_.find(who);
-  if (known != members_.end()) known->second.heard = now;
+  if (known == members_.end()) return;
+  known->second.heard = now;
+  known->second.expected_by = time_point::max();
+}
+
+void ownership_table::expect_by(const group_member& who, time_point deadline) {
+  if (const auto known = members_.find(who); known != members_.end())
+    known->second.expected_by = deadline;
 }
 
 void ownership_table::remove(const group_member& who, farewell how) {
@@ -241,7 +248,8 @@ ownership_table::news ownership_table::forget(const topic_name& topic, time_poin
 std::optional<ownership_table::time_point> ownership_table::end_of(const entry& what) const {
   if (what.is == state::claimed) return what.time + limits_.silence;
   if (what.is != state::moving) return std::nullopt;
-  if (!what.is_locked || planted(bug::give_away_live_lock)) return what.time;
+  if (!what.is_locked || planted(bug::give_away_live_lock))
+    return std::min(what.time, members_.at(what.owner).expected_by);
   return std::max(what.time, members_.at(what.owner).heard + limits_.silence);
 }
 

@@ -99,6 +99,8 @@ public:
 
   /// A sign of life.
   void hear(const group_member& who, time_point now);
+  /// Unless it is heard by then, it has no more time to release queues that it has not locked.
+  void expect_by(const group_member& who, time_point deadline);
 
   /// `who` is no member any more. Its queues are free until `want` gives them away.
   void remove(const group_member& who, farewell how);
@@ -150,6 +152,7 @@ private:
     std::int64_t revision = 0;
     std::set<local_queue> queues; ///< assigned ones, without those that move
     time_point heard{};
+    time_point expected_by = time_point::max();
   };
   using told_members = std::set<group_member>;
 

@@ -152,6 +152,9 @@ void consumer_machine::replaced(const broker_name& broker, time_point now) {
               "own instance name, and restart this one";
   effects_.push_back(
     log::line_of(log::level::warn, "member-replaced", problem, log::about(broker)));
+  if (context_.shares_queues()) // a sign of life, so that the broker waits for its listeners
+    effects_.push_back(
+      tell_group{broker, release_queues{{setup_.config.consumer_group}, setup_.client, {}}});
   std::vector<message_queue> lost;
   for (const auto& [queue, consumer] : queues_)
     if (queue.broker == broker) lost.push_back(queue);
