@@ -42,8 +42,12 @@ namespace {
 
 /// The properties of the message, with where it came from.
 std::string properties_of(const record_view& message, std::int32_t delay_level) {
+  // Authorization relies on the origin, so one that a producer has passed on does not count.
+  const bool was_returned = message.topic.starts_with(retry_topic_prefix)
+                            || message.topic.starts_with(dead_letter_topic_prefix);
   bool has_topic = false, has_id = false;
   auto block = properties_without(message.properties, [&](std::string_view name) {
+    if (name == property::retry_topic && !was_returned) return true;
     has_topic |= name == property::retry_topic;
     has_id |= name == property::origin_id;
     return name == property::delay || name.starts_with(property::timer_prefix);
