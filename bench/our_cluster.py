@@ -150,7 +150,7 @@ class OurCluster:
         self._nodes[self._lost_node].pause()
 
     def hand_over(self):
-        successor = {"a": "2", "b": "1"}[self._master_node]
+        successor = "2" if self._master_node == "a" else "1"
         run_to_end(self._command("cluster", "promote", BROKER, successor), timeout_seconds=START_SECONDS)
 
     def recover(self):
@@ -213,10 +213,10 @@ class OurCluster:
         return Child(self._command(*words), on_line=hear), read
 
     def read_all(self):
-        """The ids of all messages in the topic."""
+        """All messages in the topic."""
         reader, read = self._read("--idle-exit", "3")
         reader.wait(120)
-        return read.ids()
+        return read
 
     # --- the end -----------------------------------------------------------------------------------------------
 

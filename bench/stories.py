@@ -102,9 +102,10 @@ def _send(cluster, story):
     _await_calm(sender, acknowledged)
     sender.stop()
     cluster.recover()
-    lost = acknowledged.ids() - cluster.read_all()
+    stored = cluster.read_all()
+    lost = acknowledged.ids() - stored.ids()
     return {"pauseMs": acknowledged.longest_gap_ms(event), "lost": len(lost), "failed": acknowledged.failed,
-            "messages": len(acknowledged)}
+            "messages": len(acknowledged), "duplicates": stored.repeats()}
 
 
 def _await_calm(sender, acknowledged):
@@ -148,10 +149,10 @@ def distribution(story, side, runs):
     shown = [figures.show(value) for value in (min(pauses), percentile(pauses, 0.5), percentile(pauses, 0.9),
                                                percentile(pauses, 0.99), max(pauses))]
     return [story.title, side, len(runs), *shown, f"{story.target_ms:,}", sum(run["lost"] for run in runs),
-            sum(run["failed"] for run in runs)]
+            sum(run["failed"] for run in runs), sum(run.get("duplicates", 0) for run in runs)]
 
 
-HEADERS = ["story", "<side", "runs", "min ms", "median", "p90", "p99", "max", "p99 wanted", "lost", "failed sends"]
+HEADERS = ["story", "<side", "runs", "min ms", "median", "p90", "p99", "max", "p99 wanted", "lost", "failed sends", "duplicates"]
 
 
 class RunsFile:

@@ -234,7 +234,7 @@ class RocketMqCluster(RocketMq):
         reader, read = self._read(READER_IDLE_SECONDS)
         if reader.wait(300) != 0:
             raise BenchError(f"the reader failed: {reader.tail()}")
-        return read.ids()
+        return read
 
     # --- the end -----------------------------------------------------------------------------------------------
 

@@ -334,11 +334,11 @@ class StoryTest(unittest.TestCase):
         self.assertEqual(stories.percentile([7], 0.99), 7)
 
     def test_the_table_adds_up_what_went_wrong(self):
-        runs = [{"pauseMs": 10, "lost": 0, "failed": 2}, {"pauseMs": 30, "lost": 1, "failed": 0}]
+        runs = [{"pauseMs": 10, "lost": 0, "failed": 2}, {"pauseMs": 30, "lost": 1, "failed": 0, "duplicates": 3}]
         row = stories.distribution(stories.STORIES[0], "ours", runs)
         self.assertEqual(len(row), len(stories.HEADERS))
         self.assertEqual(row[3:8], ["10.0", "10.0", "30.0", "30.0", "30.0"])
-        self.assertEqual(row[-2:], [1, 2])
+        self.assertEqual(row[-3:], [1, 2, 3])
 
 
 class DeployedTest(unittest.TestCase):
