@@ -135,10 +135,16 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
     result.is_plain = false;
     return result;
   }
-  // The response has room for one recall handle.
-  if (batch.delay != not_delayed && !result.sent.starts.empty())
-    return make_error(errc::not_supported, "a batch cannot contain delayed messages; send each in "
-                                           "a request of its own");
+  if (batch.delay != not_delayed && !result.sent.starts.empty()) {
+    if (!request.may_delay_batch) // the response has room for one recall handle
+      return make_error(errc::not_supported,
+                        "a batch cannot contain delayed messages; send each in "
+                        "a request of its own");
+    const auto growth = record_growth(result.drafts, request.queue, now);
+    for (std::int64_t before = 0; auto& start : result.sent.starts)
+      start += ++before * growth;
+    result.is_plain = false;
+  }
   if (batch.delay == already_due) result.is_plain = false;
   if (batch.delay == timer_class && !is_batch)
     result.sent.recall_handle =

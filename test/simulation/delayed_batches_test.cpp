@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "actors/client/remoting/remote_line.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "support/producing_stage.hpp"
@@ -67,6 +68,25 @@ TEST_CASE("delayed batches: a batch whose response is lost is stored once") {
   check_results_locate_their_messages(s);
   s.system.advance(40s);
   CHECK(s.bodies() == producing_stage::numbers_below(10));
+}
+
+TEST_CASE("delayed batches: the remoting protocol has them, too") {
+  client_config application;
+  application.protocol = client_protocol::rocketmq;
+  int frames = 0;
+  producing_stage s{application};
+  s.network.watch = [&](auto, auto, const caf::message& sent) {
+    frames += sent.match_elements<remote::frames_to_send>() ? 1 : 0;
+  };
+  SUBCASE("a level") { s.send_async(100, delayed_order(property::delay, "2")); }
+  SUBCASE("a timer") { s.send_async(100, delayed_order(property::delay_seconds, "5")); }
+  s.system.advance(1s);
+  REQUIRE(s.ended->stored.size() == 100);
+  CHECK(frames < 20);
+  check_results_locate_their_messages(s);
+  CHECK(s.bodies().empty());
+  s.system.advance(10s);
+  CHECK(s.bodies() == producing_stage::numbers_below(100));
 }
 
 } // namespace cafmq::test::delayed_batches_test

@@ -238,4 +238,38 @@ TEST_CASE_FIXTURE(replicated_cluster, "new master: a pull that overtakes its con
   CHECK(success(client_at, pull(client_at, 0)).find("first") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(replicated_cluster,
+                  "remoting proxy: a client's key queries reach each broker once") {
+  broker_config config;
+  config.store = simulation::small_store();
+  config.broker_name = "b";
+  add_broker("b", config);
+  REQUIRE_FALSE(start("b"));
+  sessions["b"] = inside("b", [&] {
+    return simulation::tunneling_broker_sessions(
+      system.system(), broker("b"), with_controllers(config), clock("b"),
+      network.spawn_connector(process("b")), address("b"));
+  });
+  system.advance(10s);
+  const auto proxy = connect("names");
+  success(proxy, send(proxy, "wanted"));
+  const auto query = [&] {
+    gateway::client_input input;
+    remoting::append_request(input.frames, remoting::header_format::json,
+                             request_code::query_message, ++last_opaque, 0,
+                             {{"topic", "orders"},
+                              {"key", "wanted"},
+                              {"maxNum", "32"},
+                              {"beginTimestamp", "0"},
+                              {"endTimestamp", std::to_string(INT64_MAX)}},
+                             {});
+    system.send(proxy.session, std::move(input));
+    return await(proxy, last_opaque, 1s).code;
+  };
+  for (int lookup = 0; lookup < 2; ++lookup) {
+    CHECK(query() == response_code::success);
+    CHECK(query() == response_code::query_not_found);
+  }
+}
+
 } // namespace cafmq::remoting_failover_test

@@ -27,7 +27,7 @@ struct producing_stage : simulation::simulated_cluster {
   std::shared_ptr<outcomes> ended = std::make_shared<outcomes>();
   std::vector<std::int32_t> requests; ///< the number of messages in each
 
-  producing_stage() {
+  explicit producing_stage(const client_config& shop = {}) {
     add_name_server("names");
     REQUIRE_FALSE(start("names"));
     broker_config config;
@@ -39,7 +39,7 @@ struct producing_stage : simulation::simulated_cluster {
     orders.topic = {"orders"};
     orders.read_queues = orders.write_queues = 1;
     REQUIRE(ask<topic_changed>(update_topic{orders}));
-    add_client("shop");
+    add_client("shop", shop);
     REQUIRE_FALSE(start("shop"));
     producer = inside("shop", [&] {
       producer_parts parts{.config = {},

@@ -4,6 +4,7 @@
 #include <caf/actor_cast.hpp>
 #include <chrono>
 
+#include "actors/client/remoting/broker_endpoint.hpp"
 #include "actors/client/remoting/remote_broker_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -66,11 +67,6 @@ caf::result<Reply> ask_all(remote_pointer self, std::vector<call> calls, Reply r
 }
 
 caf::result<send_receipt> store(remote_pointer self, const send_batch& batch) {
-  // Apache's brokers ignore the delays in a batch. Without a clock, any delivery time counts.
-  if (batch.count > 1
-      && delay_class_of(check_record(batch.drafts.span()).record.properties, 0) != not_delayed)
-    return make_error(errc::not_supported,
-                      "the remoting protocol accepts delayed messages only one at a time");
   const bool is_half = batch.half;
   return ask_for<send_receipt>(self, call_of(batch), [=](const command& answer) {
     auto receipt = receipt_in(answer);
@@ -286,7 +282,7 @@ constexpr auto for_brokers_only =
 broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
   make_safe(self);
   auto& state = self->state;
-  state.calls.emplace(parts.who);
+  state.calls.emplace(parts.who, parse_endpoint(parts.address).proxied);
   state.line = parts.line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
   state.parts.emplace(std::move(parts));
   self->monitor(state.line);

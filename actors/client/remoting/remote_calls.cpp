@@ -3,11 +3,14 @@
 #include <span>
 #include <utility>
 
+#include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/signature.hpp"
 
 namespace cafmq::remote {
 
 std::vector<char> remote_calls::frame_of(call what, std::int32_t flag) {
+  if (!proxied_.value.empty())
+    what.fields.emplace_back(remoting::only_broker_field, std::exchange(proxied_, {}).value);
   if (!who_.access_key.empty()) {
     what.fields.emplace_back(remoting::access_key_field, who_.access_key);
     what.fields.emplace_back(remoting::signature_field,

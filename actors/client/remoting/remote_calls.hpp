@@ -31,7 +31,9 @@ class remote_calls {
 public:
   using reader = std::function<void(const remoting::command& answer)>;
 
-  explicit remote_calls(credentials who) : who_(std::move(who)) {}
+  /// `proxied`: the server is a proxy, and all requests are for this broker.
+  explicit remote_calls(credentials who, broker_name proxied = {})
+      : who_(std::move(who)), proxied_(std::move(proxied)) {}
 
   /// The frame of a request. `then` gets the answer.
   std::vector<char> ask(call what, reader then);
@@ -45,6 +47,7 @@ private:
   std::vector<char> frame_of(call what, std::int32_t flag);
 
   credentials who_;
+  broker_name proxied_; ///< until the first request has named it
   remoting::command_reader reader_;
   std::int32_t last_ = 0;
   std::map<std::int32_t, reader> open_;

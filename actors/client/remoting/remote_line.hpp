@@ -32,6 +32,11 @@ struct route_polled {
 };
 using route_listener = typed_handle<void(route_polled)>;
 
+enum class routing : std::uint8_t {
+  extended,  ///< CafMQ's name servers announce changes, and its proxies serve one broker per link
+  as_apache, ///< as the official clients, for which it stands in a simulation
+};
+
 /// Who the client says it is; without a key it does not sign.
 struct credentials {
   std::string access_key;

@@ -8,12 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "actors/client/remoting/broker_endpoint.hpp"
 #include "actors/client/remoting/master_watch.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
+#include "messages/remoting/proxy_fields.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::remote {
@@ -47,6 +49,7 @@ struct name_server_state {
   route_listener routes;
   master_watch masters;
   caf::weak_actor_ptr subscriber;
+  routing mode = routing::extended;
 };
 
 using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again),
@@ -94,6 +97,9 @@ void poll_route(server_pointer self, const topic_name& topic,
   send_call(self, what, [=](const command& answer) {
     const auto refused = error_in(answer);
     auto route = refused ? refused : remoting::read_client_route(answer.body, topic);
+    if (route && self->state.mode == routing::extended
+        && answer.find(remoting::proxied_field) != nullptr)
+      use_proxied_endpoints(*route);
     if (route) self->send(self->state.routes, route_polled{*route});
     if (route || code_of(refused) == errc::topic_not_exist)
       if (const auto delay = self->state.masters.note(route ? *route : topic_route{topic, {}, {}}))
@@ -116,6 +122,24 @@ void poll_for_subscriber(server_pointer self, const topic_name& topic) {
     if (const auto subscriber = self->state.subscriber.lock(); subscriber && route)
       self->send(caf::actor_cast<route_listener_handle>(subscriber), topic_route_changed{*route});
   });
+}
+
+void subscribe(server_pointer self, const subscribe_routes& wanted) {
+  auto& state = self->state;
+  state.subscriber = caf::actor_cast<caf::weak_actor_ptr>(self->current_sender());
+  state.masters.keep_only(wanted.topics);
+  if (state.mode != routing::extended || wanted.topics.empty()) return;
+  send_call(self, native_call(wanted), [=](const command& answer) {
+    if (code_of(remoting::error_in_native(answer)) == errc::not_supported)
+      self->state.mode = routing::as_apache;
+  });
+}
+
+void take_announcement(server_pointer self, const command& request) {
+  const auto* type = request.find(remoting::native_type_field);
+  if (type == nullptr || *type != remoting::native_type<topic_route_changed>) return;
+  if (const auto changed = remoting::decode_native<topic_route_changed>(request.body))
+    poll_for_subscriber(self, changed->route.topic);
 }
 
 caf::result<topic_overview> find_topics(server_pointer self, const describe_topics& query) {
@@ -157,8 +181,10 @@ void forget_broker(server_pointer self, const unregister_broker& broker) {
 }
 
 server_inbox::behavior_type remote_name_server(server_pointer self, const line_maker& line,
-                                               credentials who, const route_listener& routes) {
+                                               credentials who, const route_listener& routes,
+                                               routing mode) {
   make_safe(self);
+  self->state.mode = mode;
   self->state.calls.emplace(std::move(who));
   self->state.routes = routes;
   self->state.line = line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
@@ -170,10 +196,7 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
     },
     [=](const unregister_broker& broker) { forget_broker(self, broker); },
     [=](const get_topic_route& query) { return find_route(self, query); },
-    [=](const subscribe_routes& wanted) {
-      self->state.subscriber = caf::actor_cast<caf::weak_actor_ptr>(self->current_sender());
-      self->state.masters.keep_only(wanted.topics);
-    },
+    [=](const subscribe_routes& wanted) { subscribe(self, wanted); },
     [=](const broker_connection_changed& news) {
       if (news.is_open) return self->state.masters.find(news.address);
       for (const auto& topic : self->state.masters.lose(news.address))
@@ -183,7 +206,8 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
     [=](const describe_topics& query) { return find_topics(self, query); },
     [=](const get_cluster_info&) { return find_cluster(self); },
     [=](const frames_received& news) {
-      if (!self->state.calls->take(news, [](const command&) {})) self->quit();
+      if (!self->state.calls->take(news, [=](const command& one) { take_announcement(self, one); }))
+        self->quit();
     },
   };
 }
@@ -191,9 +215,10 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
 } // namespace
 
 name_server_handle spawn_remote_name_server(caf::actor_system& system, const line_maker& line,
-                                            credentials who, const route_listener& routes) {
+                                            credentials who, const route_listener& routes,
+                                            routing mode) {
   return caf::actor_cast<name_server_handle>(
-    system.spawn(remote_name_server, line, std::move(who), routes));
+    system.spawn(remote_name_server, line, std::move(who), routes, mode));
 }
 
 } // namespace cafmq::remote

@@ -15,10 +15,11 @@ struct broker_connection_changed {
 using connection_listener = typed_handle<void(broker_connection_changed)>;
 
 /// Stands for a name server that speaks RocketMQ's protocol, and ends with its connection. Clients
-/// ask it for routes now and then, and it polls by itself while a master is missing. `routes` gets
-/// each of them too.
+/// ask it for routes now and then, and it polls by itself while a master is missing or when the
+/// server announces a change. `routes` gets each of them too.
 name_server_handle spawn_remote_name_server(caf::actor_system& system, const line_maker& line,
-                                            credentials who, const route_listener& routes);
+                                            credentials who, const route_listener& routes,
+                                            routing mode);
 
 } // namespace cafmq::remote
 

@@ -95,6 +95,8 @@ call call_of(const send_batch& batch) {
                {"j", text(first.reconsume_times)},
                {"k", "false"},
                {"m", is_batch ? "true" : "false"}}};
+  if (is_batch && delay_class_of(first.properties, 0) != not_delayed) // any delivery time counts
+    result.code = request_code::send_delayed_batch;
   if (batch.repeated) result.fields.emplace_back(remoting::repeated_field, "true");
   if (is_batch)
     for_each_record(batch.drafts.span(), [&](const record_view& message) {

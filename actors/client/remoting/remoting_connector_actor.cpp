@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/client/remoting/broker_endpoint.hpp"
 #include "actors/client/remoting/remote_broker_actor.hpp"
 #include "actors/client/remoting/remote_controller_actor.hpp"
 #include "actors/client/remoting/remote_name_server_actor.hpp"
@@ -32,8 +33,9 @@ using connector_pointer = connector_inbox::stateful_pointer<remoting_connector_s
 
 name_server_link add_name_server(connector_pointer self, const line_maker& line) {
   auto& state = self->state;
-  const auto proxy = spawn_remote_name_server(self->system(), line, state.parts.who,
-                                              caf::actor_cast<route_listener>(self));
+  const auto proxy =
+    spawn_remote_name_server(self->system(), line, state.parts.who,
+                             caf::actor_cast<route_listener>(self), state.parts.routes);
   state.name_servers.emplace(proxy.id(), proxy);
   return {proxy};
 }
@@ -105,9 +107,9 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
         self, to.address, [=](const line_maker& line) { return add_name_server(self, line); });
     },
     [=](const connect_broker& to) {
-      return connect_proxy<broker_link>(self, to.address, [=](const line_maker& line) {
-        return add_broker(self, to.address, line);
-      });
+      return connect_proxy<broker_link>(
+        self, parse_endpoint(to.address).address,
+        [=](const line_maker& line) { return add_broker(self, to.address, line); });
     },
     [=](const connect_controller& to) {
       return controller_link{spawn_remote_controller(self->system(), to.address,

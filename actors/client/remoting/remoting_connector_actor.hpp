@@ -25,6 +25,7 @@ struct remoting_connector_parts {
   credentials who;
   /// Called for each connection, so that a blocking dialer does not delay the others.
   std::function<dialer_handle()> dialer;
+  routing routes = routing::extended;
 };
 
 /// Connects a client to servers that speak the remoting protocol, and owns their proxies.

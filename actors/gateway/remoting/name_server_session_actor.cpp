@@ -27,6 +27,7 @@
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
+#include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/type_ids.hpp"
 
@@ -56,7 +57,7 @@ struct route_session_state {
   session_output output;
 };
 
-using inbox = extended_handle<client_session, void(send_routes)>;
+using inbox = extended_handle<client_session, void(send_routes), void(topic_route_changed)>;
 using pointer = inbox::stateful_pointer<route_session_state>;
 
 void reply(pointer self, const answer_slip& to, const remoting::answer& what,
@@ -89,23 +90,29 @@ void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
 /// The retry topic of a group is made when its first member comes, which asks for the route before
 /// that. An answer that there is none would hold up what it fails with for half a minute.
 void find_route(pointer self, const answer_slip& to, const get_topic_route& query) {
-  const auto body_of = [=](ordered_route found) {
-    if (const auto& proxy = self->state.parts.proxy_address; !proxy.empty())
+  const auto respond = [=](ordered_route found) {
+    remoting::answer what;
+    if (const auto& proxy = self->state.parts.proxy_address; !proxy.empty()) {
       found.route = through_proxy(std::move(found.route), proxy);
-    return remoting::route_body(found);
+      what.fields = {{remoting::proxied_field, "true"}};
+    }
+    reply(self, to, what, remoting::route_body(found));
+  };
+  const auto refused = [=](const caf::error& why) { refuse(self, to, why); };
+  const auto on_all_brokers = [=](const cluster_info& all) {
+    topic_route route;
+    route.brokers = all.brokers;
+    for (const auto& broker : all.brokers)
+      route.queues.push_back({broker.broker, 1, 1, permission::read_write});
+    respond({std::move(route), std::nullopt});
   };
   make_request(self, local_name_server(self), caf::infinite, get_ordered_route{query.topic})
-    .then([=](ordered_route& found) { reply(self, to, {}, body_of(std::move(found))); },
+    .then([=](ordered_route& found) { respond(std::move(found)); },
           [=](const caf::error& why) {
-            if (cafmq::code_of(why) == errc::topic_not_exist && is_retry_topic(query.topic))
-              return ask<cluster_info>(self, to, get_cluster_info{}, [=](const cluster_info& all) {
-                topic_route route;
-                route.brokers = all.brokers;
-                for (const auto& broker : all.brokers)
-                  route.queues.push_back({broker.broker, 1, 1, permission::read_write});
-                return body_of({std::move(route), std::nullopt});
-              });
-            refuse(self, to, why);
+            if (cafmq::code_of(why) != errc::topic_not_exist || !is_retry_topic(query.topic))
+              return refused(why);
+            make_request(self, self->state.parts.name_server, caf::infinite, get_cluster_info{})
+              .then(on_all_brokers, refused);
           });
 }
 
@@ -336,6 +343,18 @@ void show_cluster_topics(pointer self, const command& request, const answer_slip
 
 // -- messages of the native protocol ------------------------------------------------------------
 
+/// Routes need no user, so anybody can subscribe. The client still polls the other topics.
+constexpr std::size_t announced_topics_max = 256;
+
+/// It names only the topic, so that there is one way to get a route.
+void announce(pointer self, const topic_name& topic) {
+  if (self->state.output.ask(
+        request_code::native_request,
+        {{remoting::native_type_field, std::string{remoting::native_type<topic_route_changed>}}},
+        remoting::encode_native(topic_route_changed{{topic, {}, {}}})))
+    self->send(self, send_routes{});
+}
+
 template <class Request>
 void serve_native(pointer self, const command& request, const answer_slip& to) {
   const auto message = remoting::decode_native<Request>(request.body);
@@ -346,6 +365,13 @@ void serve_native(pointer self, const command& request, const answer_slip& to) {
       self->send(self->state.parts.name_server, *message);
       reply(self, to, {});
     });
+  } else if constexpr (std::is_same_v<Request, subscribe_routes>) {
+    auto wanted = *message;
+    std::erase_if(wanted.topics,
+                  [](const topic_name& one) { return one.value.size() > topic_name_bytes_max; });
+    wanted.topics.resize(std::min(wanted.topics.size(), announced_topics_max));
+    self->send(self->state.parts.name_server, std::move(wanted));
+    reply(self, to, {});
   } else {
     using reply_type = reply_to<name_server_handle, Request>;
     ask<reply_type>(self, to, *message,
@@ -359,6 +385,8 @@ void take_native(pointer self, const command& request, const answer_slip& to) {
   if (type == native_type<get_cluster_info>)
     return serve_native<get_cluster_info>(self, request, to);
   if (type == native_type<describe_topics>) return serve_native<describe_topics>(self, request, to);
+  if (type == native_type<subscribe_routes>)
+    return serve_native<subscribe_routes>(self, request, to);
   if (type == native_type<unregister_broker>)
     return serve_native<unregister_broker>(self, request, to);
   reply(self, to,
@@ -426,6 +454,7 @@ inbox::behavior_type name_server_session(pointer self, name_server_session_parts
   return {
     [=](const client_input& input) { take_input(self, input); },
     [=](send_routes) { self->send(self->state.parts.client, self->state.output.take()); },
+    [=](const topic_route_changed& news) { announce(self, news.route.topic); },
   };
 }
 

@@ -7,12 +7,15 @@
 #include <map>
 #include <utility>
 
+#include "actors/gateway/remoting/key_query_turns.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_table.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/remoting/proxy_fields.hpp"
+#include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/tunnel_host.hpp"
 #include "messages/type_ids.hpp"
 
@@ -38,6 +41,9 @@ struct state {
   forwarder_parts parts;
   std::string address; ///< empty: it is a forwarder
   client_id forwarded_client;
+  /// The one broker that this connection is for; empty: all. nullopt before the first request.
+  std::optional<std::string> only_broker;
+  key_query_turns key_queries;
   proxy_table table;
   std::map<proxy_table::tunnel_id, tunnel_handle> tunnels; ///< the open ones, all monitored
   client_session routes;                                   ///< null until it is needed
@@ -51,6 +57,14 @@ using inbox = extended_handle<client_session, void(forward_request), void(tunnel
 using pointer = inbox::stateful_pointer<state>;
 
 void act(pointer self);
+
+cluster_info visible_part(cluster_info cluster, const state& session) {
+  const auto only = session.only_broker.value_or("");
+  const auto is_other = [&](const auto& one) { return !only.empty() && one.broker.value != only; };
+  std::erase_if(cluster.brokers, is_other);
+  std::erase_if(cluster.missing, is_other);
+  return cluster;
+}
 
 /// Each broker has a topic of its own name, whose route changes with its master.
 void ask_directory(pointer self) {
@@ -67,7 +81,7 @@ void ask_directory(pointer self) {
       [=](const cluster_info& cluster) {
         auto& later = self->state;
         later.is_asking_directory = false;
-        later.table.take_directory(cluster, self->clock().now());
+        later.table.take_directory(visible_part(cluster, later), self->clock().now());
         if (later.asks_directory_again || later.table.brokers().size() != subscribed)
           ask_directory(self);
         act(self);
@@ -178,6 +192,35 @@ void pass_to_name_server(pointer self, const remoting::command& request) {
   session.table.expect_brokers();
 }
 
+bool is_unaddressed_key_query(const state& session, const remoting::command& request,
+                              const request_route& route) {
+  return static_cast<remoting::request_code>(request.code) == remoting::request_code::query_message
+         && route.target == request_target::one_broker && route.broker.empty()
+         && session.only_broker == "";
+}
+
+void take_key_query(pointer self, const remoting::command& request,
+                    const remoting::answer_slip& to) {
+  remoting::request_fields fields{request};
+  const topic_name topic{std::string{fields.text_or("topic", {})}};
+  std::size_t hash = 0;
+  for (const auto* name : {"topic", "key", "maxNum", "beginTimestamp", "endTimestamp"})
+    hash = hash * 31 + std::hash<std::string_view>{}(fields.text_or(name, {}));
+  const auto pass_on = [=, frame = std::string{request.frame}](const topic_route& found) {
+    thread_local remoting::command_reader reader;
+    const auto query = reader.read(frame);
+    if (!query) return; // it was read before
+    auto route = route_of(*query);
+    if (const auto& all = found.brokers; !all.empty())
+      route.broker = all[self->state.key_queries.next(hash, all.size())].broker.value;
+    self->state.table.take_request(*query, std::move(route), to, self->clock().now());
+    act(self);
+  };
+  make_request(self, caf::actor_cast<name_server_handle>(self->state.parts.directory),
+               caf::infinite, get_topic_route{topic})
+    .then(pass_on, [=](const caf::error&) { pass_on({}); });
+}
+
 void take_input(pointer self, const client_input& input) {
   auto& table = self->state.table;
   const auto now = self->clock().now();
@@ -187,7 +230,12 @@ void take_input(pointer self, const client_input& input) {
       table.take_reply(reply, to);
     },
     [&](const remoting::command& request, const remoting::answer_slip& to) {
+      if (auto& only = self->state.only_broker; !only)
+        only =
+          remoting::request_fields{request}.text_or(remoting::only_broker_field, {}).substr(0, 256);
       auto route = route_of(request);
+      if (is_unaddressed_key_query(self->state, request, route))
+        return take_key_query(self, request, to);
       if (route.target == request_target::name_server) return pass_to_name_server(self, request);
       table.take_request(request, std::move(route), to, now);
     });

@@ -25,11 +25,11 @@ request_target target_of_request(const remoting::command& request) {
                : request_target::one_broker;
     case request_code::native_request: {
       const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
-      const bool is_for_name_server =
-        type
-          == remoting::native_type<
-            get_cluster_info> || type == remoting::native_type<describe_topics>;
-      return is_for_name_server ? request_target::name_server : request_target::one_broker;
+      using remoting::native_type;
+      for (const auto own : {native_type<get_cluster_info>, native_type<describe_topics>,
+                             native_type<subscribe_routes>})
+        if (type == own) return request_target::name_server;
+      return request_target::one_broker;
     }
     default: return request_target::one_broker;
   }
@@ -55,6 +55,7 @@ repetition repetition_of(remoting::request_code code) {
     case request_code::send_message:
     case request_code::send_message_v2:
     case request_code::send_batch_message:
+    case request_code::send_delayed_batch:
     case request_code::send_reply:
     case request_code::send_reply_v2: return repetition::deduplicated;
     case request_code::pull_message:

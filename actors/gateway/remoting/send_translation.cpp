@@ -78,6 +78,7 @@ caf::expected<translated_send> read_send(const remoting::command& request,
     send.born_timestamp = repeats->born_timestamp;
   }
   send.any_type = true;
+  send.may_delay_batch = code == request_code::send_delayed_batch;
   send.message = {request.body, fields.text_or(names.properties, {}),
                   fields.small_number(names.flag)};
   const auto queues = fields.number_or(names.new_topic_queues, 0);

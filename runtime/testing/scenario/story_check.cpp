@@ -48,9 +48,12 @@ public:
       fault("nameServers", "is empty, but brokers and clients need a name server");
     if (of_.brokers.empty())
       fault("brokers", R"(has no broker; a scenario needs one, such as "broker-a": {})");
-    if (of_.proxies && broker_names(of_).size() > 1)
-      fault("proxies",
-            "need a single broker name, because CafMQ's client names no broker in its requests");
+    const auto names_no_broker = [](const client_role& one) {
+      return uses_remoting(one) && setting(one.settings, "accessKey").empty();
+    };
+    if (of_.proxies && broker_names(of_).size() > 1
+        && std::ranges::any_of(of_.clients, names_no_broker))
+      fault("proxies", "need a single broker name, unless each remoting client has an accessKey");
     if (of_.is_strict && !has_strict_cluster(of_))
       fault("strict", "needs controllers, and for each broker name three replicas with "
                       "brokerRole=SYNC_MASTER and minInSyncReplicas=2");
