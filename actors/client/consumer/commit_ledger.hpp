@@ -20,10 +20,7 @@ public:
     if (is_news) chosen_.reset();
     furthest_ = std::max(furthest_, at);
     arrived_ = at;
-    if (is_news)
-      sent_ = no_offset;
-    else if (sent_ != no_offset)
-      sent_ = at;
+    if (is_news || sent_ != at) sent_ = no_offset; // another offset may be on its way there
     return is_news;
   }
   /// A commit is on its way.
