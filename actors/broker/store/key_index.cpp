@@ -298,6 +298,13 @@ caf::expected<void> key_index::put(std::span<const index_key> keys, wall_time_ms
   return entered;
 }
 
+void key_index::put_repaired(std::span<const index_key> keys) {
+  constexpr std::size_t repaired_max = 1'000'000;
+  std::lock_guard lock{mutex_};
+  for (const auto& key : keys)
+    if (repaired_.size() < repaired_max) repaired_.emplace(key.hash, key);
+}
+
 /// Sees to a newest file with room, and its slots in memory.
 caf::expected<void> key_index::prepare_newest() {
   if (files_.empty() || files_.back().index->room() == 0) return add_file();
@@ -348,6 +355,7 @@ std::vector<store_file_ptr> key_index::take_written_files() {
 caf::expected<void> key_index::truncate(log_position end) {
   std::lock_guard lock{mutex_};
   waiting_.clear();
+  std::erase_if(repaired_, [=](const auto& one) { return one.second.position >= end; });
   // A power cut can leave files without a header, also in front of others.
   while (!files_.empty()
          && (files_.back().index->begin_position() >= end.value
@@ -364,6 +372,7 @@ caf::expected<void> key_index::truncate(log_position end) {
 
 caf::expected<void> key_index::expire(log_position begin) {
   std::lock_guard lock{mutex_};
+  std::erase_if(repaired_, [=](const auto& one) { return one.second.position < begin; });
   while (files_.size() > 1 && files_.front().index->end_position() < begin.value) {
     if (auto removed = directory_.remove(folder_ + "/" + files_.front().name); !removed)
       return removed.error();
@@ -399,6 +408,13 @@ caf::expected<std::vector<log_position>> key_index::find(std::int32_t hash, wall
   for (const auto& chain : *taken) {
     if (found.size() >= count_max) break;
     if (auto searched = chain.find(query, found); !searched) return searched.error();
+  }
+  {
+    std::lock_guard lock{mutex_};
+    for (auto [one, last] = repaired_.equal_range(hash); one != last && found.size() < count_max;
+         ++one)
+      if (one->second.store_time >= begin && one->second.store_time <= end)
+        found.push_back(one->second.position);
   }
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());

@@ -3,6 +3,7 @@
 #include <caf/expected.hpp>
 #include <cstdint>
 #include <cstdlib>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -135,6 +136,8 @@ public:
   /// Enters keys in this order. Error: io_error. What could not be entered, because a new file
   /// cannot be made, then waits in memory, with all that follows, for `write_out`.
   caf::expected<void> put(std::span<const index_key> keys, wall_time_ms now);
+  /// For repaired records. The files are in the order of the log, so these keys stay in memory.
+  void put_repaired(std::span<const index_key> keys);
   caf::expected<void> write_out();
   std::vector<store_file_ptr> take_written_files();
   caf::expected<void> truncate(log_position end);
@@ -167,8 +170,9 @@ private:
   std::vector<named_file> files_; // oldest first
   bool slots_loaded_ = false;     // of the newest
   std::vector<store_file_ptr> written_files_;
-  std::vector<index_key> waiting_; // for a file to be made, in order
-  wall_time_ms now_ = 0;           // of the last `put`: names new files
+  std::vector<index_key> waiting_;                  // for a file to be made, in order
+  std::multimap<std::int32_t, index_key> repaired_; // by hash
+  wall_time_ms now_ = 0;                            // of the last `put`: names new files
 };
 
 /// The name of an index file made at `now`: yyyyMMddHHmmssSSS, UTC.
