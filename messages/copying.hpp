@@ -182,6 +182,7 @@ struct follow_news {
   std::string problem;     ///< a sentence; empty: none
   std::int64_t behind_bytes = -1;
   bool is_waited_for = false; ///< following: the master confirms nothing that this replica lacks
+  bool is_own_fault = false;  ///< lost: the master responds, but this replica cannot store
 };
 CAFMQ_INSPECT(follow_news, state, address, was_closed, problem, behind_bytes)
 

@@ -87,15 +87,17 @@ void merge(pointer self, const merge_progress& theirs) {
     theirs.is_newer ? offset_table::precedence::theirs : offset_table::precedence::higher;
   for (const auto& one : theirs.groups) {
     if (one.group != state.parts.group) continue;
+    commit_pops(self);
     for (const auto& position : one.offsets) {
       if (!state.offsets.merge(position, rule)) continue;
       state.progress.moved(position.queue, self->clock().now());
       end_popping(self, position.queue);
     }
-    for (const auto& popped : one.popped)
-      if (!state.pops.queues.contains(popped.queue)
-          && !state.lite.queues.contains(stored_queue_of(popped.queue)))
-        merge_pops(state.parts.popped, popped, theirs.is_newer);
+    for (const auto& popped : one.popped) {
+      if (state.lite.queues.contains(stored_queue_of(popped.queue))) continue;
+      close_popped(self, popped.queue);
+      merge_pops(state.parts.popped, popped, theirs.is_newer);
+    }
   }
   if (state.offsets.has_changes()) save_soon(self);
 }

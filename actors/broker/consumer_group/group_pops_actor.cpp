@@ -479,14 +479,18 @@ void keep_popped_queues(pointer self) {
       state.owners.claim(popping_members(), queue, now);
     else
       unused.push_back(queue);
-  if (unused.empty()) return;
-  commit_pops(self);
-  for (const auto& queue : unused) { // whoever pops again later goes on there
-    auto progress = progress_of(self, queue, state.pops.queues.at(queue), false);
-    forget_progress(state, queue);
-    state.parts.popped.push_back(std::move(progress));
-    give_back(self, queue);
-  }
+  if (!unused.empty()) commit_pops(self);
+  for (const auto& queue : unused)
+    close_popped(self, queue);
+}
+
+void close_popped(pointer self, const local_queue& queue) {
+  auto& state = self->state;
+  if (!state.pops.queues.contains(queue)) return;
+  auto progress = progress_of(self, queue, state.pops.queues.at(queue), false);
+  forget_progress(state, queue);
+  state.parts.popped.push_back(std::move(progress));
+  give_back(self, queue);
 }
 
 } // namespace cafmq::consumers

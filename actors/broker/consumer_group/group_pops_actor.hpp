@@ -27,4 +27,7 @@ void end_popping(pointer self, const local_queue& queue);
 /// The topic was deleted, or has lost its queues from this one on.
 void forget_popped(pointer self, const topic_name& topic, std::int32_t from = 0);
 
+/// Keeps only its progress, where the next pop goes on. Call `commit_pops` first.
+void close_popped(pointer self, const local_queue& queue);
+
 } // namespace cafmq::consumers

@@ -121,6 +121,11 @@ void hear_master(pointer self, const follow_news& news) {
     return;
   }
   state.follows = false;
+  if (news.is_own_fault) { // a full disk is no reason to take the master's consumers
+    state.is_lost = false;
+    if (state.duty == broker_duty::acting) return_to_master(self);
+    return;
+  }
   if (!std::exchange(state.is_lost, true)) state.lost_since = now;
   if (news.was_closed && now >= state.may_act) stand_in(self);
 }

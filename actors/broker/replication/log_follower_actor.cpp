@@ -85,6 +85,7 @@ void tell(follower_pointer self, follow_state what, std::string problem = {},
   state.last.problem = std::move(problem);
   state.last.was_closed = was_closed;
   if (is_news && state.keeper) self->send(state.keeper, state.last);
+  state.last.is_own_fault = false;
 }
 
 /// The attempt has ended; another one follows after a while.
@@ -104,6 +105,8 @@ void give_up(follower_pointer self, follow_state what, std::string problem,
 /// `then` for an answer that still counts, else a new attempt.
 template <class Answer, class Target, class Request, class Then>
 void ask(follower_pointer self, const Target& target, Request request, Then then) {
+  const bool is_local = target.address() == self->state.parts.commit_log.address()
+                        || target.address() == self->state.parts.host.address();
   make_request(self, target, caf::infinite, std::move(request))
     .then(
       [=, attempt = self->state.attempt](const Answer& answer) {
@@ -115,6 +118,7 @@ void ask(follower_pointer self, const Target& target, Request request, Then then
           code_of(why) == errc::store_corrupt || code_of(why) == errc::invalid_parameter;
         self->state.has_misfit |= is_misfit;
         if constexpr (std::is_same_v<Request, begin_copy>) self->state.logs_differ = is_misfit;
+        self->state.last.is_own_fault = is_local;
         give_up(self, is_misfit ? follow_state::refused : follow_state::lost, sentence(why));
       });
 }
