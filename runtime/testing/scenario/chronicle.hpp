@@ -110,6 +110,9 @@ struct audit_entry {
     recall_lost,      ///< the record of this message's recall was destroyed
     stored_twice,     ///< the master had two timers for this message when it was recalled
     resent_truncated, ///< the operator sent this set-aside message again
+    progress,         ///< the offset of the group `who` at its master, after one of its retries was
+                      ///< destroyed
+    sent_to,          ///< its producer has sent it to this broker; only with a drain
     excused,          ///< the simulation has made the allowance `cause` for the replica `who`
   };
   story_time at{0};

@@ -57,12 +57,14 @@ private:
     return seen_.of.clients[static_cast<std::size_t>(message.sender)];
   }
 
-  /// The broker names that may have received it. A drain has moved a copy that was still waiting.
+  /// The broker names that have received it. A drain has moved a copy that was still waiting.
   std::set<std::string_view> receivers_of(const message_fate& message) const {
     std::set<std::string_view> brokers{message.stored_on.begin(), message.stored_on.end()};
-    for (const auto& one : seen_.of.steps)
-      if (one.what == deed::drain && message.waits()) brokers.insert(one.who.front());
-    return brokers;
+    std::set<std::string_view> asked;
+    for (const auto* one : message.audit)
+      if (one->what == audit_entry::kind::sent_to && message.waits())
+        asked.insert(one->place.broker);
+    return asked.size() > brokers.size() ? asked : brokers;
   }
 
   /// A send without a fixed queue leaves a broker that has exited, was replaced or is silent.

@@ -195,7 +195,7 @@ private:
   /// or not again after its retry was destroyed. Expiry must not hide that.
   bool was_skipped(const ledger_entry& entry) const {
     const auto* destroyed = last_destroyed_retry(entry);
-    if (destroyed != nullptr && !may_be_confirmed(entry, *destroyed)) return false;
+    if (destroyed != nullptr && is_still_uncommitted(entry, *destroyed)) return false;
     const auto since = destroyed == nullptr ? entry.acknowledged->at : destroyed->at;
     const auto is_tried = [&](const event* one) {
       return destroyed == nullptr || one->at >= since;
@@ -212,13 +212,22 @@ private:
     });
   }
 
-  /// A consumer keeps a failed message until a broker has confirmed its retry.
-  bool may_be_confirmed(const ledger_entry& entry, const audit_entry& destroyed) const {
+  /// A consumer keeps a failed message until a broker has confirmed its retry. None has, and the
+  /// group's offset had not passed the message when it was last seen before the expiry.
+  bool is_still_uncommitted(const ledger_entry& entry, const audit_entry& destroyed) const {
     const auto* failure = entry.first(happening::failed);
-    return failure == nullptr || std::ranges::any_of(run_.events, [&](const event& one) {
-             return one.what == happening::returned && one.at >= failure->at
-                    && one.at <= destroyed.at;
-           });
+    const auto confirms = [&](const event& one) {
+      return one.what == happening::returned && one.at >= failure->at && one.at <= destroyed.at;
+    };
+    if (failure == nullptr || std::ranges::any_of(run_.events, confirms)) return false;
+    const auto& place = failure->place;
+    bool result = false;
+    for (const auto& one : run_.end.audit)
+      if (one.what == fact::progress && one.who == destroyed.who && one.at >= destroyed.at
+          && one.place == message_place{place.topic, place.broker, place.queue, one.place.offset}
+          && !expiry_at(entry, one.at))
+        result = one.place.offset <= place.offset;
+    return result;
   }
 
   /// Its receipt names its place in its queue.
@@ -286,19 +295,35 @@ private:
     return std::nullopt;
   }
 
-  /// When the consumer that has started here takes its first queue. One that pops takes none.
+  /// A consumer has joined at its start, unless it is ended in that moment or no name server has
+  /// routes. Then it has with its first queue, and when the routes are back at the latest.
   story_time joined_at(const event& start) const {
-    if (std::get<member_role>(clients_.at(start.who)->does).pops > 0s
-        || has_step(story_, {deed::switch_mode}))
-      return start.at;
     const auto after =
       std::span{run_.events}.subspan(static_cast<std::size_t>(&start - run_.events.data()) + 1);
     const auto next = std::ranges::find_if(after, [&](const event& one) {
       return one.who == start.who
-             && (one.what <= happening::lost_power || one.what == happening::took_queue);
+             && (one.what <= happening::lost_power || one.what == happening::took_queue
+                 || one.what == happening::begun);
     });
-    return next != after.end() && next->what == happening::took_queue ? next->at
-                                                                      : story_time::max();
+    auto due = story_time::max();
+    for (const auto& server : story_.name_servers)
+      due = std::min(due, has_routes_at(server, start.at));
+    if (next == after.end() || next->at > due) return due;
+    return next->what <= happening::lost_power ? story_time::max() : next->at;
+  }
+
+  /// `since`, if the name server has run undisturbed until then.
+  story_time has_routes_at(const std::string& server, story_time since) const {
+    constexpr auto recovery = 3s; // brokers register again, and clients ask again
+    auto result = since;
+    for (const auto* one : lives_) {
+      if (one->who != server || one->at > result) continue;
+      if (one->what != happening::started && one->what != happening::thawed)
+        result = story_time::max();
+      else if (result == story_time::max())
+        result = std::max<story_time>(since, one->at + recovery);
+    }
+    return result;
   }
 
   /// The master began with an empty store and without its replicas' offsets, and none of these

@@ -4,9 +4,11 @@
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "messages/codec/metadata_json.hpp"
+#include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
 
@@ -236,6 +238,32 @@ void record_watch::around_recall(const std::string& message, const std::function
   if (std::ranges::any_of(copies, [](const auto& one) { return one.second > 1; })
       || (copies.size() > 1 && !has_step(story_, {deed::drain})))
     add({.what = audit_entry::kind::stored_twice, .message = message});
+}
+
+void record_watch::note_progress(const std::string& broker,
+                                 const std::function<std::string()>& find_master) {
+  std::set<std::string> groups;
+  for (const auto& one : entries_)
+    if (one.what == audit_entry::kind::destroyed && !one.who.empty() && one.place.broker == broker)
+      groups.insert(one.who);
+  const auto master = groups.empty() ? "" : find_master();
+  if (master.empty()) return;
+  for (const auto& group : groups)
+    if (const auto state =
+          cluster_.system.ask<group_description>(cluster_.broker(master), describe_group{{group}}))
+      for (const auto& one : state->queues)
+        add({.what = audit_entry::kind::progress,
+             .who = group,
+             .place = {one.queue.topic.value, broker, one.queue.id.value, one.committed.value}});
+}
+
+void record_watch::sends(const std::string& from, const std::string& to, const send_batch& batch) {
+  if (!has_step(story_, {deed::drain}) || !broker_name_of(story_, from).empty()) return;
+  for_each_record(batch.drafts.span(), [&](const record_view& record) {
+    add({.what = audit_entry::kind::sent_to,
+         .message = message_of(record.body),
+         .place = {.broker = broker_name_of(story_, to)}});
+  });
 }
 
 void record_watch::compare(const std::string& master, const std::string& slave) {

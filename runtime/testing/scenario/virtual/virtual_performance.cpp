@@ -77,6 +77,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       tell_if_new(duties_.registered(who, what.get_as<register_replica>(0).replica));
     else if (what.match_elements<copy_log>())
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
+    else if (what.match_elements<send_batch>())
+      records_.sends(who, cluster_.system.scheduler().name_of(to), what.get_as<send_batch>(0));
     else if (what.match_elements<followed_log>())
       records_.will_copy(cluster_.system.scheduler().name_of(to));
     else if (what.match_elements<member_told>())

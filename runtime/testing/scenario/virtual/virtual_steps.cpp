@@ -49,6 +49,9 @@ bool virtual_performance::admits(const step& what) {
 
 caf::error virtual_performance::carry_out(const step& what) {
   if (!admits(what)) return {};
+  if (is_long_running(story_) && (what.what == deed::skip || what.what == deed::stop))
+    for (const auto& broker : broker_names(story_))
+      records_.note_progress(broker, [&] { return master_of(broker); });
   if (what.what >= deed::skip) return operate(what);
   switch (what.what) {
     case deed::power_cut:

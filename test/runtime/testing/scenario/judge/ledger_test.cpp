@@ -169,6 +169,38 @@ TEST_CASE_FIXTURE(one_message, "ledger: expiry does not hide a message that its 
   CHECK(result() == disposition::lost);
 }
 
+TEST_CASE_FIXTURE(one_message,
+                  "ledger: a group must not commit past a retry that nobody confirmed") {
+  add(150, happening::failed, "billing-1", shop(0), place(0));
+  audit(160, kind::destroyed, "%RETRY%billing", "billing").cause = allowance::lost_disk;
+  acknowledged(200, 1, 1);
+  consumed(300, 1, 1);
+  skips(900, 100h);
+  audit(1'000, kind::removed);
+  CHECK(result() == disposition::lost);
+  auto& offset = audit(900, kind::progress, "orders", "billing");
+  offset.message.clear();
+  CHECK(result() == disposition::expired);
+  offset.place.offset = 1;
+  CHECK(result() == disposition::lost);
+}
+
+TEST_CASE("ledger: a late first queue is excused only by a name server's absence") {
+  const auto result_for = [](bool has_outage, int sent_at) {
+    told_run told;
+    told.of.clients[1].settings = {"consumeFromWhere=CONSUME_FROM_LAST_OFFSET"};
+    if (has_outage) told.add(100, happening::killed, "name-server");
+    told.add(200, happening::started, "billing-1");
+    if (has_outage) told.add(1'000, happening::started, "name-server");
+    told.acknowledged(sent_at, 0, 0);
+    told.add(9'000, happening::took_queue, "billing-1");
+    return make_ledger(told.of, told.run).at(0).result;
+  };
+  CHECK(result_for(false, 2'000) == disposition::lost);
+  CHECK(result_for(true, 2'000) == disposition::destroyed);
+  CHECK(result_for(true, 5'000) == disposition::lost);
+}
+
 TEST_CASE("ledger: a pop may be forgotten only by a fault that meets it") {
   const auto result_after = [](deed what, happening seen, int at, bool is_strict = false) {
     one_message told;

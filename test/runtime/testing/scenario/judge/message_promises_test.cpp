@@ -255,6 +255,22 @@ TEST_CASE("each message is stored once: a dead broker may leave a copy, if there
   CHECK_FALSE(keeps(told, each_message_is_stored_once)); // but once
 }
 
+TEST_CASE("each message is stored once: a drain excuses no copy that the producer has not made") {
+  auto told = loses_from(10);
+  told.sender().delay = std::chrono::milliseconds{100};
+  told.stored(9, 10);
+  told.of.brokers.push_back({"broker-b"});
+  told.befalls(9'001, deed::kill, happening::killed, "broker-a");
+  told.does(9'002, deed::drain, {"broker-b", "broker-a"});
+  for (const auto* broker : {"broker-a", "broker-b"}) {
+    CHECK_FALSE(keeps(told, each_message_is_stored_once));
+    told.run.end.audit.push_back({.what = audit_entry::kind::sent_to,
+                                  .message = told_run::shop(9),
+                                  .place = {.broker = broker}});
+  }
+  CHECK(keeps(told, each_message_is_stored_once));
+}
+
 TEST_CASE("each message is stored once: a busy broker that answers late may leave a copy, too") {
   auto told = loses_from(10);
   told.of.brokers.push_back({"broker-b"});
