@@ -7,7 +7,9 @@
 #include <optional>
 
 #include "messages/codec/group_json.hpp"
+#include "messages/codec/json_shape.hpp"
 #include "messages/codec/lenient_json.hpp"
+#include "messages/codec/pop_json.hpp"
 #include "messages/codec/shallow_json.hpp"
 #include "messages/errors.hpp"
 
@@ -16,14 +18,10 @@ namespace cafmq {
 namespace {
 
 using json = nlohmann::json;
+using json_shape::integer_of;
+using json_shape::shape_fault;
 
 constexpr char copy_mark = '/';
-
-/// A fault found while reading; caught where the document is returned, never thrown across a
-/// function of this file's interface.
-struct shape_fault {
-  std::string sentence;
-};
 
 json parse_object(std::string_view text) {
   auto parsed = parse_shallow_json(quote_json_keys(text));
@@ -42,14 +40,6 @@ json take_object(json& from, const char* key) {
   if (taken.is_null()) return json::object();
   if (!taken.is_object()) throw shape_fault{std::string{"its "} + key + " is not an object"};
   return taken;
-}
-
-std::int64_t integer_of(const json& value, const std::string& name) {
-  if (value.is_number_unsigned()
-      && value.get<std::uint64_t>() > std::uint64_t{std::numeric_limits<std::int64_t>::max()})
-    throw shape_fault{"its value of " + name + " is beyond 64 bits"};
-  if (!value.is_number_integer()) throw shape_fault{"its value of " + name + " is not an integer"};
-  return value.get<std::int64_t>();
 }
 
 /// Takes the member `key` out of `from`, where it is present, and keeps `into` where it is not.
@@ -286,85 +276,6 @@ std::string store_identity::copy_id() const {
 bool is_same_store(std::string_view copy_id, std::string_view other) {
   return copy_id.substr(0, copy_id.find(copy_mark)) == other.substr(0, other.find(copy_mark));
 }
-
-namespace {
-
-/// Each open message is a list of four numbers, since there may be thousands.
-json open_json(const std::vector<open_message>& messages) {
-  json open = json::array();
-  for (const auto& message : messages)
-    open.push_back({message.offset.value, message.deliveries, message.visible_at, message.order});
-  return open;
-}
-
-json lookahead_json(const pop_lookahead& ahead) {
-  json backlogs = json::array();
-  for (const auto& [order, from] : ahead.backlogs)
-    backlogs.push_back({order, from.value});
-  return {
-    {"end", ahead.end.value}, {"open", open_json(ahead.open)}, {"backlogs", std::move(backlogs)}};
-}
-
-json popped_json(const std::vector<pop_progress>& queues) {
-  json out = json::array();
-  for (const auto& one : queues) {
-    out.push_back({{"topic", one.queue.topic.value},
-                   {"queue", one.queue.id.value},
-                   {"since", one.since},
-                   {"savedAt", one.saved_at},
-                   {"next", one.next.value},
-                   {"open", open_json(one.open)}});
-    if (one.ahead.end > one.next) out.back()["ahead"] = lookahead_json(one.ahead);
-    if (one.unsaved_epoch != 0) out.back()["unsavedEpoch"] = one.unsaved_epoch;
-  }
-  return out;
-}
-
-std::vector<pop_progress> popped_of(const std::string& group, const json& queues) {
-  const auto refuse = [&]() -> shape_fault {
-    return {"its popTable of group " + group + " has an unexpected format"};
-  };
-  const auto rows_in = [&](const json& entry, const char* key, std::size_t width) -> const json& {
-    if (!entry.contains(key) || !entry[key].is_array()) throw refuse();
-    for (const auto& row : entry[key])
-      if (!row.is_array() || row.size() != width) throw refuse();
-    return entry[key];
-  };
-  const auto open_in = [&](const json& entry) {
-    std::vector<open_message> open;
-    for (const auto& message : rows_in(entry, "open", 4))
-      open.push_back({{integer_of(message[0], "open")},
-                      static_cast<std::int32_t>(integer_of(message[1], "open")),
-                      integer_of(message[2], "open"),
-                      static_cast<std::uint32_t>(integer_of(message[3], "open"))});
-    return open;
-  };
-  std::vector<pop_progress> result;
-  if (!queues.is_array()) throw refuse();
-  for (const auto& entry : queues) {
-    if (!entry.is_object() || !entry.contains("topic") || !entry["topic"].is_string())
-      throw refuse();
-    auto& one = result.emplace_back();
-    one.queue.topic.value = entry["topic"].get<std::string>();
-    one.queue.id.value =
-      static_cast<std::int32_t>(integer_of(entry.value("queue", json{}), "queue"));
-    one.since = integer_of(entry.value("since", json{}), "since");
-    one.saved_at = integer_of(entry.value("savedAt", json{}), "savedAt");
-    one.next.value = integer_of(entry.value("next", json{}), "next");
-    one.unsaved_epoch = integer_of(entry.value("unsavedEpoch", json(0)), "unsavedEpoch");
-    one.open = open_in(entry);
-    if (!entry.contains("ahead")) continue;
-    const auto& ahead = entry["ahead"];
-    one.ahead.open = open_in(ahead);
-    one.ahead.end.value = integer_of(ahead.value("end", json{}), "end");
-    for (const auto& backlog : rows_in(ahead, "backlogs", 2))
-      one.ahead.backlogs[static_cast<std::uint32_t>(integer_of(backlog[0], "backlogs"))].value =
-        integer_of(backlog[1], "backlogs");
-  }
-  return result;
-}
-
-} // namespace
 
 caf::expected<offsets_document> read_offsets_json(std::string_view text) {
   return read_document<offsets_document>("consumerOffset.json", [&] {

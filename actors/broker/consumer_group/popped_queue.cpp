@@ -65,9 +65,10 @@ void popped_queue::begin_at(const pulled_messages& found) {
     if (offset >= found.next) gone.push_back(offset);
   for (const auto offset : gone)
     finish(offset);
+  const bool have_expired = found.next > next_ || found.next <= found.min;
   auto backlogs = unused_.as_backlogs();
   std::erase_if(backlogs,
-                [&](const auto& one) { return found.next > next_ || one.second >= found.next; });
+                [&](const auto& one) { return have_expired || one.second >= found.next; });
   unused_.reset(backlogs);
   early_.clear();
   next_ = given_end_ = found.next;

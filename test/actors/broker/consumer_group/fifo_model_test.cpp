@@ -6,6 +6,8 @@
 
 namespace cafmq::test::pops::fifo_model_test {
 
+using namespace std::chrono_literals;
+
 /// The unfinished messages of each message group, and until when a consumer has them.
 struct fifo_model {
   struct message {

@@ -6,6 +6,8 @@
 
 namespace cafmq::test::pops::pop_buffer_test {
 
+using namespace std::chrono_literals;
+
 /// The first message of a long backlog is in flight, and so is one of another group behind it.
 struct blocked_queue : queue_stage {
   static constexpr std::int64_t backlog = 12'000;

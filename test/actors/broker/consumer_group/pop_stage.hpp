@@ -8,9 +8,7 @@
 
 namespace cafmq::test::pops {
 
-using namespace std::chrono_literals;
-
-inline constexpr popped_queue::time_point start{1h};
+inline constexpr popped_queue::time_point start{std::chrono::hours{1}};
 inline constexpr wall_time_ms wall = 1'000'000;
 
 struct queue_stage {
@@ -51,7 +49,7 @@ struct queue_stage {
                                 popped_queue::time_point now = start, std::uint32_t attempt = 0) {
     refill();
     std::vector<std::int64_t> offsets;
-    const auto given = queue.give({count, 1 << 20, 60s, order, attempt}, now);
+    const auto given = queue.give({count, 1 << 20, std::chrono::seconds{60}, order, attempt}, now);
     for_each_record(given.records.span(),
                     [&](const record_view& record) { offsets.push_back(record.offset.value); });
     return offsets;

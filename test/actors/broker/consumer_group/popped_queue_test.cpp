@@ -7,6 +7,7 @@ namespace popped_queue_test {
 
 using namespace cafmq;
 using namespace cafmq::test::pops;
+using namespace std::chrono_literals;
 
 TEST_CASE("M13 in order: of each message group one message at a time") {
   queue_stage s{{"x", "x", "y", "x", "y", ""}};

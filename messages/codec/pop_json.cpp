@@ -1,0 +1,91 @@
+#include "messages/codec/pop_json.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "messages/codec/json_shape.hpp"
+
+namespace cafmq {
+
+namespace {
+
+using json = nlohmann::json;
+
+/// Each open message is a list of four numbers, since there may be thousands.
+json open_json(const std::vector<open_message>& messages) {
+  json open = json::array();
+  for (const auto& message : messages)
+    open.push_back({message.offset.value, message.deliveries, message.visible_at, message.order});
+  return open;
+}
+
+json lookahead_json(const pop_lookahead& ahead) {
+  json backlogs = json::array();
+  for (const auto& [order, from] : ahead.backlogs)
+    backlogs.push_back({order, from.value});
+  return {
+    {"end", ahead.end.value}, {"open", open_json(ahead.open)}, {"backlogs", std::move(backlogs)}};
+}
+
+} // namespace
+
+json popped_json(const std::vector<pop_progress>& queues) {
+  json out = json::array();
+  for (const auto& one : queues) {
+    out.push_back({{"topic", one.queue.topic.value},
+                   {"queue", one.queue.id.value},
+                   {"since", one.since},
+                   {"savedAt", one.saved_at},
+                   {"next", one.next.value},
+                   {"open", open_json(one.open)}});
+    if (one.ahead.end > one.next) out.back()["ahead"] = lookahead_json(one.ahead);
+    if (one.unsaved_epoch != 0) out.back()["unsavedEpoch"] = one.unsaved_epoch;
+  }
+  return out;
+}
+
+std::vector<pop_progress> popped_of(const std::string& group, const json& queues) {
+  const auto refuse = [&]() -> json_shape::shape_fault {
+    return {"its popTable of group " + group + " has an unexpected format"};
+  };
+  const auto rows_in = [&](const json& entry, const char* key, std::size_t width) -> const json& {
+    if (!entry.contains(key) || !entry[key].is_array()) throw refuse();
+    for (const auto& row : entry[key])
+      if (!row.is_array() || row.size() != width) throw refuse();
+    return entry[key];
+  };
+  const auto open_in = [&](const json& entry) {
+    std::vector<open_message> open;
+    for (const auto& message : rows_in(entry, "open", 4))
+      open.push_back({{json_shape::integer_of(message[0], "open")},
+                      static_cast<std::int32_t>(json_shape::integer_of(message[1], "open")),
+                      json_shape::integer_of(message[2], "open"),
+                      static_cast<std::uint32_t>(json_shape::integer_of(message[3], "open"))});
+    return open;
+  };
+  std::vector<pop_progress> result;
+  if (!queues.is_array()) throw refuse();
+  for (const auto& entry : queues) {
+    if (!entry.is_object() || !entry.contains("topic") || !entry["topic"].is_string())
+      throw refuse();
+    auto& one = result.emplace_back();
+    one.queue.topic.value = entry["topic"].get<std::string>();
+    one.queue.id.value =
+      static_cast<std::int32_t>(json_shape::integer_of(entry.value("queue", json{}), "queue"));
+    one.since = json_shape::integer_of(entry.value("since", json{}), "since");
+    one.saved_at = json_shape::integer_of(entry.value("savedAt", json{}), "savedAt");
+    one.next.value = json_shape::integer_of(entry.value("next", json{}), "next");
+    one.unsaved_epoch =
+      json_shape::integer_of(entry.value("unsavedEpoch", json(0)), "unsavedEpoch");
+    one.open = open_in(entry);
+    if (!entry.contains("ahead")) continue;
+    const auto& ahead = entry["ahead"];
+    one.ahead.open = open_in(ahead);
+    one.ahead.end.value = json_shape::integer_of(ahead.value("end", json{}), "end");
+    for (const auto& backlog : rows_in(ahead, "backlogs", 2))
+      one.ahead.backlogs[static_cast<std::uint32_t>(json_shape::integer_of(backlog[0], "backlogs"))]
+        .value = json_shape::integer_of(backlog[1], "backlogs");
+  }
+  return result;
+}
+
+} // namespace cafmq
