@@ -251,6 +251,10 @@ TEST_CASE_FIXTURE(replicated_cluster,
       network.spawn_connector(process("b")), address("b"));
   });
   system.advance(10s);
+  topic_config orders;
+  orders.topic.value = "orders";
+  REQUIRE(system.await<topic_changed>(broker("b"), update_topic{orders}, 1s));
+  system.advance(1s);
   const auto proxy = connect("names");
   success(proxy, send(proxy, "wanted"));
   const auto query = [&] {

@@ -48,12 +48,10 @@ public:
       fault("nameServers", "is empty, but brokers and clients need a name server");
     if (of_.brokers.empty())
       fault("brokers", R"(has no broker; a scenario needs one, such as "broker-a": {})");
-    const auto names_no_broker = [](const client_role& one) {
-      return uses_remoting(one) && setting(one.settings, "accessKey").empty();
-    };
-    if (of_.proxies && broker_names(of_).size() > 1
-        && std::ranges::any_of(of_.clients, names_no_broker))
-      fault("proxies", "need a single broker name, unless each remoting client has an accessKey");
+    if (of_.proxies && broker_names(of_).size() > 1)
+      fault(
+        "proxies",
+        "need a single broker name, because a scenario's clients name no broker in their requests");
     if (of_.is_strict && !has_strict_cluster(of_))
       fault("strict", "needs controllers, and for each broker name three replicas with "
                       "brokerRole=SYNC_MASTER and minInSyncReplicas=2");
