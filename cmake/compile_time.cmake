@@ -2,7 +2,7 @@
 
 # Code that waits for people, files or whole processes. With -O1 and without line tables it compiles in two thirds of the time.
 set(cold_folders config actors/controller actors/name_server actors/broker/drain actors/broker/metadata_store
-    actors/broker/producer_group
+    actors/broker/producer_group actors/broker/cluster_sync
     actors/client/routing runtime/admin runtime/cli runtime/console runtime/format runtime/metrics runtime/node runtime/storage
     runtime/backup runtime/testing)
 list(JOIN cold_folders "|" cold_folders)

@@ -128,6 +128,11 @@ struct broker_config {
   std::string user_message_quota{};
   std::string user_byte_quota{};
 
+  /// How often a master compares its definitions with the other brokers; 0: never.
+  std::chrono::milliseconds cluster_sync_interval{10'000};
+  /// What was set for the whole cluster, as `write_cluster_changes` has it.
+  std::string cluster_settings{};
+
   /// Fetches that a slave keeps open. With more than one, the master sends new records without
   /// waiting for the acknowledgement of earlier ones.
   std::int32_t ha_fetches_in_flight = 3;

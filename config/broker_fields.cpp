@@ -79,6 +79,15 @@ void add_draining(field_builder<broker_config>& f) {
            "must exceed the route poll interval of RocketMQ's clients.");
 }
 
+void add_cluster_sync(field_builder<broker_config>& f) {
+  using config = broker_config;
+  f.number("clusterSyncInterval", &config::cluster_sync_interval, "ms", 0, day_ms,
+           "How often a master compares topics, groups and settings with the other brokers, and "
+           "applies the cluster-wide changes that it has missed. 0 turns this off.");
+  f.text("clusterSettings", &config::cluster_settings,
+         "Set by cafmq config set: the changes that were made for all brokers, with their times.");
+}
+
 void add_quotas(field_builder<broker_config>& f) {
   using config = broker_config;
   f.text("topicMessageQuota", &config::topic_message_quota,
@@ -198,6 +207,7 @@ void add_broker_fields(std::vector<config_field>& table) {
   add_replication(f);
   add_draining(f);
   add_quotas(f);
+  add_cluster_sync(f);
 }
 
 } // namespace cafmq::detail

@@ -54,9 +54,14 @@ constexpr std::string_view live_keys[] = {
   "store.diskSpaceCleanForciblyRatio",
   "store.diskSpaceWarningLevelRatio",
   "store.cleanFileForciblyEnable",
+  "broker.clusterSettings",
+  "store.backupAgeMax",
+  "store.restoredAt",
+  "store.restoredFrom",
 };
 
 constexpr std::string_view machine_keys[] = {
+  "store.backupAgeMax",
   "node.logLevel",
   "broker.controllerAddr",
   "broker.queueActorsMax",
@@ -64,6 +69,12 @@ constexpr std::string_view machine_keys[] = {
   "store.diskMaxUsedSpaceRatio",
   "store.diskSpaceCleanForciblyRatio",
   "store.diskSpaceWarningLevelRatio",
+};
+
+/// They record what happens to one broker name.
+constexpr std::string_view state_keys[] = {
+  "broker.brokerPermission", "broker.drainTo",     "broker.clusterSettings",
+  "store.restoredAt",        "store.restoredFrom",
 };
 
 /// A key without its section is the broker's, where several sections have it.
@@ -97,6 +108,13 @@ bool is_live(const config_field& field) { return std::ranges::count(live_keys, f
 
 bool is_shared_key(std::string_view key) {
   return std::ranges::count(live_keys, key) > 0 && std::ranges::count(machine_keys, key) == 0;
+}
+
+std::string cluster_key_of(std::string_view key) {
+  const auto* field = field_named(key);
+  if (field == nullptr) return {};
+  auto path = field->path();
+  return is_shared_key(path) && std::ranges::count(state_keys, path) == 0 ? path : std::string{};
 }
 
 std::vector<config_fault> restart_faults(const settings& running, const settings& wanted) {

@@ -20,6 +20,9 @@ bool is_live(const config_field& field);
 /// broker. The others describe a machine.
 bool is_shared_key(std::string_view key);
 
+/// The key with its section, if one value can hold for all brokers of a cluster; else empty.
+std::string cluster_key_of(std::string_view key);
+
 /// A fault for each key that differs and is not live. The section `client` does not count, nor
 /// controllerJoin, which matters only at a start.
 std::vector<config_fault> restart_faults(const settings& running, const settings& wanted);

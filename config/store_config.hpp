@@ -59,6 +59,11 @@ struct store_config {
   std::chrono::seconds timer_max_delay{3 * 24 * 3'600};
   /// How long dead letters are kept, if that is longer than `file_reserved_time`.
   std::chrono::hours dead_letter_reserved_time{30 * 24};
+  /// Once this store has been backed up, a last backup older than this is a problem; 0: never.
+  std::chrono::hours backup_age_max{48};
+  /// When the store was last restored, and when that backup was made; 0: it never was.
+  std::int64_t restored_at_ms = 0;
+  std::int64_t restored_from_ms = 0;
 };
 
 } // namespace cafmq

@@ -66,6 +66,16 @@ void add_retention(field_builder<config>& f) {
            "transactions and pops are copied out first.");
   f.number("deadLetterReservedTime", &config::dead_letter_reserved_time, "h", 0, 876'000,
            "Dead letters are kept this long, or for fileReservedTime if that is longer.");
+  f.number("backupAgeMax", &config::backup_age_max, "h", 0, 876'000,
+           "Once this store has been backed up, a last backup older than this is reported as a "
+           "problem. 0 turns this off.");
+  constexpr std::int64_t time_max = std::int64_t{1} << 50;
+  f.number(
+    "restoredAt", &config::restored_at_ms, "ms", 0, time_max,
+    "Set by cafmq backup restore: the Unix time of the restore, from which all retentions count.");
+  f.number("restoredFrom", &config::restored_from_ms, "ms", 0, time_max,
+           "Set by cafmq backup restore: the Unix time of the backup. What had expired by then "
+           "stays expired.");
   f.text(
     "deleteWhen", &config::delete_when,
     "The hours of the day at which expired files are deleted, 00 to 23, several joined by ';'.");

@@ -145,7 +145,8 @@ struct update_group {
   attribute_changes attributes{};
   std::map<topic_name, request_mode> request_modes{}; ///< those of other topics stay
   bool is_implicit = false; ///< an unknown group is created only with autoCreateSubscriptionGroup
-  std::int32_t consume_orderly = -1; ///< as `consume_enable`
+  std::int32_t consume_orderly = -1;      ///< as `consume_enable`
+  std::optional<std::int64_t> revision{}; ///< set if these are the settings of another broker
 };
 CAFMQ_INSPECT(update_group, group, retry_times_max, consume_enable)
 
@@ -272,7 +273,7 @@ struct found_messages {
 };
 CAFMQ_INSPECT(found_messages, count, records)
 
-/// Messages that wait too long, or that a broker has dropped.
+/// Messages that wait too long, or that a broker has dropped, and what else needs an operator.
 struct store_alert {
   enum type : std::uint8_t {
     overdue_timers,
@@ -285,6 +286,9 @@ struct store_alert {
     expired_dead_letters,
     damaged,
     undeliverable,
+    // These concern no messages.
+    backup_overdue,
+    disagreement, ///< with other brokers or replicas
   };
   type kind = overdue_timers;
   std::int64_t messages = 0;
@@ -306,6 +310,8 @@ struct store_status {
   std::vector<store_alert> alerts{};
   std::int64_t retained_bytes = 0; ///< of pending messages from expired segments
   log_position messages_end{};     ///< only metadata follows
+  wall_time_ms last_backup = 0;    ///< 0: none is known
+  bool hides_messages = false;     ///< while it is drained: some wait for replicas
 };
 CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flushed, problems,
               disk_used_percent)

@@ -10,6 +10,7 @@ enum class capability : std::uint8_t {
   metadata_log,         ///< a broker: `describe_log`
   replica_registration, ///< a name server: `register_replica`
   elections,            ///< a controller: `describe_election`
+  definitions,          ///< a broker: `get_definitions`. It also tells the moves of a drain apart
 };
 
 class capability_set {

@@ -100,6 +100,8 @@ struct group_settings {
   std::optional<std::vector<subscription>> declared_subscriptions{};
   /// The group was deleted, and its offsets are kept for a later group of this name.
   bool is_deleted = false;
+  /// Counts the changes that were meant for all brokers, so that one that missed some notices.
+  std::int64_t revision = 0;
 
   bool operator==(const group_settings&) const = default;
 };

@@ -58,6 +58,9 @@ using replica_registry_handle = typed_handle<broker_registered(register_replica)
 /// A broker with `capability::metadata_log`.
 using metadata_log_handle = typed_handle<log_description(describe_log)>;
 
+/// A broker with `capability::definitions`.
+using definitions_handle = typed_handle<broker_definitions(get_definitions)>;
+
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;
 

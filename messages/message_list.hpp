@@ -21,6 +21,7 @@
   X(assign_queues)                                                                                 \
   X(await_copy)                                                                                    \
   X(begin_copy)                                                                                    \
+  X(broker_definitions)                                                                            \
   X(broker_link)                                                                                   \
   X(broker_registered)                                                                             \
   X(broker_settings)                                                                               \
@@ -106,6 +107,7 @@
   X(get_controller_status)                                                                         \
   X(get_copies)                                                                                    \
   X(get_delayed_count)                                                                             \
+  X(get_definitions)                                                                               \
   X(get_drain_status)                                                                              \
   X(get_follow_state)                                                                              \
   X(get_group_config)                                                                              \

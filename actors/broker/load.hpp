@@ -23,20 +23,21 @@ struct log_report {
 };
 
 /// Keeps the last report. Any thread may use it.
+template <class Report>
 class report_board {
 public:
-  void post(log_report report) {
+  void post(Report report) {
     std::lock_guard lock{mutex_};
     last_ = std::move(report);
   }
-  log_report last() const {
+  Report last() const {
     std::lock_guard lock{mutex_};
     return last_;
   }
 
 private:
   mutable std::mutex mutex_;
-  log_report last_;
+  Report last_;
 };
 
 /// What the actors of one broker count together, from their different threads.
@@ -48,7 +49,8 @@ struct broker_counters {
   traffic_table topics;
   queue_counts read_queues;
   duration_meter sends; ///< from taking a batch until it was acknowledged
-  report_board log;
+  report_board<log_report> log;
+  report_board<std::string> disagreement; ///< with other brokers, a sentence; empty: none
   /// When the earliest undelivered timer is due; 0: there is none, or the broker does not lead.
   std::atomic<wall_time_ms> next_timer{0};
   /// With controllers: their last response named this replica as in sync, so it can be elected.

@@ -75,6 +75,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
                       "group " + change.group.value + " was not changed: " + problem);
   auto result = change.settings.value_or(before);
   result.attributes = before.attributes;
+  result.revision = change.revision.value_or(before.revision);
   result.request_modes = before.request_modes;
   if (change.retry_times_max >= 0) result.retry_times_max = change.retry_times_max;
   if (change.consume_enable >= 0) result.consume_enable = change.consume_enable > 0;
@@ -86,6 +87,21 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
       result.attributes.erase(name);
   for (const auto& [topic, mode] : change.request_modes)
     result.request_modes[topic] = mode;
+  // cafmq changes a group on all brokers. RocketMQ's tools may mean only this one.
+  const bool is_for_cluster = !change.settings && change.request_modes.empty();
+  if (is_for_cluster && result != before && result.revision < INT64_MAX) ++result.revision;
+  return result;
+}
+
+update_group replacement_of(const group_name& group, const group_settings& before,
+                            const group_settings& wanted) {
+  update_group result{.group = group,
+                      .settings = wanted,
+                      .attributes = {wanted.attributes.begin(), wanted.attributes.end()},
+                      .request_modes = wanted.request_modes,
+                      .revision = wanted.revision};
+  for (const auto& [name, value] : before.attributes)
+    result.attributes.try_emplace(name);
   return result;
 }
 

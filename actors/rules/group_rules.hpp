@@ -22,4 +22,8 @@ std::optional<std::chrono::milliseconds> retry_delay(const retry_policy& policy,
 /// The percentage of the group's pops that follow the priorities of a priority topic.
 std::int32_t priority_factor(const group_settings& settings);
 
+/// The change that gives a group the settings that it has on another broker.
+update_group replacement_of(const group_name& group, const group_settings& before,
+                            const group_settings& wanted);
+
 } // namespace cafmq

@@ -15,6 +15,8 @@ bool is_same_write(const record_view& stored, const record_view& sent) {
     return find_property(stored.properties, name) == find_property(sent.properties, name);
   };
   if (planted(bug::deduplicate_by_id)) return agree(property::unique_key);
+  if (!find_property(sent.properties, moved_from_property).empty() && !agree(moved_from_property))
+    return false;
   return stored.born_timestamp == sent.born_timestamp && stored.flag == sent.flag
          && stored.reconsume_times == sent.reconsume_times && agree(property::unique_key)
          && agree(property::tags) && agree(property::keys) && stored.body == sent.body

@@ -237,6 +237,21 @@ std::optional<due_message> in_own_queue(const record_view& waited, Drops drops) 
   return result;
 }
 
+/// The mark is the same on all replicas. It is left out where there is no room for it.
+std::vector<std::uint8_t> moved_draft(const record_view& source, std::string_view topic,
+                                      std::string_view wanted) {
+  auto properties =
+    properties_without(wanted, [](std::string_view name) { return name == moved_from_property; });
+  const auto unmarked = properties.size();
+  append_property(properties, moved_from_property,
+                  std::to_string(source.store_timestamp) + "-"
+                    + std::to_string(source.position.value));
+  if (properties.size() > properties_bytes_max) properties.resize(unmarked);
+  std::vector<std::uint8_t> draft;
+  encode_copy(draft, source, topic, properties);
+  return draft;
+}
+
 bool names_own_queue(std::string_view name) { return name == real_topic || name == real_queue; }
 
 } // namespace
@@ -252,6 +267,7 @@ std::optional<due_message> for_consumers(const record_view& waited) {
   const bool had_level = waited.topic == schedule_topic;
   const bool had_time = waited.topic == timer_topic;
   return in_own_queue(waited, [=](std::string_view name) {
+    if (name == moved_from_property) return true;
     if (had_level) return name.starts_with(property::timer_prefix);
     return !had_time && (name == first_half || names_own_queue(name));
   });
@@ -262,9 +278,11 @@ due_message as_timer(const record_view& waiting, wall_time_ms due) {
     return name == property::delay || name == due_time;
   });
   append_property(properties, due_time, std::to_string(due));
-  due_message result{{{std::string{timer_topic}}, {0}}, {}};
-  encode_copy(result.draft, waiting, timer_topic, properties);
-  return result;
+  return {{{std::string{timer_topic}}, {0}}, moved_draft(waiting, timer_topic, properties)};
+}
+
+std::vector<std::uint8_t> as_moved(const record_view& record) {
+  return moved_draft(record, record.topic, record.properties);
 }
 
 } // namespace cafmq

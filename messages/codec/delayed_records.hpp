@@ -89,6 +89,13 @@ std::optional<due_message> bring_back(const record_view& waited);
 /// deliver it. The store takes such a draft only from its own broker.
 std::optional<due_message> for_consumers(const record_view& waited);
 
+/// Names the record that a drain has moved. A message can come to a broker more than once, and
+/// only the same move counts as a repetition.
+inline constexpr std::string_view moved_from_property = "DRAIN_SOURCE";
+
+/// A retry or dead letter, as a draft for another broker.
+std::vector<std::uint8_t> as_moved(const record_view& record);
+
 /// A message that waits on a level or for a time, as a timer for another broker.
 due_message as_timer(const record_view& waiting, wall_time_ms due);
 

@@ -121,6 +121,7 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
   reader.take(entry, "consumeFromMinEnable", settings.consume_from_min_enable);
   reader.take(entry, "groupSysFlag", settings.sys_flag);
   reader.take(entry, "consumeTimeoutMinute", settings.consume_timeout_minutes);
+  reader.take(entry, "clusterRevision", settings.revision);
   settings.retries = reader.policy_in(reader.take(entry, "groupRetryPolicy", type::object));
   const auto attributes = reader.take(entry, "attributes", type::object);
   for (const auto& one : attributes.items())
@@ -166,6 +167,7 @@ void put_group_settings(nlohmann::json& entry, const group_name& group,
 }
 
 void put_request_modes(nlohmann::json& entry, const group_settings& settings) {
+  if (settings.revision != 0) entry["clusterRevision"] = settings.revision;
   for (const auto& [topic, mode] : settings.request_modes)
     entry["requestModes"][topic.value] = {{"pops", mode.pops},
                                           {"popShareQueueNum", mode.shared_members}};

@@ -19,6 +19,7 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
 void put_group_settings(nlohmann::json& entry, const group_name& group,
                         const group_settings& settings);
 
+/// Sets the members that only CafMQ knows: the request modes and the revision.
 void put_request_modes(nlohmann::json& entry, const group_settings& settings);
 
 /// For `group_config`. An empty or malformed text gives the defaults.

@@ -6,6 +6,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/broker/cluster_sync/cluster_sync_actor.hpp"
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
 #include "actors/broker/deferred/delay/delay_actor.hpp"
 #include "actors/broker/deferred/delay/timer_actor.hpp"
@@ -213,6 +214,12 @@ void add_surroundings(const broker_ports& from, broker_parts& to) {
 
 void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_parts& to) {
   to.has_messages = [view] { return view->has_messages(); };
+  to.stored_end = [view](const local_queue& queue) { return view->max(queue); };
+  to.hides_messages = [view] {
+    return std::ranges::any_of(view->queues(), [&](const local_queue& queue) {
+      return queue.topic.value != metadata_topic && view->shown_max(queue) < view->max(queue);
+    });
+  };
   to.stored_queues = [view] { return view->queues(); };
   to.last_stored = [view](const local_queue& queue) {
     const auto end = view->max(queue);
@@ -272,7 +279,8 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   // From here on nothing fails.
   auto metadata = open_metadata(std::move(*loaded), *store, in_force);
   metadata.is_new_identity = is_new;
-  store->find_starts(consumer_positions{metadata.tables.progress(), metadata.tables.retentions()},
+  store->find_starts(consumer_positions{metadata.tables.progress(), metadata.tables.retentions(),
+                                        metadata.tables.expiry()},
                      ports.clock());
   broker_assembly made;
   made.live_ = std::make_shared<live_config>(in_force);
@@ -343,10 +351,11 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
                        timer_maker(config, view, parts, owned_)};
   parts.make_transactions = transactions_maker(config, view, parts, ports.disk_home, owned_);
   parts.make_drain = spawn_drain;
-  parts.stored_end = [view](const local_queue& queue) { return view->max(queue); };
   broker_ = spawn_broker(system, config, std::move(parts));
   healer_ = spawn_log_healer(
     system, {view, commit_log_, ports.connector, cold_reader_, broker_, loaded.identity.members});
+  if (config.cluster_sync_interval.count() > 0)
+    cluster_sync_ = spawn_cluster_sync(system, {config, broker_, ports.connector, counters});
 }
 
 bool broker_assembly::stop(const end_one& end) {
@@ -357,6 +366,7 @@ bool broker_assembly::stop(const end_one& end) {
   auto finish = [&](const auto& handle, std::string_view name) {
     if (handle) ended = end(caf::actor_cast<caf::actor>(handle), name) && ended;
   };
+  finish(std::exchange(cluster_sync_, nullptr), "cluster sync actor");
   finish(healer_, "log repair actor");
   finish(broker_, "broker");
   for (const auto& address : std::exchange(*owned_, {}))

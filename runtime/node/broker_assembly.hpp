@@ -90,6 +90,7 @@ private:
   metadata_store_handle metadata_store_;
   broker_handle broker_;
   caf::actor healer_;
+  caf::actor cluster_sync_;
   settings_keeper_handle settings_keeper_;
   std::shared_ptr<live_config> live_;
   /// Consumer groups, and what delivers delayed messages: all that were ever made; the broker's

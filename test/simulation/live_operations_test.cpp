@@ -1,141 +1,13 @@
-#include <algorithm>
 #include <caf/event_based_actor.hpp>
-#include <doctest/doctest.h>
-#include <map>
 
 #include "actors/broker/drain/drain_actor.hpp"
-#include "actors/rules/name_rules.hpp"
-#include "messages/codec/properties.hpp"
-#include "messages/codec/record.hpp"
-#include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
-#include "runtime/testing/simulation/simulated_cluster.hpp"
+#include "actors/rules/drain_rules.hpp"
+#include "simulation/live_stage.hpp"
 
 namespace cafmq::live_operations_test {
 
+using namespace live_testing;
 using namespace std::chrono_literals;
-using texts = std::vector<std::string>;
-
-/// The brokers "a" and "b". Only "a" has the topic "orders", with one queue.
-struct live_stage : simulation::simulated_cluster {
-  broker_config config;
-
-  explicit live_stage(broker_role_type role = broker_role_type::async_master) {
-    add_name_server("names");
-    REQUIRE_FALSE(start("names"));
-    config.store = simulation::small_store();
-    config.store.max_message_size = 1'000;
-    config.broker_role = role;
-    config.drain_grace_period = 5s;
-    for (const auto* name : {"a", "b"}) {
-      add_broker(name, config);
-      REQUIRE_FALSE(start(name));
-    }
-    system.advance(1s);
-    topic_config orders;
-    orders.topic = {"orders"};
-    orders.read_queues = orders.write_queues = 1;
-    must<topic_changed>(update_topic{orders});
-    system.advance(1s);
-  }
-
-  template <class Reply, class Request>
-  Reply must(Request request, const std::string& name = "a") {
-    const auto reply = system.await<Reply>(broker(name), std::move(request), 10s);
-    REQUIRE_MESSAGE(reply, sentence(reply ? caf::error{} : reply.error()));
-    return *reply;
-  }
-  void change(texts assignments, texts resets = {}) {
-    must<settings_changed>(change_settings{std::move(assignments), std::move(resets)});
-  }
-  errc refusal(const change_settings& wanted) {
-    const auto done = system.await<settings_changed>(broker("a"), wanted, 10s);
-    return done ? errc::none : code_of(done.error());
-  }
-  void restart() {
-    kill("a");
-    REQUIRE_FALSE(start("a"));
-    system.advance(1s);
-  }
-
-  /// The body is its unique key, too, as far as it fits.
-  send_batch message(const std::string& body, std::string properties = {},
-                     const std::string& topic = "orders") {
-    append_property(properties, property::unique_key, body.substr(0, 32));
-    byte_block::bytes drafts;
-    draft fields{.topic = topic, .body = body, .properties = properties};
-    fields.born_timestamp = system.wall_now(); // an older half message would be parked at once
-    encode_draft(drafts, fields);
-    send_batch batch;
-    batch.producer_group = {"producers"};
-    batch.topic = {topic};
-    batch.drafts = byte_block{std::move(drafts)};
-    return batch;
-  }
-  bool accepts(const send_batch& batch) {
-    const auto receipt = system.await<send_receipt>(broker("a"), batch, 10s);
-    return receipt && receipt->status == send_status::send_ok;
-  }
-  bool accepts_bytes(std::size_t count) { return accepts(message(std::string(count, 'x'))); }
-  /// Returns the time before the send.
-  wall_time_ms send_delayed(const std::string& body, std::string_view by, std::string_view delay) {
-    std::string properties;
-    append_property(properties, by, delay);
-    const auto sent = system.wall_now();
-    must<send_receipt>(message(body, properties));
-    return sent;
-  }
-
-  byte_block pull(const std::string& name, const std::string& topic, std::int64_t from = 0,
-                  std::int32_t count = 32) {
-    pull_messages request;
-    request.group.value = tools_group;
-    request.client = {"test"};
-    request.topic = {topic};
-    request.from = {from};
-    request.count_max = count;
-    return must<pulled_messages>(request, name).records;
-  }
-  /// The store times by body, each of which must occur once.
-  std::map<std::string, wall_time_ms> stored(const std::string& name,
-                                             const std::string& topic = "orders") {
-    std::map<std::string, wall_time_ms> found;
-    const auto records = pull(name, topic);
-    for_each_record(records.span(), [&](const record_view& record) {
-      CHECK(found.emplace(record.body, record.store_timestamp).second);
-    });
-    return found;
-  }
-  texts bodies(const std::string& name, const std::string& topic = "orders") {
-    const auto found = stored(name, topic);
-    texts result(found.size());
-    std::ranges::transform(found, result.begin(), [](const auto& one) { return one.first; });
-    return result;
-  }
-  void commit(std::int64_t offset) {
-    must<offsets_committed>(commit_offsets{{"billing"}, {"test"}, {{{{"orders"}, {0}}, {offset}}}});
-  }
-
-  /// The brokers that the route of "orders" shows with this permission.
-  texts routed(std::int32_t wanted) {
-    system.advance(500ms);
-    const auto route = system.ask<topic_route>(name_server("names"), get_topic_route{{"orders"}});
-    REQUIRE(route);
-    texts found;
-    for (const auto& one : route->queues)
-      if ((one.perm & wanted) != 0) found.push_back(one.broker.value);
-    std::ranges::sort(found);
-    return found;
-  }
-  drain_status drain() { return must<drain_status>(get_drain_status{}); }
-  drain_status await_settled() {
-    for (int second = 0; second < 20 && !drain().is_settled; ++second)
-      system.advance(1s);
-    auto status = drain();
-    REQUIRE_MESSAGE(status.is_settled, status.problem);
-    return status;
-  }
-};
 
 TEST_CASE_FIXTURE(live_stage, "live settings: maxMessageSize goes up and down") {
   CHECK_FALSE(accepts_bytes(2'000));
@@ -346,6 +218,190 @@ TEST_CASE_FIXTURE(live_stage, "drain: after it is cancelled the broker serves as
   CHECK(bodies("a") == texts{"timer"});
   CHECK(bodies("b").empty());
   CHECK(accepts_bytes(1));
+}
+
+TEST_CASE_FIXTURE(live_stage, "drain: what moves back and forth arrives once") {
+  for (const auto* body : {"dead", "due", "waiting"})
+    must<send_receipt>(message(body));
+  must<group_updated>(update_group{{"billing"}, 5});
+  commit(3);
+  std::int64_t offset = 0;
+  for (const std::int32_t delay_level : {-1, 1, 8})
+    must<send_receipt>(
+      return_messages{{"billing"}, pull("a", "orders", offset++, 1), 1, delay_level});
+  for (const auto* body : {"timer", "recalled"})
+    send_delayed(body, property::delay_milliseconds, "200000");
+  system.advance(2s);
+  for (const std::string from : {"a", "b", "a"}) {
+    change_on(from, {from == "a" ? "drainTo=b" : "drainTo=a"});
+    CHECK(await_settled(from).moved == 5);
+    system.advance(2s);
+    cancel_drain(from);
+    restart();
+  }
+  must<message_recalled>(recall_message{"recalled"}, "b");
+  system.advance(250s);
+  const auto unread = [&](const std::string& name, const std::string& topic) {
+    const auto known = must<committed_offsets>(fetch_offsets{{"billing"}, {{{topic}, {0}}}}, name);
+    const auto records = pull(name, topic, known.positions.at(0).offset.value);
+    texts found;
+    for_each_record(records.span(), [&](const record_view& one) { found.emplace_back(one.body); });
+    return found;
+  };
+  CHECK(unread("b", "orders") == texts{"timer"});
+  CHECK(unread("b", "%DLQ%billing") == texts{"dead"});
+  CHECK(unread("b", "%RETRY%billing") == texts{"due", "waiting"});
+  for (const auto* topic : {"orders", "%DLQ%billing", "%RETRY%billing"})
+    CHECK_MESSAGE(unread("a", topic).empty(), topic);
+}
+
+TEST_CASE_FIXTURE(live_stage, "drain: it follows a target that is drained itself") {
+  add("c");
+  send_delayed("timer", property::delay_milliseconds, "40000");
+  change({"drainTo=b"});
+  system.advance(2s);
+  change_on("b", {"drainTo=c"});
+  for (const auto* name : {"a", "b"})
+    await_settled(name);
+  for (const auto* name : {"a", "b"})
+    stop(name);
+  system.advance(40s);
+  CHECK(bodies("c") == texts{"timer"});
+}
+
+TEST_CASE_FIXTURE(live_stage, "drain: the last broker that accepts sends stays open") {
+  change({"drainTo=b"});
+  system.advance(2s);
+  SUBCASE("the target is drained into it") { change_on("b", {"drainTo=a"}); }
+  SUBCASE("the target is closed") { change_on("b", {"brokerPermission=4"}); }
+  SUBCASE("the target stops") { stop("b"); }
+  SUBCASE("the target's disk is full") {
+    disk("b").now.bytes_left = 0;
+    disk("b").now.used_percent = 100;
+    CHECK_FALSE(system.await<send_receipt>(broker("b"), message("refused"), 1s));
+  }
+  system.advance(20s);
+  CHECK(drain().phase == drain_phase::preparing);
+  CHECK_FALSE(drain().problem.empty());
+  CHECK(routed(permission::write).at(0) == "a");
+  CHECK(accepts_bytes(1));
+}
+
+TEST_CASE_FIXTURE(live_stage, "drain: it waits for a group that has only read another broker") {
+  add("c");
+  const local_queue queue{{"orders"}, {0}};
+  must<topic_changed>(update_topic{topic_on("a")}, "c");
+  must<offsets_committed>(reset_offsets{{"audit"}, {{queue, {0}}}}, "c");
+  must<send_receipt>(message("plain"));
+  must<group_updated>(update_group{{"billing"}});
+  commit(1);
+  kill("c");
+  change({"drainTo=b"});
+  system.advance(10s);
+  CHECK_FALSE(drain().is_settled);
+  CHECK(drain().problem.starts_with("the groups of broker c are unknown"));
+  REQUIRE_FALSE(start("c"));
+  const auto unread = await_settled().unread;
+  REQUIRE(unread.size() == 1);
+  CHECK(unread[0].group.value == "audit");
+  CHECK(unread[0].messages == 1);
+  for (const auto* name : {"a", "b"})
+    CHECK(
+      must<committed_offsets>(fetch_offsets{{"audit"}, {queue}}, name).positions.at(0).offset.value
+      == 0);
+}
+
+TEST_CASE_FIXTURE(live_stage, "parked transactions: no later change prevents their commit") {
+  change({"transactionTimeOut=100", "transactionCheckInterval=1000", "transactionCheckMax=1",
+          "fileReservedTime=1"});
+  auto topic = topic_on("a");
+  auto wide = topic;
+  wide.read_queues = wide.write_queues = 4;
+  must<topic_changed>(update_topic{wide});
+  auto half = message("parked");
+  half.half = true;
+  half.queue = {3};
+  must<send_receipt>(half);
+  move_clock("a", 2h);
+  system.advance(70s);
+  REQUIRE(bodies("a", std::string{parked_topic}) == texts{"parked"});
+  topic.perm = permission::read;
+  topic.attributes["message.type"] = "FIFO";
+  must<topic_changed>(update_topic{topic});
+  change({"maxMessageSize=1", "brokerPermission=4"});
+  const end_transactions decision{{std::string{transaction_group}},
+                                  {{"parked", {0}, transaction_state::commit}}};
+  for (int attempt = 0; attempt < 2; ++attempt)
+    CHECK(must<transactions_ended>(decision).ends == std::vector{transaction_end::committed});
+  CHECK(bodies("a") == texts{"parked"});
+}
+
+struct expiring_stage : live_stage {
+  expiring_stage() {
+    auto topic = topic_on("a");
+    topic.attributes["reserve.time"] = "60s";
+    must<topic_changed>(update_topic{topic});
+    for (const auto* body : {"read", "one", "two"})
+      must<send_receipt>(message(body));
+    must<group_updated>(update_group{{"billing"}});
+    commit(1);
+  }
+};
+
+TEST_CASE_FIXTURE(expiring_stage, "drops: they are counted once, also if the broker was stopped") {
+  SUBCASE("running") {}
+  SUBCASE("stopped") { stop("a"); }
+  system.advance(70s);
+  if (!runs("a")) REQUIRE_FALSE(start("a"));
+  for (int run = 0; run < 3; ++run) {
+    system.advance(15s);
+    CHECK(alert(store_alert::expired_unread).messages == 2);
+    CHECK(alert(store_alert::expired_unread).sentence.starts_with("2 dropped"));
+    restart();
+  }
+}
+
+TEST_CASE_FIXTURE(expiring_stage, "restore: retention counts from it for what had not expired") {
+  system.advance(75s);
+  must<send_receipt>(message("young"));
+  system.advance(50s);
+  const auto backup = system.wall_now();
+  change({"restoredFrom=" + std::to_string(backup),
+          "restoredAt=" + std::to_string(backup + 86'400'000)});
+  stop("a");
+  move_clock("a", 24h);
+  REQUIRE_FALSE(start("a"));
+  const auto first = [&] {
+    return must<queue_bounds>(get_queue_bounds{{"orders"}, {0}}).min.value;
+  };
+  system.advance(50s);
+  CHECK(first() == 3);
+  system.advance(25s);
+  CHECK(first() == 4);
+}
+
+TEST_CASE_FIXTURE(live_stage, "backups: an old one is reported until there is a new one") {
+  const auto after_backup = [&](std::chrono::milliseconds age) {
+    REQUIRE(disk("a").write_small("lastBackup", std::to_string(system.wall_now() - age.count())));
+    system.advance(11s);
+    return alert(store_alert::backup_overdue).sentence;
+  };
+  CHECK(alert(store_alert::backup_overdue).sentence.empty());
+  CHECK(after_backup(72h).starts_with("the last backup is 3 days old"));
+  CHECK(after_backup(47h).empty());
+  change({"backupAgeMax=0"});
+  CHECK(after_backup(72h).empty());
+}
+
+TEST_CASE("drain: a target must store safely") {
+  broker_status target;
+  const broker_settings in_memory{{"store.storePathRootDir="}};
+  CHECK(drain_target_fault(target, in_memory, false) == "");
+  CHECK(drain_target_fault(target, in_memory, true).find("only in memory") != std::string::npos);
+  target.replication.copies = {{1, "slave:1", 0, 0, false}};
+  CHECK(drain_target_fault(target, {}, true).find("no slave in sync") != std::string::npos);
+  target.replication.copies.push_back({2, "slave:2", 0, 0, true});
+  CHECK(drain_target_fault(target, {}, true) == "");
 }
 
 } // namespace cafmq::live_operations_test

@@ -4,6 +4,7 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/broker/dispatch/broker_admin_actor.hpp"
+#include "actors/broker/dispatch/broker_definitions_actor.hpp"
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
@@ -219,6 +220,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](metadata_learned& learned) { learn(self, std::move(learned)); },
     [=](const follow_metadata_log& request) { return take_copy(self, request); },
     [=](const retention_applied& done) { self->send(history_of(self->state), done); },
+    [=](const get_definitions& request) { return definitions_of(self->state, request); },
     [=](const describe_election&) { return own_election(self->state); },
     [=](const describe_log& request) -> caf::result<log_description> {
       return self->delegate(history_of(self->state), request);

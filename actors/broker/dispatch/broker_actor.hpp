@@ -54,6 +54,9 @@ struct broker_parts {
   /// Where a queue ends with the messages that wait for replicas. Null: none does.
   std::function<queue_offset(const local_queue&)> stored_end;
 
+  /// Whether any message waits for replicas before consumers see it. Null: none does.
+  std::function<bool()> hides_messages;
+
   /// Whether the log has held anything but metadata. Null: unknown.
   std::function<bool()> has_messages;
 

@@ -8,9 +8,12 @@
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/rules/group_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::front_door {
@@ -95,7 +98,7 @@ caf::result<send_receipt> move_timers(pointer self, deliver_due& due) {
   if (const auto& actor = self->state.drain->actor)
     return self->delegate(actor, adopt_messages{std::move(due.batch)});
   tell_used(self, timer_level);
-  due.moves = due.batch.repeated = false; // the original would count as an earlier attempt
+  due.moves = due.batch.repeated = false; // the original could count as an earlier attempt
   return take_due(self, due);
 }
 
@@ -103,6 +106,10 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
   const auto& broker = self->state;
   deliver_due due{std::move(moved.batch)};
   due.batch.needs_replicas = true;
+  // Without a mark, a finished record of the same message would count as an earlier attempt.
+  const auto first = check_record(due.batch.drafts.span());
+  due.batch.repeated &= first.kind == record_kind::valid
+                        && !find_property(first.record.properties, moved_from_property).empty();
   const auto topic = due.batch.topic;
   if (!broker.config.drain_to.empty())
     return make_error(errc::service_not_available,
@@ -127,11 +134,7 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
 
 caf::result<group_updated> adopt_group_of_drained(pointer self, const adopt_group& moved) {
   if (const auto* known = settings_of(self->state, moved.group)) return group_updated{*known};
-  const auto wanted = decode_group_settings(moved.json);
-  return change_group(self, {.group = moved.group,
-                             .settings = wanted,
-                             .attributes = {wanted.attributes.begin(), wanted.attributes.end()},
-                             .request_modes = wanted.request_modes});
+  return change_group(self, replacement_of(moved.group, {}, decode_group_settings(moved.json)));
 }
 
 caf::result<delayed_count> count_owed(pointer self) {

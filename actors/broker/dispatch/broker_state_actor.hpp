@@ -27,6 +27,7 @@
 //   broker_transactions  half messages, and how they end
 //   broker_replies  answers to requests
 //   broker_settings  changes of settings
+//   broker_definitions  what other brokers compare themselves with
 //   broker_drain    retiring this broker, and taking over from another one
 //
 // A desk's header says what the front door and the other desks may ask of it. Its state is defined
@@ -48,7 +49,8 @@ using inbox = extended_handle<
   group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
   tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
   metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
-  election_description(describe_election), void(producer_group_empty), void(tick)>;
+  election_description(describe_election), void(producer_group_empty),
+  broker_definitions(get_definitions), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
@@ -58,6 +60,7 @@ struct duty_desk;
 struct delay_desk;
 struct transaction_desk;
 struct drain_desk;
+struct definitions_cache;
 
 struct state {
   static inline const char* name = "broker";
@@ -83,6 +86,7 @@ struct state {
   std::shared_ptr<delay_desk> delays;
   std::shared_ptr<transaction_desk> transactions;
   std::shared_ptr<drain_desk> drain;
+  std::shared_ptr<definitions_cache> definitions; ///< null until somebody asks
 };
 
 using pointer = inbox::stateful_pointer<state>;

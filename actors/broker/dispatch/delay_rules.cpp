@@ -91,12 +91,16 @@ caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
 
 std::optional<record_view> find_waiting(const found_messages& found, std::string_view unique_key,
                                         wall_time_ms now, const topic_name& topic) {
+  // A timer that drains have moved away and back waits in its last record.
+  const auto order_of = [](const record_view& one) {
+    return std::pair{timer_code(one.properties), one.position};
+  };
   std::optional<record_view> result;
   for_each_record(found.records.span(), [&](const record_view& record) {
     if (!topic.value.empty() && own_topic_of(record.properties) != topic.value) return;
     const auto due = timer_code(record.properties);
     if (due > now && find_property(record.properties, property::unique_key) == unique_key
-        && (!result || due > timer_code(result->properties)))
+        && (!result || order_of(record) > order_of(*result)))
       result = record;
   });
   return result;

@@ -1,6 +1,7 @@
 #include "actors/broker/dispatch/topic_table.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
@@ -14,7 +15,8 @@ namespace {
 constexpr wall_time_ms created_before_records = 1;
 
 /// On the topic that is named like the cluster: this store has the topics of that cluster. So the
-/// mark is on disk together with them, and counts for one cluster only.
+/// mark is on disk together with them, and counts for one cluster only. Its value is the time of
+/// the last deletion; releases before 1.2 wrote "true".
 constexpr const char* adopted_attribute = "cafmq.hasClusterTopics";
 
 constexpr std::int32_t permission_mask = permission::read_write | permission::inherit;
@@ -96,6 +98,15 @@ caf::error topic_table::check_drop(const topic_name& topic) const {
 bool topic_table::adopts_topics() const {
   const auto* mark = find({config_.broker_cluster_name});
   return mark != nullptr && !mark->attributes.contains(adopted_attribute);
+}
+
+wall_time_ms topic_table::last_deletion() const {
+  const auto* mark = find({config_.broker_cluster_name});
+  if (mark == nullptr || adopts_topics()) return 0;
+  const auto& text = mark->attributes.at(adopted_attribute);
+  auto time = version_.timestamp;
+  std::from_chars(text.data(), text.data() + text.size(), time);
+  return time;
 }
 
 bool topic_table::may_auto_create(const topic_name& topic) const {
@@ -208,8 +219,8 @@ caf::expected<topic_config> topic_table::apply_one(const drop_topic& change, wal
   auto known = topics_.find(change.topic);
   auto dropped = std::move(known->second);
   topics_.erase(known);
-  mark_adopted();
   advance(now);
+  mark_adopted(version_.timestamp);
   return dropped;
 }
 
@@ -225,7 +236,7 @@ caf::expected<topic_config> topic_table::apply_one(const adopt_topic& change, wa
 
 caf::expected<topic_config> topic_table::apply_one(const end_adoption&, wall_time_ms now) {
   if (adopts_topics()) {
-    mark_adopted();
+    mark_adopted(0);
     advance(now);
   }
   return topics_.at({config_.broker_cluster_name});
@@ -236,9 +247,9 @@ caf::expected<topic_config> topic_table::apply_one(const use_settings& change, w
   return topics_.at({config_.broker_cluster_name});
 }
 
-void topic_table::mark_adopted() {
+void topic_table::mark_adopted(wall_time_ms deletion) {
   auto mark = topics_.find({config_.broker_cluster_name});
-  if (mark != topics_.end()) mark->second.attributes[adopted_attribute] = "true";
+  if (mark != topics_.end()) mark->second.attributes[adopted_attribute] = std::to_string(deletion);
 }
 
 topic_config topic_table::insert(topic_config topic, wall_time_ms now) {

@@ -67,6 +67,8 @@ public:
   /// Whether this store has never had the topics of its cluster, and so receives them. It ends with
   /// the first topic that is deleted here: what others still have of it must not come back.
   bool adopts_topics() const;
+  /// No topic was deleted here after this time.
+  wall_time_ms last_deletion() const;
 
   /// Could sending to this missing topic create it?
   bool may_auto_create(const topic_name& topic) const;
@@ -98,7 +100,7 @@ private:
   caf::expected<topic_config> apply_one(const adopt_topic& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const end_adoption& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const use_settings& change, wall_time_ms now);
-  void mark_adopted();
+  void mark_adopted(wall_time_ms deletion);
   topic_config insert(topic_config topic, wall_time_ms now);
   void advance(wall_time_ms now);
 

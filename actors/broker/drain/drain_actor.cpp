@@ -16,9 +16,29 @@ void end_round(pointer self, std::string problem) {
   if (!problem.empty() && problem != status.problem)
     log::warn("drain-waits", "the drain into ", status.target, " is blocked: ", problem);
   if (!problem.empty()) status.is_settled = false;
+  // Producers need this broker again while its target cannot take over.
+  if (!problem.empty() && status.phase == drain_phase::withdrawing)
+    status.phase = drain_phase::preparing;
   status.problem = std::move(problem);
   self->send(self->state.host, drain_progressed{status});
   self->delayed_send(self, between_rounds, next_round{});
+}
+
+void move_to_target(pointer self, adopt_messages moved,
+                    const std::function<void(const caf::error&)>& then) {
+  moved.batch.repeated = self->state.target_knows_moves;
+  const auto count = moved.batch.count;
+  make_request(self, operations_of_target(self->state), request_limit, std::move(moved))
+    .then(
+      [=](const send_receipt& receipt) {
+        if (receipt.status == send_status::flush_disk_timeout)
+          return then(
+            make_error(errc::outcome_unknown, "the target has not synced its disk in time"));
+        const auto refused = refusal_in(receipt);
+        if (!refused) self->state.status.moved += count;
+        then(refused);
+      },
+      then);
 }
 
 namespace {
@@ -50,12 +70,15 @@ void close_after_grace(pointer self) {
 
 void begin_round(pointer self) {
   const auto phase = self->state.status.phase;
-  if (phase == drain_phase::withdrawing) return close_after_grace(self);
   find_target(self, [=] {
-    if (phase == drain_phase::closed)
-      return work_off_backlog(self,
-                              [=] { end_round(self, std::exchange(self->state.refusal, {})); });
-    prepare_target(self, [=] { withdraw(self); });
+    prepare_target(self, [=] {
+      if (phase == drain_phase::preparing) return withdraw(self);
+      if (phase == drain_phase::withdrawing) return close_after_grace(self);
+      work_off_backlog(self, [=] {
+        const auto refusal = std::exchange(self->state.refusal, {});
+        end_round(self, refusal.empty() ? self->state.unknown_readers : refusal);
+      });
+    });
   });
 }
 
@@ -64,24 +87,16 @@ caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
   const auto later = [](const std::string& why) {
     return make_error(errc::service_not_available, why);
   };
-  if (!self->state.target) return later("the drain target has not been found yet");
+  if (!self->state.target) return later("the drain target is not available");
   auto promise = self->make_response_promise<send_receipt>();
-  const auto count = timers.batch.count;
-  make_request(self, operations_of_target(self->state), request_limit, std::move(timers))
-    .then(
-      [=](const send_receipt& receipt) mutable {
-        if (const auto refused = refusal_in(receipt)) {
-          self->state.refusal = sentence(refused);
-          promise.deliver(later(sentence(refused)));
-          return;
-        }
-        self->state.status.moved += count;
-        promise.deliver(receipt);
-      },
-      [=](const caf::error& why) mutable {
-        self->state.refusal = sentence(why);
-        promise.deliver(later(sentence(why)));
-      });
+  move_to_target(self, std::move(timers), [=](const caf::error& why) mutable {
+    if (!why) {
+      promise.deliver(send_receipt{});
+      return;
+    }
+    self->state.refusal = sentence(why);
+    promise.deliver(later(sentence(why)));
+  });
   return promise;
 }
 

@@ -34,20 +34,15 @@ pull_messages pull_of(const local_queue& queue, queue_offset from) {
 void send_records(pointer self, const pulled_messages& found, const step& then) {
   const countdown open{static_cast<std::size_t>(found.count), [=](const caf::error& why) {
                          if (why) return end_round(self, sentence(why));
-                         self->state.status.moved += found.count;
                          then();
                        }};
   for_each_record(found.records.span(), [&](const record_view& record) {
-    byte_block::bytes draft;
-    encode_copy(draft, record, record.topic, record.properties);
     adopt_messages one;
     one.batch.producer_group.value = tools_group;
     one.batch.topic.value = record.topic;
     one.batch.queue = record.queue;
-    one.batch.drafts = byte_block{std::move(draft)};
-    one.batch.repeated = true;
-    make_request(self, operations_of_target(self->state), request_limit, std::move(one))
-      .then([=](const send_receipt& receipt) { open(refusal_in(receipt)); }, open);
+    one.batch.drafts = byte_block{as_moved(record)};
+    move_to_target(self, std::move(one), open);
   });
 }
 
@@ -73,8 +68,8 @@ std::vector<group_queue_to_move> queues_to_move(const topic_configs& all,
                                                 const group_list& groups) {
   std::vector<group_queue_to_move> result;
   const auto add = [&](const group_name& group, const topic_name& name) {
-    const auto topic = std::ranges::lower_bound(all.topics, name, {}, &topic_config::topic);
-    if (topic == all.topics.end() || topic->topic != name) return;
+    const auto* topic = topic_among(all.topics, name);
+    if (topic == nullptr) return;
     for (std::int32_t id = 0; id < topic->read_queues; ++id)
       result.push_back({group, {name, {id}}});
   };
@@ -103,55 +98,50 @@ void count_parked(pointer self, queue_offset from, const parked_set& open, const
   });
 }
 
-/// Adds the groups' lag to `unread`, and returns the topics that no group consumes.
-std::vector<topic_name> take_lag(const broker_config& config, const topic_configs& all,
-                                 const group_list& groups, std::vector<unread_count>& unread) {
-  std::set<topic_name> consumed;
-  for (const auto& group : groups.groups) {
-    if (!group.consumers) continue;
-    consumed.insert({dead_letter_topic_of(group.group), retry_topic_of(group.group)});
-    for (const auto& one : group.subscriptions)
-      if (group.model == message_model::broadcasting) consumed.insert(one.topic);
-    for (const auto& one : group.topics) {
-      consumed.insert(one.topic);
-      if (one.messages > 0 && group.model != message_model::broadcasting)
-        unread.push_back({one.topic, group.group, one.messages});
-    }
-  }
-  std::vector<topic_name> others;
-  for (const auto& topic : all.topics)
-    if (!consumed.contains(topic.topic) && !is_system_topic(topic.topic, config))
-      others.push_back(topic.topic);
-  return others;
-}
-
 void count_unread(pointer self, const topic_configs& all, const step& then) {
+  struct queue_range {
+    unread_count of;
+    std::int32_t first_queue = 0;
+  };
   const auto unread = std::make_shared<std::vector<unread_count>>();
-  const auto count_all_of = [=](const topic_name& topic, const step& next) {
-    ask(self, self->state.host, get_topic_stats{topic}, [=](const topic_stats& stats) {
-      std::int64_t messages = 0;
-      for (const auto& queue : stats.queues)
-        messages += queue.bounds.max - queue.bounds.min;
-      if (messages > 0) unread->push_back({topic, {}, messages});
+  const auto count_all_of = [=](const queue_range& range, const step& next) {
+    ask(self, self->state.host, get_topic_stats{range.of.topic}, [=](const topic_stats& stats) {
+      auto sum = range.of;
+      for (const auto& one : stats.queues)
+        if (one.queue.value >= range.first_queue) sum.messages += one.bounds.max - one.bounds.min;
+      if (sum.messages > 0) unread->push_back(sum);
       next();
     });
   };
-  ask(self, self->state.host, list_groups{true}, [=](const group_list& groups) {
-    in_turn(take_lag(self->state.config, all, groups, *unread), count_all_of, [=] {
-      self->state.status.unread = std::move(*unread);
-      then();
+  list_groups_of(
+    self, caf::actor_cast<broker_handle>(self->state.host), {true}, [=](const group_list& groups) {
+      auto& readers = self->state.readers;
+      readers.add(groups);
+      auto plan = plan_unread(self->state.config, all, groups, readers);
+      *unread = std::move(plan.counted);
+      std::vector<queue_range> ranges;
+      ranges.reserve(plan.whole.size());
+      for (auto& one : plan.whole)
+        ranges.push_back({std::move(one)});
+      for (const auto& topic : all.topics) // no group's lag includes a queue that is only written
+        if (topic.write_queues > topic.read_queues && readers.groups.contains(topic.topic))
+          ranges.push_back({{topic.topic, {}}, topic.read_queues});
+      in_turn(std::move(ranges), count_all_of, [=] {
+        self->state.status.unread = std::move(*unread);
+        then();
+      });
     });
-  });
 }
 
 /// A message can pass from one count to another meanwhile, but not without a write to the log.
-void settle(pointer self, log_position end_before, const step& then) {
+void settle(pointer self, const store_status& before, const step& then) {
   ask(self, self->state.host, get_broker_status{}, [=](const broker_status& now) {
     auto& status = self->state.status;
     status.delayed = now.delayed;
     status.open_transactions = now.transactions;
     const bool has_counted = now.replication.duty == broker_duty::leading; // others report none
-    status.is_settled = has_counted && now.store.messages_end == end_before && now.delayed == 0
+    status.is_settled = has_counted && !before.hides_messages
+                        && now.store.messages_end == before.messages_end && now.delayed == 0
                         && now.transactions == 0 && status.parked_transactions == 0;
     then();
   });
@@ -162,20 +152,18 @@ void settle(pointer self, log_position end_before, const step& then) {
 void work_off_backlog(pointer self, const step& then) {
   const auto& host = self->state.host;
   ask(self, host, get_broker_status{}, [=](const broker_status& before) {
-    ask(
-      self, host, get_topic_configs{},
-      [=, end = before.store.messages_end](const topic_configs& all) {
-        const step count = [=] {
-          count_parked(self, {}, std::make_shared<parked_set::element_type>(),
-                       [=] { count_unread(self, all, [=] { settle(self, end, then); }); });
-        };
-        ask(self, host, list_groups{}, [=](const group_list& groups) {
-          in_turn(
-            queues_to_move(all, groups),
-            [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-            count);
-        });
+    ask(self, host, get_topic_configs{}, [=](const topic_configs& all) {
+      const step count = [=] {
+        count_parked(self, {}, std::make_shared<parked_set::element_type>(),
+                     [=] { count_unread(self, all, [=] { settle(self, before.store, then); }); });
+      };
+      ask(self, host, list_groups{}, [=](const group_list& groups) {
+        in_turn(
+          queues_to_move(all, groups),
+          [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
+          count);
       });
+    });
   });
 }
 

@@ -5,16 +5,21 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
+#include "actors/broker/cluster_lookup_actor.hpp"
 #include "actors/broker/drain/drain_actor.hpp"
 #include "actors/rules/confirmation.hpp"
+#include "actors/rules/definition_rules.hpp"
+#include "actors/rules/drain_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_list.hpp"
 
 // The inside of the draining actor. It works in rounds, one request after another; an error ends
-// the round. drain_actor.cpp has the phases, drain_target_actor.cpp prepares the target, and
-// drain_backlog_actor.cpp moves and counts what is left.
+// the round. drain_actor.cpp has the phases, drain_target_actor.cpp prepares the target,
+// drain_groups_actor.cpp finds the groups of the cluster, and drain_backlog_actor.cpp moves and
+// counts what is left.
 
 namespace cafmq::draining {
 
@@ -29,7 +34,19 @@ struct drain_state {
   broker_config config;
   drain_host_handle host;
   connector_handle connector;
-  broker_handle target; ///< null: not found yet
+  broker_handle target;            ///< null: not found yet, or it does not store safely
+  std::string target_name;         ///< `drain_to`, or the broker that this is drained into
+  bool target_knows_moves = false; ///< else a repeated move is stored twice
+  link_cache links;
+  cluster_info cluster;
+  cluster_readers readers;
+  std::string unknown_readers; ///< why `readers` may lack groups; empty: it has all
+  // Done once for each master of the target, so that an operator can still delete them.
+  std::set<topic_name> copied_topics;
+  std::set<group_name> copied_groups;
+  broker_handle prepared;
+  std::set<std::pair<group_name, topic_name>>
+    started; ///< these have offsets here and at the target
   drain_status status;
   std::string refusal; ///< why the target has refused timers since the last round
   caf::actor_clock::time_point grace_end{};
@@ -70,10 +87,22 @@ inline operations_handle operations_of_target(const drain_state& state) {
   return caf::actor_cast<operations_handle>(state.target);
 }
 
-/// Links to the target's present master.
+/// Has the target store a message safely.
+void move_to_target(pointer self, adopt_messages moved,
+                    const std::function<void(const caf::error&)>& then);
+
+/// Links to the target's present master, if that stores safely.
 void find_target(pointer self, const step& then);
 /// Gives it the topics and groups that it lacks.
 void prepare_target(pointer self, const step& then);
+/// The groups of a broker, each with its topics.
+void list_groups_of(pointer self, const broker_handle& broker, list_groups request,
+                    const std::function<void(const group_list&)>& then);
+/// Asks all masters of the cluster for their groups.
+void find_readers(pointer self, const step& then);
+/// Gives each offline group an offset in all queues of its topics, here and at the target.
+void start_offline_groups(pointer self, const topic_configs& own, const topic_configs& theirs,
+                          const step& then);
 /// Moves retries and dead letters, and counts what is left.
 void work_off_backlog(pointer self, const step& then);
 

@@ -1,6 +1,7 @@
 // The broker that takes over from a drained one.
 #include <algorithm>
 
+#include "actors/broker/cluster_lookup_actor.hpp"
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/group_json.hpp"
@@ -16,46 +17,62 @@ std::string master_address(const cluster_info& info, const std::string& broker) 
   return {};
 }
 
-void ask_name_server(pointer self, std::size_t at, const step& then) {
-  const auto& config = self->state.config;
-  if (at == config.namesrv_addr.size())
-    return end_round(self, "no name server knows a master of broker " + config.drain_to
-                             + "; start it, or drain into another broker");
-  const auto ask_next = [=](const caf::error&) { ask_name_server(self, at + 1, then); };
-  const auto link = [=](const cluster_info& info) {
-    const auto address = master_address(info, self->state.config.drain_to);
-    if (address.empty()) return ask_next({});
-    ask(self, self->state.connector, connect_broker{address}, [=](const broker_link& found) {
-      self->state.target = found.handle;
-      then();
-    });
-  };
-  make_request(self, self->state.connector, request_limit,
-               connect_name_server{config.namesrv_addr[at]})
-    .then(
-      [=](const name_server_link& server) {
-        make_request(self, server.handle, request_limit, get_cluster_info{}).then(link, ask_next);
-      },
-      ask_next);
+void lose_target(pointer self, std::string why) {
+  self->state.target = nullptr;
+  end_round(self, std::move(why));
 }
 
-bool is_of_applications(const topic_name& topic, const broker_config& config) {
-  return !is_system_topic(topic, config) && !is_retry_topic(topic) && !is_dead_letter_topic(topic);
+void use_target(drain_state& state, const std::string& name, const broker_link& link) {
+  state.target = link.handle;
+  state.target_name = name;
+  state.target_knows_moves = link.capabilities.has(capability::definitions);
+  if (std::exchange(state.prepared, link.handle) == link.handle) return;
+  state.copied_topics.clear();
+  state.copied_groups.clear();
+  state.started.clear();
+}
+
+/// A target that is being drained itself passes its part on. `chain` ends with the one to ask.
+void link_target(pointer self, const std::vector<std::string>& chain, const step& then) {
+  const auto& name = chain.back();
+  const auto address = master_address(self->state.cluster, name);
+  if (address.empty())
+    return lose_target(self, "no name server knows a master of broker " + name
+                               + "; start it, or drain into another broker");
+  ask(self, self->state.connector, connect_broker{address}, [=](const broker_link& link) {
+    ask(self, link.handle, get_settings{}, [=](const broker_settings& settings) {
+      if (const auto next = drain_target_in(settings);
+          !next.empty() && std::ranges::count(chain, next) == 0) {
+        auto longer = chain;
+        longer.push_back(next);
+        return link_target(self, longer, then);
+      }
+      ask(self, link.handle, get_broker_status{}, [=](const broker_status& status) {
+        const bool is_on_disk = !self->state.config.store.store_path_root_dir.empty();
+        if (auto fault = drain_target_fault(status, settings, is_on_disk); !fault.empty())
+          return lose_target(self, std::move(fault));
+        use_target(self->state, name, link);
+        then();
+      });
+    });
+  });
 }
 
 void copy_topics(pointer self, const topic_configs& own, const topic_configs& theirs,
                  const step& then) {
   std::vector<topic_config> lacking;
   for (const auto& topic : own.topics) {
-    if (!is_of_applications(topic.topic, self->state.config)) continue;
-    const auto there =
-      std::ranges::lower_bound(theirs.topics, topic.topic, {}, &topic_config::topic);
-    if (there == theirs.topics.end() || there->topic != topic.topic)
+    if (!is_of_applications(topic.topic, self->state.config)
+        || self->state.copied_topics.contains(topic.topic))
+      continue;
+    const auto* there = topic_among(theirs.topics, topic.topic);
+    if (there == nullptr)
       lacking.push_back(topic);
     else if ((topic.writable() && !there->writable()) || (topic.readable() && !there->readable()))
       return end_round(self, "topic " + topic.topic.value + " has fewer permissions on broker "
-                               + self->state.config.drain_to
-                               + "; change them with cafmq topic update");
+                               + self->state.target_name + "; change them with cafmq topic update");
+    else
+      self->state.copied_topics.insert(topic.topic);
   }
   in_turn(
     std::move(lacking),
@@ -66,69 +83,44 @@ void copy_topics(pointer self, const topic_configs& own, const topic_configs& th
     then);
 }
 
-/// A group that is offline would else begin at the end of the target's queues.
-void begin_at_first(pointer self, const group_name& group, const topic_name& topic,
-                    const step& then) {
-  ask(self, self->state.target, get_topic_configs{topic}, [=](const topic_configs& found) {
-    fetch_offsets wanted{group, {}};
-    for (std::int32_t id = 0; id < found.topics.front().read_queues; ++id)
-      wanted.queues.push_back({topic, {id}});
-    ask(self, self->state.target, wanted, [=](const committed_offsets& known) {
-      commit_offsets first{group, {"drain"}, {}};
-      for (const auto& one : known.positions)
-        if (one.offset == no_offset) first.positions.push_back({one.queue, {0}});
-      if (first.positions.empty()) return then();
-      ask(self, self->state.target, first, [=](const offsets_committed&) { then(); });
-    });
-  });
-}
-
-void start_offline_groups(pointer self, const step& then) {
-  using group_and_topic = std::pair<group_name, topic_name>;
-  ask(self, self->state.host, list_groups{}, [=](const group_list& all) {
-    std::vector<group_and_topic> offline;
-    for (const auto& group : all.groups)
-      for (const auto& one : group.topics)
-        if (group.members == 0 && is_of_applications(one.topic, self->state.config))
-          offline.emplace_back(group.group, one.topic);
-    in_turn(
-      std::move(offline),
-      [=](const group_and_topic& one, const step& next) {
-        begin_at_first(self, one.first, one.second, next);
-      },
-      then);
-  });
-}
-
 void copy_groups(pointer self, const step& then) {
   ask(self, self->state.host, get_group_settings{}, [=](const group_settings_table& known) {
     std::vector<adopt_group> groups;
     groups.reserve(known.groups.size());
     for (const auto& [group, settings] : known.groups)
-      groups.push_back({group, encode_group_settings(group, settings)});
+      if (!self->state.copied_groups.contains(group))
+        groups.push_back({group, encode_group_settings(group, settings)});
     in_turn(
       std::move(groups),
       [=](const adopt_group& group, const step& next) {
-        ask(self, operations_of_target(self->state), group, [=](const group_updated&) { next(); });
+        ask(self, operations_of_target(self->state), group, [=](const group_updated&) {
+          self->state.copied_groups.insert(group.group);
+          next();
+        });
       },
-      [=] { start_offline_groups(self, then); });
+      then);
   });
 }
 
 } // namespace
 
-void find_target(pointer self, const step& then) { ask_name_server(self, 0, then); }
+void find_target(pointer self, const step& then) {
+  const auto link = [=](const cluster_info& info) {
+    self->state.cluster = info;
+    link_target(self, {self->state.config.broker_name, self->state.config.drain_to}, then);
+  };
+  look_up_cluster(self, {self->state.connector, &self->state.links, self->state.config.namesrv_addr,
+                         request_limit, link});
+}
 
 void prepare_target(pointer self, const step& then) {
-  ask(self, operations_of_target(self->state), get_drain_status{}, [=](const drain_status& other) {
-    if (!other.accepts_sends)
-      return end_round(
-        self, "broker " + self->state.config.drain_to
-                + " is not accepting sends, or is also being drained; choose another target");
-    ask(self, self->state.host, get_topic_configs{}, [=](const topic_configs& own) {
-      ask(self, self->state.target, get_topic_configs{}, [=](const topic_configs& theirs) {
-        copy_topics(self, own, theirs, [=] { copy_groups(self, then); });
-      });
+  ask(self, self->state.host, get_topic_configs{}, [=](topic_configs& here) {
+    const auto own = std::make_shared<const topic_configs>(std::move(here));
+    ask(self, self->state.target, get_topic_configs{}, [=](topic_configs& there) {
+      const auto theirs = std::make_shared<const topic_configs>(std::move(there));
+      const step start = [=] { start_offline_groups(self, *own, *theirs, then); };
+      copy_topics(self, *own, *theirs,
+                  [=] { copy_groups(self, [=] { find_readers(self, start); }); });
     });
   });
 }

@@ -10,7 +10,7 @@
 
 namespace cafmq {
 
-/// The stalls of a store, and the messages that it has dropped since it was opened.
+/// The stalls of a store, and the messages that it has dropped since the day before its start.
 class alert_table {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -45,7 +45,7 @@ public:
     for (const auto& [kind, drop] : drops_) {
       auto& one = result.emplace_back(drop.first);
       one.sentence = now - drop.second < drop_shown_for
-                       ? std::to_string(one.messages) + " dropped since the start: " + one.sentence
+                       ? std::to_string(one.messages) + " dropped: " + one.sentence
                        : std::string{};
     }
     return result;

@@ -49,6 +49,28 @@ public:
     auto result = now - then;
     for (const auto& one : jumps_)
       if (then < one.to) result -= one.to - one.from;
+    return restored_at_ > 0 ? std::min(result, std::max<wall_time_ms>(now - restored_at_, 0))
+                            : result;
+  }
+
+  /// Ages count from the restore of a backup that was made at `from`.
+  void set_restore(wall_time_ms at, wall_time_ms from) {
+    restored_at_ = at;
+    restored_from_ = from;
+  }
+
+  /// A restore does not bring back what had expired before its backup.
+  bool has_expired(wall_time_ms then, wall_time_ms now, wall_time_ms retention) const {
+    const auto backup = std::min(restored_from_, now);
+    return age(then, now) >= retention
+           || (then < backup && as_of(backup).age(then, backup) >= retention);
+  }
+
+  /// Without what has happened since `time`.
+  clock_jumps as_of(wall_time_ms time) const {
+    auto result = *this;
+    std::erase_if(result.jumps_, [=](const clock_jump& one) { return one.from >= time; });
+    if (restored_at_ >= time) result.set_restore(0, 0);
     return result;
   }
 
@@ -56,6 +78,8 @@ public:
 
 private:
   std::vector<clock_jump> jumps_;
+  wall_time_ms restored_at_ = 0;
+  wall_time_ms restored_from_ = 0;
   std::optional<wall_time_ms> lead_; ///< of the wall clock over the monotonic one
 };
 

@@ -242,6 +242,8 @@ caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
 
 store_status commit_log_state::status() {
   auto reason = store().refusal();
+  if (!reason && !is_copy && !may_store())
+    reason = "its lease as the master has ended; check the controllers, and the network to them";
   if (!reason) reason = replica_shortage();
   store_status result{!reason,
                       reason.value_or(""),
@@ -250,9 +252,10 @@ store_status commit_log_state::status() {
                       store().synced_end(),
                       store().problems_of(store().damage().all()),
                       store().disk_used_percent(),
-                      alerts.all(now()),
+                      all_alerts(),
                       store().retained_bytes(),
-                      store().messages_end()};
+                      store().messages_end(),
+                      last_backup};
   for (const auto& alert : result.alerts)
     if (!alert.sentence.empty()) result.problems.push_back(alert.sentence);
   return result;
@@ -305,6 +308,7 @@ void start(pointer self, placement where, const store_config& config, commit_log
     copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit, state.parts.replicas_min};
   state.start_flusher();
   state.tell_recovery();
+  state.load_alerts();
   state.watch_clock();
   state.report();
   state.thorough_due = self->clock().now() + config.flush_consume_queue_thorough_interval;

@@ -1,9 +1,11 @@
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/duration_text.hpp"
 
 // What the commit log deletes, and what it reports about messages that wait too long.
 
@@ -70,6 +72,7 @@ bool commit_log_state::is_tick_overdue() const {
 }
 
 void commit_log_state::retention_tick() {
+  last_backup = store().last_backup();
   skips_retention_round = is_tick_overdue();
   last_retention_tick = now();
   if (skips_retention_round) return;
@@ -158,7 +161,30 @@ void commit_log_state::drop(const std::vector<store_alert>& dropped) {
   for (const auto& [kind, sum] : sums) {
     log::warn("messages-dropped", sum.messages, " messages are dropped: ", sum.sentence);
     alerts.add_drop(sum, now());
+    store().note_drop(sum, parts.clock());
   }
+}
+
+void commit_log_state::load_alerts() {
+  last_backup = store().last_backup();
+  for (const auto& [kind, one] : store().drops()) {
+    const std::chrono::milliseconds age{std::max<wall_time_ms>(parts.clock() - one.time, 0)};
+    alerts.add_drop({static_cast<store_alert::type>(kind), one.messages, one.sentence},
+                    now() - age);
+  }
+}
+
+std::vector<store_alert> commit_log_state::all_alerts() {
+  auto all = alerts.all(now());
+  if (last_backup > 0 && config.backup_age_max.count() > 0)
+    if (const std::chrono::milliseconds age{parts.clock() - last_backup};
+        age > config.backup_age_max)
+      all.push_back({store_alert::backup_overdue, 0,
+                     "the last backup is " + duration_text(age.count())
+                       + " old; run cafmq backup create, or change store.backupAgeMax"});
+  if (auto text = parts.counters ? parts.counters->disagreement.last() : ""; !text.empty())
+    all.push_back({store_alert::disagreement, 0, std::move(text)});
+  return all;
 }
 
 void commit_log_state::search_stalls() {

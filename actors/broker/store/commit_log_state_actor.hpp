@@ -102,6 +102,7 @@ struct commit_log_state {
   bool is_search_due = false;      // for stalls
   bool cleans_at_any_hour = false; // an operator has asked; until nothing more has expired
   alert_table alerts;
+  wall_time_ms last_backup = 0;
 
   message_store& store() { return *parts.store; }
   auto now() const { return self->clock().now(); }
@@ -147,6 +148,9 @@ struct commit_log_state {
   caf::result<retention_done> clean_now(const run_retention& request);
   void drop(const std::vector<store_alert>& dropped);
   void search_stalls();
+  /// With the drops and the backup from before the start.
+  void load_alerts();
+  std::vector<store_alert> all_alerts();
 
   // Metadata records: commit_log_metadata_actor.cpp.
   caf::result<metadata_saved> append_records(const append_metadata& records);

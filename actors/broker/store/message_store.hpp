@@ -92,7 +92,10 @@ public:
   }
 
   /// Pre: only live keys differ from those that it was opened with.
-  void use_settings(const store_config& config) { contents_->config = config; }
+  void use_settings(const store_config& config) {
+    contents_->config = config;
+    jumps_.set_restore(config.restored_at_ms, config.restored_from_ms);
+  }
 
   /// Checks a producer's batch and gives its messages their places. The receipt holds after
   /// `commit`. Errors: message_illegal; not_supported, when one is to be delayed, but
@@ -149,8 +152,8 @@ public:
                             std::optional<log_expiry> limit = {});
   /// Where the log would begin after `clean`; 0: where it does.
   log_position next_begin(wall_time_ms now, int hour) const;
-  /// Lets each queue begin where its topic's retention has it, and reports nothing as dropped. For
-  /// a store that begins to serve.
+  /// Lets each queue begin where its topic's retention has it, for a store that begins to serve.
+  /// The next `clean` of a master reports what has expired since a master last did.
   void find_starts(const consumer_positions& consumers, wall_time_ms now);
   struct cleaned_log {
     std::size_t segments = 0;  ///< that were deleted
@@ -163,6 +166,11 @@ public:
   };
   /// What the last `clean` did, also when it ended in an error.
   const cleaned_log& cleaned() const { return cleaned_; }
+  /// Keeps a drop in the manifest, so that it is still reported after a restart.
+  void note_drop(const store_alert& dropped, wall_time_ms now);
+  const recent_drops& drops() const { return drops_; }
+  /// 0: none is known.
+  wall_time_ms last_backup() const;
   /// Tells retention what both clocks show. Returns a jump of the wall clock since the last call.
   std::optional<clock_jump> observe_clock(wall_time_ms wall,
                                           std::chrono::steady_clock::time_point steady);
@@ -293,6 +301,8 @@ private:
   bool checkpoint_due_ = false;        ///< it was forgotten, so that a crash now costs much
   bool retention_waits_ = false;
   cleaned_log cleaned_;
+  std::vector<store_alert> unreported_; ///< by `find_starts`
+  recent_drops drops_;
   log_position looked_at_disk_; ///< the log's end then
   clock_jumps jumps_;
   log_position carried_until_;              ///< pending records before this are retained

@@ -1,12 +1,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/store_inventory.hpp"
 
 // The manifest of a store. It is saved before the store comes to hold less than it says.
 
 namespace cafmq {
+
+namespace {
+
+bool is_recent(const recent_drop& drop, wall_time_ms now) {
+  return drop.time > now - std::chrono::milliseconds{alert_table::drop_shown_for}.count();
+}
+
+} // namespace
 
 caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_crashed) {
   auto& directory = contents_->directory;
@@ -26,6 +35,12 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_cra
     manifest_.acknowledged = begin() + 1; // some of the log was, if there is one
   }
   jumps_ = clock_jumps{manifest_.clock_jumps};
+  jumps_.set_restore(contents_->config.restored_at_ms, contents_->config.restored_from_ms);
+  drops_ = manifest_.drops;
+  std::erase_if(drops_, [=](const auto& one) {
+    return one.first < store_alert::expired_unread || one.first > store_alert::undeliverable
+           || !is_recent(one.second, now);
+  });
   for (const auto& name : manifest_.metadata_files)
     roster_->add(name);
   const bool was_beginning_anew = found && found->synced.end.value == 0 && contents_->log.empty();
@@ -63,6 +78,7 @@ store_manifest message_store::current_manifest() const {
     result.retained_ends.emplace(file->begin(), file->end());
   }
   result.metadata_files = roster_->names();
+  result.drops = drops_;
   result.clock_jumps = jumps_.all();
   result.epochs = contents_->epochs.all();
   result.deletions.clear();
@@ -78,6 +94,16 @@ caf::expected<void> message_store::save_manifest(log_position unlisted_begin,
                 [=](log_position one) { return unlisted_begin <= one && one < unlisted_end; });
   is_manifest_due_ = true; // this overrides the manifest of a flush in progress
   return manifest_file_->save_or_remove(manifest_);
+}
+
+/// The first drop of a kind is saved at once, and further ones with the next checkpoint.
+void message_store::note_drop(const store_alert& dropped, wall_time_ms now) {
+  auto& sum = drops_[dropped.kind];
+  const bool is_first = sum.messages == 0 || !is_recent(sum, now);
+  sum = {dropped.messages + (is_first ? 0 : sum.messages), now, dropped.sentence};
+  is_manifest_due_ = true;
+  if (is_first)
+    static_cast<void>(manifest_file_->save(current_manifest(), manifest_file_->next_version()));
 }
 
 /// An idle store writes none.

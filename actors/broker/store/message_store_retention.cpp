@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "actors/broker/store/carry_forward.hpp"
@@ -71,6 +72,8 @@ caf::expected<void> message_store::clean(wall_time_ms wall, int hour,
                                          const consumer_positions& consumers,
                                          std::optional<log_expiry> limit) {
   cleaned_ = {};
+  if (!limit) cleaned_.dropped = std::exchange(unreported_, {});
+  cleaned_.has_expired = !cleaned_.dropped.empty();
   auto decision = due_segments(wall, hour);
   if (decision.refuse_sends || decision.unexpired > 0 || refusal()) limit.reset();
   if (limit) keep_from(decision, contents_->log, limit->begin);
@@ -192,8 +195,26 @@ void message_store::note_expired_dead_letters(const consumer_positions& consumer
 }
 
 void message_store::find_starts(const consumer_positions& consumers, wall_time_ms now) {
-  for (const auto& queue : contents_->queues.all())
+  const auto reported_at = consumers.master_expiry().time;
+  const auto former = consumers.at_master_expiry();
+  const auto former_clock = jumps_.as_of(reported_at);
+  unreported_.clear();
+  for (const auto& queue : contents_->queues.all()) {
+    move_start(*contents_, *queue, former, former_clock, reported_at);
+    const auto reported = first_kept(*queue);
     move_start(*contents_, *queue, consumers, jumps_, now);
+    if (const auto start = first_kept(*queue); start > reported)
+      for (auto& unread : find_unread(consumers, queue->name, reported, start))
+        unreported_.push_back(std::move(unread));
+  }
+}
+
+wall_time_ms message_store::last_backup() const {
+  const auto read = contents_->directory.read_small(last_backup_path);
+  const auto text = read ? read->value_or("") : "";
+  wall_time_ms time = 0;
+  std::from_chars(text.data(), text.data() + text.size(), time);
+  return std::max<wall_time_ms>(time, 0);
 }
 
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers,

@@ -71,6 +71,9 @@ void take_manifest_line(manifest_line line, store_manifest& to) {
     to.clock_jumps.push_back({next(), next()});
   } else if (keyword == "epoch") {
     to.epochs.push_back({next(), {next()}});
+  } else if (keyword == "dropped") {
+    auto& one = to.drops[next()];
+    one = {next(), next(), std::string{line.rest}};
   } else if (keyword == "deleted") {
     const log_position end{next()};
     to.deletions.push_back({{std::string{line.rest}}, end});
@@ -105,6 +108,9 @@ std::string write_manifest(const store_manifest& manifest) {
     add_manifest_line(lines, "epoch", {epoch.number, epoch.start.value});
   for (const auto& deletion : manifest.deletions)
     add_manifest_line(lines, "deleted", {deletion.log_end.value}, deletion.topic.value);
+  for (const auto& [kind, one] : manifest.drops)
+    add_manifest_line(lines, "dropped", {kind, one.messages, one.time},
+                      one.sentence.substr(0, one.sentence.find('\n')));
   return manifest_checksum(lines) + lines;
 }
 

@@ -41,6 +41,19 @@ struct store_checkpoint_contents {
   bool operator==(const store_checkpoint_contents&) const = default;
 };
 
+/// cafmq backup create writes the time of each backup into this file of the store.
+inline constexpr const char* last_backup_path = "lastBackup";
+
+/// The drops of one kind that an operator may not have seen yet.
+struct recent_drop {
+  std::int64_t messages = 0;
+  wall_time_ms time = 0; ///< of the last one
+  std::string sentence;
+
+  bool operator==(const recent_drop&) const = default;
+};
+using recent_drops = std::map<std::int64_t, recent_drop>; ///< by `store_alert::type`
+
 /// What a store must contain, so that a start notices a missing file. Other brokers ignore it.
 struct store_manifest {
   /// As `acknowledged`: the broker acknowledges whatever it stores.
@@ -60,6 +73,7 @@ struct store_manifest {
 
   /// How far each retained file reaches. An older copy of a merged one ends earlier.
   std::map<log_position, log_position> retained_ends{};
+  recent_drops drops{};
 
   bool operator==(const store_manifest&) const = default;
 };

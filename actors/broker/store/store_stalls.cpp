@@ -128,8 +128,13 @@ std::vector<store_alert> find_unread(const consumer_positions& consumers, const 
   for (const auto& group : consumers.groups()) {
     const auto position =
       std::ranges::lower_bound(group.offsets, queue, {}, &queue_position::queue);
-    if (position == group.offsets.end() || position->queue != queue) continue;
-    if (const auto count = end - std::max(begin, read_until(group, *position)); count > 0)
+    const bool has_begun = position != group.offsets.end() && position->queue == queue;
+    // A group that is offline has no offset in a queue that its topic has got since.
+    const bool reads_topic =
+      position != group.offsets.begin() && std::prev(position)->queue.topic == queue.topic;
+    if (!has_begun && !reads_topic) continue;
+    const auto first = has_begun ? std::max(begin, read_until(group, *position)) : begin;
+    if (const auto count = end - first; count > 0)
       found.push_back(
         {store_alert::expired_unread, count,
          "messages of topic " + queue.topic.value + " expired before group " + group.group.value

@@ -53,7 +53,7 @@ queue_offset first_younger(const store_contents& contents, const stored_queue& q
   };
   const auto young = [&](queue_offset offset) {
     const auto stored = first_store_time(contents, queue.name, next_present(offset));
-    return stored == 0 || limit.clock.age(stored, limit.now) < limit.retention.count();
+    return stored == 0 || !limit.clock.has_expired(stored, limit.now, limit.retention.count());
   };
   const auto first = next_present({0});
   const auto end = queue.units.max();

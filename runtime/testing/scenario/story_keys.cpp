@@ -33,6 +33,7 @@ bool is_setting(std::string_view key) {
   constexpr std::string_view chosen[] = {
     "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "bindAddress", "listenPort",
     "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
+    "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
     // Scenarios have no second port, authentication or TLS.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
     "authenticationEnabled", "authorizationEnabled", "secretKey", "useTLS", "tlsTrustCertPath",
@@ -144,6 +145,7 @@ const std::vector<step_form>& step_forms() {
     {deed::set, "set", object::brokers, "settings", "{who} gets {amount} while it runs"},
     {deed::retain, "retain", object::topic, "by", "{who} gets a retention of {amount}"},
     {deed::drain, "drain", object::brokers, "", "{who} is drained"},
+    {deed::cancel_drain, "cancelDrain", object::brokers, "", "the drain of {who} is cancelled"},
     {deed::set_controllers, "setControllers", object::disks, "", "the controllers become {who}"},
     {deed::force_master, "forceMaster", object::brokers, "", "a master is forced for {who}"},
     {deed::back_up, "backUp", object::disks, "", "the disk of {who} is backed up"},

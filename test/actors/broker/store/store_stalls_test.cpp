@@ -64,7 +64,7 @@ TEST_CASE("D26: a stall is reported once, and a drop is a problem for a day") {
   alerts.set_stalls({});
   alerts.add_drop({store_alert::expired_unread, 2, "gone"}, now);
   alerts.add_drop({store_alert::expired_unread, 3, "gone"}, now);
-  CHECK(alerts.all(now + 23h).at(0).sentence == "5 dropped since the start: gone");
+  CHECK(alerts.all(now + 23h).at(0).sentence == "5 dropped: gone");
   CHECK(alerts.all(now + 25h).at(0).sentence.empty());
   CHECK(alerts.all(now + 25h).at(0).messages == 5);
 }

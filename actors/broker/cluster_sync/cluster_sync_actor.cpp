@@ -1,0 +1,196 @@
+#include "actors/broker/cluster_sync/cluster_sync_actor.hpp"
+
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <utility>
+
+#include "actors/broker/cluster_lookup_actor.hpp"
+#include "actors/broker/cluster_sync/sync_plan.hpp"
+#include "actors/support/countdown.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/safe_actor.hpp"
+
+namespace cafmq::cluster_sync {
+
+/// A reminder to itself.
+struct next_round {};
+
+} // namespace cafmq::cluster_sync
+
+CAFMQ_LOCAL_MESSAGE(cafmq::cluster_sync::next_round)
+
+namespace cafmq::cluster_sync {
+
+namespace {
+
+constexpr std::chrono::seconds request_limit{5};
+constexpr std::chrono::milliseconds role_interval{500};
+/// A difference counts only if it lasts this long, because a command goes from broker to broker.
+constexpr std::chrono::milliseconds second_look{2'000};
+constexpr std::size_t changes_per_round_max = 5'000;
+
+struct peer {
+  broker_name broker;
+  broker_definitions definitions{};
+  bool has_responded = false; ///< in this round
+};
+
+struct sync_state {
+  static inline const char* name = "cluster_sync";
+
+  cluster_sync_parts parts;
+  link_cache links;
+  broker_definitions own;
+  std::map<std::string, peer> peers; ///< by address
+  std::optional<sync_plan> former;   ///< nullopt: this is the master's first round
+};
+
+using pointer = caf::stateful_actor<sync_state>*;
+using host_handle = broker_handle::extend_with<operations_handle, definitions_handle>;
+
+host_handle host_of(pointer self) { return caf::actor_cast<host_handle>(self->state.parts.broker); }
+
+void end_round(pointer self, const std::set<std::string>& problems,
+               std::chrono::milliseconds rest) {
+  auto text = problems.empty() ? std::string{} : *problems.begin();
+  if (problems.size() > 1)
+    text += " (and " + std::to_string(problems.size() - 1) + " more differences)";
+  auto& board = self->state.parts.counters->disagreement;
+  if (!text.empty() && text != board.last()) log::warn("brokers-disagree", text);
+  board.post(std::move(text));
+  self->delayed_send(self, rest, next_round{});
+}
+
+template <class Request>
+void apply_change(pointer self, const std::string& subject, const Request& request,
+                  const std::shared_ptr<std::set<std::string>>& problems, const countdown& open) {
+  make_request(self, host_of(self), request_limit, request)
+    .then(
+      [=](const reply_to<host_handle, Request>&) {
+        log::info("cluster-change-applied", "this broker had missed a cluster-wide change of ",
+                  subject, ", and has applied it");
+        open.finish();
+      },
+      [=](const caf::error& why) {
+        if (code_of(why) != errc::topic_exist_already)
+          problems->insert("a cluster-wide change of " + subject
+                           + " cannot be applied here: " + sentence(why));
+        open.finish();
+      });
+}
+
+sync_plan plan_of(const sync_state& state) {
+  peer_definitions masters, slaves;
+  for (const auto& [address, one] : state.peers)
+    if (one.has_responded && one.broker.value == state.parts.config.broker_name)
+      slaves[address] = &one.definitions;
+    else if (one.has_responded && one.definitions.is_master)
+      masters[one.broker.value] = &one.definitions;
+  return plan_sync(state.own, masters, slaves);
+}
+
+void carry_out(pointer self) {
+  auto plan = plan_of(self->state);
+  const auto former = std::exchange(self->state.former, plan);
+  std::size_t taken = 0;
+  const auto postponed = std::erase_if(plan.missed,
+                                       [&](const auto& one) {
+                                         return (former && !former->missed.contains(one.first))
+                                                || ++taken > changes_per_round_max;
+                                       })
+                         + std::erase_if(plan.disagreements, [&](const auto& one) {
+                             return !former || !former->disagreements.contains(one);
+                           });
+  const auto interval = self->state.parts.config.cluster_sync_interval;
+  const auto rest = postponed > 0 ? std::min(second_look, interval) : interval;
+  const auto problems = std::make_shared<std::set<std::string>>(std::move(plan.disagreements));
+  const countdown open{plan.missed.size(),
+                       [=](const caf::error&) { end_round(self, *problems, rest); }};
+  for (const auto& one : plan.missed)
+    std::visit([&](const auto& request) { apply_change(self, one.first, request, problems, open); },
+               one.second);
+}
+
+/// Goes on only at a master.
+void ask_own(pointer self, const std::function<void()>& then) {
+  const auto wait = [=](const caf::error&) {
+    self->state.former.reset();
+    end_round(self, {}, role_interval);
+  };
+  make_request(self, host_of(self), request_limit, get_definitions{self->state.own.version})
+    .then(
+      [=](broker_definitions& found) {
+        auto& own = self->state.own;
+        if (found.version != own.version) own = std::move(found);
+        own.is_master ? then() : wait({});
+      },
+      wait);
+}
+
+void ask_peer(pointer self, const std::string& address, const countdown& open) {
+  const auto take = [=](broker_definitions& found) {
+    auto& known = self->state.peers.at(address);
+    if (found.version != known.definitions.version) known.definitions = std::move(found);
+    known.has_responded = true;
+    open.finish();
+  };
+  const auto skip = [=](const caf::error&) {
+    self->state.links.brokers.erase(address);
+    open.finish();
+  };
+  with_link(
+    self, self->state.parts.connector, self->state.links.brokers, connect_broker{address},
+    [=](const broker_link& link) {
+      if (!link.capabilities.has(capability::definitions)) return skip({});
+      make_request(self, caf::actor_cast<definitions_handle>(link.handle), request_limit,
+                   get_definitions{self->state.peers.at(address).definitions.version})
+        .then(take, skip);
+    },
+    skip);
+}
+
+void ask_peers(pointer self, const cluster_info& cluster) {
+  auto& state = self->state;
+  const auto& config = state.parts.config;
+  auto former = std::exchange(state.peers, {});
+  for (const auto& broker : cluster.brokers)
+    for (const auto& [id, address] : broker.addresses) {
+      const bool is_own = broker.broker.value == config.broker_name;
+      if (broker.cluster.value == config.broker_cluster_name
+          && (is_own ? id != 0 && !config.controller_addr.empty() : id == 0))
+        state.peers[address] = {broker.broker, std::move(former[address].definitions)};
+    }
+  std::erase_if(state.links.brokers,
+                [&](const auto& one) { return !state.peers.contains(one.first); });
+  // Its own definitions are read last, so that it overwrites no change that has come meanwhile.
+  const countdown open{state.peers.size(),
+                       [=](const caf::error&) { ask_own(self, [=] { carry_out(self); }); }};
+  for (const auto& [address, one] : state.peers)
+    ask_peer(self, address, open);
+}
+
+void begin_round(pointer self) {
+  ask_own(self, [=] {
+    const auto& parts = self->state.parts;
+    look_up_cluster(self,
+                    {parts.connector, &self->state.links, parts.config.namesrv_addr, request_limit,
+                     [=](const cluster_info& cluster) { ask_peers(self, cluster); }});
+  });
+}
+
+caf::behavior cluster_sync_actor(pointer self, const cluster_sync_parts& parts) {
+  make_safe(self);
+  self->state.parts = parts;
+  self->monitor(parts.broker);
+  self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
+  self->send(self, next_round{});
+  return {[=](next_round) { begin_round(self); }};
+}
+
+} // namespace
+
+} // namespace cafmq::cluster_sync
+
+caf::actor cafmq::spawn_cluster_sync(caf::actor_system& system, cluster_sync_parts parts) {
+  return system.spawn(cluster_sync::cluster_sync_actor, std::move(parts));
+}

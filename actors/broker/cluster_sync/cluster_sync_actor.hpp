@@ -1,0 +1,24 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <memory>
+
+#include "actors/broker/load.hpp"
+#include "config/broker_config.hpp"
+#include "messages/client.hpp"
+#include "messages/handles.hpp"
+
+namespace cafmq {
+
+struct cluster_sync_parts {
+  broker_config config;
+  broker_handle broker;
+  connector_handle connector;
+  std::shared_ptr<broker_counters> counters; ///< gets the disagreements
+};
+
+/// Starts the actor that compares a master with the other brokers of its cluster, and applies the
+/// changes that it has missed. It ends with the broker.
+caf::actor spawn_cluster_sync(caf::actor_system& system, cluster_sync_parts parts);
+
+} // namespace cafmq

@@ -1,0 +1,142 @@
+#include "actors/broker/cluster_sync/sync_plan.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "actors/rules/definition_rules.hpp"
+#include "actors/rules/group_rules.hpp"
+#include "config/cluster_changes.hpp"
+#include "config/settings_overlay.hpp"
+#include "messages/codec/group_json.hpp"
+#include "messages/message_type.hpp"
+
+namespace cafmq {
+
+namespace {
+
+using topic_by_broker = std::map<std::string, const topic_config*>;
+
+/// A topic that is older than the last deletion here may be one whose deletion the others missed.
+void plan_lacking_topic(const broker_definitions& own, const topic_by_broker& others,
+                        sync_plan& plan) {
+  const auto& [broker, oldest] =
+    *std::ranges::min_element(others, {}, [](const auto& one) { return one.second->created; });
+  if (!oldest->attributes.contains(whole_cluster_attribute)) return;
+  const auto subject = "topic " + oldest->topic.value;
+  if (oldest->created > own.last_deletion)
+    plan.missed.emplace(subject, update_topic{*oldest, true});
+  else
+    plan.disagreements.insert(subject + " is on broker " + broker
+                              + ", but not here; repeat cafmq topic create or cafmq topic delete");
+}
+
+void plan_topic(const topic_config& own, const topic_by_broker& others, sync_plan& plan) {
+  auto wanted = own;
+  for (const auto& [broker, topic] : others)
+    apply_missed_changes(wanted, changes_in(*topic));
+  const auto subject = "topic " + own.topic.value;
+  if (wanted != own) plan.missed.emplace(subject, update_topic{wanted});
+  const auto other = std::ranges::find_if(
+    others, [&](const auto& one) { return type_of(*one.second) != type_of(wanted); });
+  if (other != others.end())
+    plan.disagreements.insert(subject + " has another message type on broker " + other->first
+                              + "; set it with cafmq topic update --type");
+}
+
+void plan_topics(const broker_definitions& own, const peer_definitions& masters, sync_plan& plan) {
+  std::map<topic_name, topic_by_broker> topics;
+  for (const auto& [broker, theirs] : masters)
+    for (const auto& topic : theirs->topics)
+      topics[topic.topic][broker] = &topic;
+  for (const auto& [name, others] : topics)
+    if (const auto* here = topic_among(own.topics, name))
+      plan_topic(*here, others, plan);
+    else
+      plan_lacking_topic(own, others, plan);
+}
+
+group_settings group_in(const broker_definitions& broker, const group_name& group) {
+  const auto found = broker.groups.find(group);
+  return found == broker.groups.end() ? group_settings{} : decode_group_settings(found->second);
+}
+
+auto behavior_of(const group_settings& group) {
+  return std::tie(group.consume_orderly, group.consume_enable, group.retry_times_max,
+                  group.attributes);
+}
+
+void plan_group(const broker_definitions& own, const peer_definitions& masters,
+                const group_name& group, sync_plan& plan) {
+  const auto here = group_in(own, group);
+  const auto subject = "group " + group.value;
+  // A new broker also takes what RocketMQ's tools have set, which has no revision.
+  auto revision = own.is_new && !own.groups.contains(group) ? -1 : here.revision;
+  std::string differs_on;
+  for (const auto& [broker, theirs] : masters) {
+    if (!theirs->groups.contains(group)) continue;
+    const auto there = group_in(*theirs, group);
+    if (there.revision > revision) {
+      revision = there.revision;
+      plan.missed.insert_or_assign(subject, replacement_of(group, here, there));
+    } else if (there.revision == here.revision && behavior_of(there) != behavior_of(here)) {
+      differs_on = broker;
+    }
+  }
+  if (!differs_on.empty() && !plan.missed.contains(subject))
+    plan.disagreements.insert(subject + " has other settings on broker " + differs_on
+                              + "; set them on all brokers with cafmq group set");
+}
+
+void plan_settings(const broker_definitions& own, const peer_definitions& masters,
+                   sync_plan& plan) {
+  cluster_changes latest;
+  for (const auto& [broker, theirs] : masters)
+    merge_cluster_changes(latest, read_cluster_changes(theirs->cluster_settings));
+  // Those of a later release wait for the upgrade.
+  std::erase_if(latest, [](const auto& one) { return cluster_key_of(one.first).empty(); });
+  auto known = read_cluster_changes(own.cluster_settings);
+  const auto missed = merge_cluster_changes(known, latest);
+  if (missed.empty()) return;
+  change_settings wanted{{cluster_settings_assignment(known)}};
+  for (const auto& [key, one] : missed)
+    if (one.value)
+      wanted.assignments.push_back(key + "=" + *one.value);
+    else
+      wanted.resets.push_back(key);
+  plan.missed.emplace("the settings", std::move(wanted));
+}
+
+void compare_slave(const broker_definitions& own, const std::string& address,
+                   const broker_definitions& slave, sync_plan& plan) {
+  std::string keys;
+  for (const auto& [key, value] : slave.settings)
+    if (const auto here = own.settings.find(key);
+        here != own.settings.end() && here->second != value)
+      keys.append(keys.empty() ? "" : ", ").append(key);
+  if (!keys.empty())
+    plan.disagreements.insert(
+      "the replica at " + address + " has other values of " + keys
+      + ", which would apply after a failover; align them with cafmq config set");
+}
+
+} // namespace
+
+sync_plan plan_sync(const broker_definitions& own, const peer_definitions& masters,
+                    const peer_definitions& slaves) {
+  sync_plan plan;
+  plan_topics(own, masters, plan);
+  std::set<group_name> groups;
+  for (const auto& [broker, theirs] : masters)
+    for (const auto& [group, json] : theirs->groups)
+      if (const auto here = own.groups.find(group);
+          here == own.groups.end() || here->second != json)
+        groups.insert(group);
+  for (const auto& group : groups)
+    plan_group(own, masters, group, plan);
+  plan_settings(own, masters, plan);
+  for (const auto& [address, slave] : slaves)
+    compare_slave(own, address, *slave, plan);
+  return plan;
+}
+
+} // namespace cafmq

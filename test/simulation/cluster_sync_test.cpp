@@ -1,0 +1,112 @@
+#include "actors/broker/cluster_sync/sync_plan.hpp"
+#include "actors/rules/definition_rules.hpp"
+#include "config/cluster_changes.hpp"
+#include "messages/codec/group_json.hpp"
+#include "simulation/live_stage.hpp"
+
+namespace cafmq::cluster_sync_test {
+
+using namespace live_testing;
+using namespace std::chrono_literals;
+
+struct sync_stage : live_stage {
+  sync_stage() {
+    for (const auto* name : {"a", "b"})
+      create("bills", name);
+    system.advance(70s); // both have joined for good
+  }
+  void create(const std::string& topic, const std::string& name) {
+    topic_config made;
+    made.topic = {topic};
+    made.attributes[whole_cluster_attribute] = "true";
+    must<topic_changed>(update_topic{made}, name);
+  }
+  bool has_topic(const std::string& name, const std::string& topic) {
+    return topic_among(must<topic_configs>(get_topic_configs{}, name).topics, {topic}) != nullptr;
+  }
+  void set_for_cluster(change_settings wanted) {
+    wanted.assignments.push_back(
+      cluster_settings_assignment(changes_in(wanted, system.wall_now())));
+    must<settings_changed>(wanted);
+  }
+  std::string setting(const std::string& name, const std::string& key) {
+    return setting_in(must<broker_settings>(get_settings{}, name), key).value_or("none");
+  }
+  group_settings ledger_on(const std::string& name) {
+    return decode_group_settings(must<group_config>(get_group_config{{"ledger"}}, name).json);
+  }
+  std::string disagreement(const std::string& name) {
+    return alert(store_alert::disagreement, name).sentence;
+  }
+};
+
+TEST_CASE_FIXTURE(sync_stage, "cluster sync: a broker that was down or is added catches up") {
+  stop("b");
+  create("new", "a");
+  auto bills = topic_on("a", "bills");
+  apply_missed_changes(bills, {{"reserve.time", {1, "90"}}});
+  must<topic_changed>(update_topic{bills});
+  must<group_updated>(configure_group{.group = {"ledger"}, .consume_orderly = 1});
+  set_for_cluster({{"fileReservedTime=500"}});
+  change({"maxMessageSize=77"});
+  restart();
+  REQUIRE_FALSE(start("b"));
+  add("c");
+  for (const std::string name : {"b", "c"}) {
+    CAPTURE(name);
+    CHECK(has_topic(name, "new"));
+    CHECK(topic_on(name, "bills").attributes["reserve.time"] == "90");
+    CHECK(ledger_on(name).consume_orderly);
+    CHECK(setting(name, "store.fileReservedTime") == "500");
+    CHECK_FALSE(has_topic(name, "orders")); // these were meant for one broker
+    CHECK(setting(name, "store.maxMessageSize") == "1000");
+  }
+  must<group_updated>(configure_group{.group = {"ledger"}, .consume_orderly = 0});
+  set_for_cluster({{}, {"fileReservedTime"}});
+  system.advance(25s);
+  for (const std::string name : {"a", "b", "c"}) {
+    CHECK_FALSE(ledger_on(name).consume_orderly);
+    CHECK(setting(name, "store.fileReservedTime") == "72");
+    CHECK(disagreement(name) == "");
+  }
+}
+
+TEST_CASE_FIXTURE(sync_stage, "cluster sync: a missed deletion is reported, and not undone") {
+  must<topic_deleted>(delete_topic{{"bills"}});
+  restart();
+  system.advance(25s);
+  CHECK_FALSE(has_topic("a", "bills"));
+  CHECK(disagreement("a").starts_with("topic bills is on broker b, but not here"));
+  must<topic_deleted>(delete_topic{{"bills"}}, "b");
+  system.advance(11s);
+  CHECK(disagreement("a") == "");
+}
+
+TEST_CASE_FIXTURE(sync_stage,
+                  "cluster sync: what mqadmin sets on one broker reaches only new ones") {
+  must<group_updated>(
+    update_group{.group = {"ledger"}, .settings = group_settings{.consume_orderly = true}});
+  system.advance(25s);
+  CHECK_FALSE(ledger_on("b").consume_orderly);
+  CHECK(disagreement("b").starts_with("group ledger has other settings on broker a"));
+  add("c");
+  CHECK(ledger_on("c").consume_orderly);
+}
+
+TEST_CASE_FIXTURE(sync_stage, "cluster sync: a setting that a broker cannot take is reported") {
+  change({cluster_settings_assignment({{"broker.minInSyncReplicas", {1, "2"}}})});
+  system.advance(25s);
+  CHECK(disagreement("b").starts_with("a cluster-wide change of the settings cannot be applied"));
+}
+
+TEST_CASE("cluster sync: a slave with other settings is named") {
+  const broker_definitions master{.settings = {{"store.flushDiskType", "SYNC_FLUSH"}}};
+  const broker_definitions slave{
+    .settings = {{"store.flushDiskType", "ASYNC_FLUSH"}, {"later", "1"}}};
+  const auto plan = plan_sync(master, {}, {{"one:1", &master}, {"two:2", &slave}});
+  REQUIRE(plan.disagreements.size() == 1);
+  CHECK(plan.disagreements.begin()->starts_with(
+    "the replica at two:2 has other values of store.flushDiskType, which"));
+}
+
+} // namespace cafmq::cluster_sync_test
