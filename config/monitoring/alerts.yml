@@ -10,12 +10,14 @@ groups:
           summary: "{{ $labels.instance }} does not respond"
           way_out: "Check that its process and its machine are running. Clients use the other brokers."
       - alert: CafmqRefusesMessages
-        expr: cafmq_accepts_messages == 0 and cafmq_broker_is_master == 1
+        expr: >-
+          (cafmq_accepts_messages == 0 and cafmq_broker_is_master == 1)
+          or ignoring (state) cafmq_unhealthy{state="sends_refused"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node_id }} is not accepting messages"
-          way_out: "cafmq doctor says why: usually the disk is full or failing."
+          way_out: "cafmq doctor says why: a full or failing disk, too few replicas, or unreachable controllers."
       - alert: CafmqBrokerHangs
         expr: cafmq_figures_age_seconds > 10
         for: 30s
@@ -50,7 +52,9 @@ groups:
           summary: "{{ $labels.node_id }} has messages that need attention: {{ $labels.kind }}"
           way_out: "cafmq doctor names them and says what to do."
       - alert: CafmqMessagesDropped
-        expr: increase(cafmq_dropped_messages_total[1h]) > 0
+        expr: >-
+          increase(cafmq_dropped_messages_total[1h]) > 0
+          or (cafmq_dropped_messages_total > 0 and on (instance) cafmq_unhealthy{state="messages_dropped"} == 1)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node_id }} has deleted unconsumed messages: {{ $labels.reason }}"
@@ -112,3 +116,87 @@ groups:
         annotations:
           summary: "group {{ $labels.consumer_group }} has new dead letters"
           way_out: "Find the cause, then resend them: cafmq dead-letter show NAME."
+      - alert: CafmqNoBroker
+        expr: cafmq_unhealthy{state="no_broker"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "no broker is registered at {{ $labels.instance }}"
+          way_out: "Start one, or check its namesrvAddr."
+      - alert: CafmqNoMaster
+        expr: cafmq_unhealthy{state="no_master"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees a broker name without a master"
+          way_out: "Run cafmq cluster show; check the master and the controllers."
+      - alert: CafmqReplicaConflict
+        expr: cafmq_unhealthy{state="replica_conflict"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "a replica of {{ $labels.node_id }} cannot follow its master"
+          way_out: "Do what cafmq cluster show says."
+      - alert: CafmqControllerDown
+        expr: cafmq_unhealthy{state="controller_down"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the controller at {{ $labels.instance }} knows no leader"
+          way_out: "Start a majority of the controllers."
+      - alert: CafmqControllerProblem
+        expr: cafmq_unhealthy{state="controller_problem"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "the controller at {{ $labels.instance }} needs an operator"
+          way_out: "Do what cafmq cluster show says."
+      - alert: CafmqBrokerClosed
+        expr: cafmq_unhealthy{state="closed"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the brokerPermission of {{ $labels.node_id }} refuses sends or pulls"
+          way_out: "Run cafmq config set brokerPermission=6 --broker NAME."
+      - alert: CafmqDraining
+        expr: cafmq_unhealthy{state="draining"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} is still draining"
+          way_out: "Run cafmq cluster drain NAME; then stop the broker, or cancel the drain."
+      - alert: CafmqTooFewReplicas
+        expr: cafmq_unhealthy{state="too_few_replicas"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} has fewer replicas in sync than it should"
+          way_out: "Start the slave, or check its log."
+      - alert: CafmqBrokersDisagree
+        expr: cafmq_unhealthy{state="disagreement"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} disagrees with another broker or replica"
+          way_out: "Run the command that cafmq doctor names."
+      - alert: CafmqBackupOverdue
+        expr: cafmq_unhealthy{state="backup_overdue"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last backup of {{ $labels.node_id }} is too old"
+          way_out: "Check the job that runs cafmq backup create."
+      - alert: CafmqCertificateExpiring
+        expr: cafmq_unhealthy{state="certificate_expiring"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} expires within 30 days"
+          way_out: "Run cafmq security renew."
+      - alert: CafmqClockSkew
+        expr: abs(cafmq_clock_seconds - timestamp(cafmq_clock_seconds)) > 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the clock of {{ $labels.instance }} is off by {{ $value }} s"
+          way_out: "Use NTP on all machines."

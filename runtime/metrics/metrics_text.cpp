@@ -11,6 +11,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "config/version.hpp"
 #include "messages/names.hpp"
+#include "runtime/admin/reports/checkup.hpp"
 
 namespace cafmq::web {
 
@@ -244,6 +245,9 @@ void add_alerts(family_list& to, const store_status& store) {
 void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) {
   const auto& store = broker.store;
   add_alerts(to, store);
+  if (store.last_backup > 0)
+    to.gauge("cafmq_backup_age_seconds", "Age of the last backup of this store",
+             age_of(store.last_backup, now) / ms_a_second);
   const auto alert_sentences =
     std::ranges::count_if(store.alerts, [](const auto& one) { return !one.sentence.empty(); });
   to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
@@ -281,6 +285,20 @@ void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now)
   if (broker.status) add_status(to, *broker.status, now);
 }
 
+void add_health(family_list& to, const node_figures& figures, wall_time_ms now) {
+  const auto found = examine_node(figures, now);
+  for (std::size_t i = 0; i < health_states.size(); ++i) {
+    const auto state = static_cast<health_state>(i);
+    // A node cannot see these by itself, so their alerts use other metrics.
+    if (state == health_state::clock_skew || state == health_state::dead_letters) continue;
+    to.gauge("cafmq_unhealthy", "1: this node sees a problem that cafmq doctor reports",
+             std::ranges::count(found, state, &symptom::state) > 0,
+             {{"state", health_states[i].label}});
+  }
+  to.gauge("cafmq_clock_seconds", "The node's clock, as Unix time",
+           static_cast<double>(now) / ms_a_second);
+}
+
 labels node_labels(const node_figures& figures) {
   if (!figures.broker) return {{"node_type", figures.cluster ? "nameserver" : "controller"}};
   if (!figures.broker->status) return {{"node_type", "broker"}};
@@ -308,6 +326,7 @@ std::string metrics_text(const node_figures& figures, wall_time_ms now) {
     all.gauge("cafmq_controller_broker_names", "Broker names whose master the controllers elect",
               static_cast<double>(figures.controller->reigns.size()));
   }
+  add_health(all, figures, now);
   const auto& machine = figures.machine;
   all.gauge("process_resident_memory_bytes", "Resident memory",
             static_cast<double>(machine.memory_bytes));

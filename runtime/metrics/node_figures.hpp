@@ -32,6 +32,7 @@ struct broker_figures {
 
   /// With controllers: they count this replica as in sync.
   bool is_in_sync = false;
+  broker_settings settings{};
 };
 
 struct node_figures {

@@ -236,3 +236,195 @@ tests:
       - expr: count(ALERTS{alertname="CafmqMessagesDropped",alertstate="firing"})
         eval_time: 30m
         exp_samples: [] # alertname: CafmqMessagesDropped
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="no_broker"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNoBroker",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqNoBroker
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="no_broker"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNoBroker",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqNoBroker
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="no_master"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNoMaster",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqNoMaster
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="no_master"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNoMaster",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqNoMaster
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="replica_conflict"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqReplicaConflict",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqReplicaConflict
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="replica_conflict"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqReplicaConflict",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqReplicaConflict
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="controller_down"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqControllerDown",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqControllerDown
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="controller_down"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqControllerDown",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqControllerDown
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="controller_problem"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqControllerProblem",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqControllerProblem
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="controller_problem"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqControllerProblem",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqControllerProblem
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="closed"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqBrokerClosed",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqBrokerClosed
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="closed"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqBrokerClosed",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqBrokerClosed
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="draining"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqDraining",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqDraining
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="draining"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqDraining",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqDraining
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="too_few_replicas"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqTooFewReplicas",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqTooFewReplicas
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="too_few_replicas"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqTooFewReplicas",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqTooFewReplicas
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="disagreement"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqBrokersDisagree",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqBrokersDisagree
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="disagreement"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqBrokersDisagree",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqBrokersDisagree
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="backup_overdue"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqBackupOverdue",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqBackupOverdue
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="backup_overdue"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqBackupOverdue",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqBackupOverdue
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="certificate_expiring"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqCertificateExpiring",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqCertificateExpiring
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="certificate_expiring"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqCertificateExpiring",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqCertificateExpiring
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_clock_seconds{instance="a:1"}', values: '9+60x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqClockSkew",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqClockSkew
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_clock_seconds{instance="a:1"}', values: '0+60x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqClockSkew",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqClockSkew
+  # A drop at the start is in the first sample already.
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_dropped_messages_total{instance="a:1",reason="expired_unread"}', values: '77x40'}
+      - {series: 'cafmq_unhealthy{instance="a:1",state="messages_dropped"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqMessagesDropped",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqMessagesDropped
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_dropped_messages_total{instance="a:1",reason="expired_unread"}', values: '77x40'}
+      - {series: 'cafmq_unhealthy{instance="a:1",state="messages_dropped"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqMessagesDropped",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqMessagesDropped
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="sends_refused"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqRefusesMessages",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqRefusesMessages

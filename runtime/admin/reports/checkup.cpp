@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "actors/rules/definition_rules.hpp"
 #include "config/store_config.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/group_report.hpp"
@@ -19,78 +20,194 @@ constexpr std::int64_t day_ms = 24 * 60 * 60 * 1'000;
 constexpr std::int64_t slave_silence_max = 10'000;
 constexpr std::int64_t files_wanted = 10'000;
 
+std::string lack_of_master(const cluster_report& report, const broker_name& name) {
+  std::string text = name.value + " has no master, so it is not accepting messages";
+  for (const auto& one : report.brokers) {
+    if (one.broker.name != name || !one.status) continue;
+    if (!one.status->controllers.empty())
+      return text
+             + ". The controllers elect one as soon as a replica with all messages is running.";
+    if (one.status->replication.duty == broker_duty::acting)
+      text += "; consumers are served by " + one.broker.address;
+  }
+  return text + ". Restart its master.";
+}
+
+health_state state_of_problem(const store_status& store, const std::string& problem) {
+  const auto alert = std::ranges::find(store.alerts, problem, &store_alert::sentence);
+  if (alert == store.alerts.end()) return health_state::store_problem;
+  if (alert->kind == store_alert::backup_overdue) return health_state::backup_overdue;
+  if (alert->kind == store_alert::disagreement) return health_state::disagreement;
+  return alert->kind < store_alert::expired_unread ? health_state::messages_stalled
+                                                   : health_state::messages_dropped;
+}
+
 class examination {
 public:
   explicit examination(const checked_cluster& cluster) : cluster_(cluster) {}
 
-  std::vector<symptom> run() {
-    if (cluster_.report.brokers.empty() && cluster_.report.missing.empty())
-      add(weight::trouble, "no broker is registered", "Start one: cafmq node --config FILE");
-    for (const auto& broker : cluster_.report.missing)
-      add(weight::trouble,
-          "broker " + broker.broker.value + " at " + broker.address + " has been missing for "
-            + duration_text(broker.missing_ms),
-          way_back_of(broker, cluster_.report));
-    for (const auto& sentence : problems_of(cluster_.report))
-      add(weight::trouble, sentence);
-    for (const auto& [broker, status] : cluster_.report.brokers) {
-      const auto who = "broker " + broker.name.value + " at " + broker.address;
-      if (!status) {
-        add(weight::trouble, who + " does not respond: " + status.sentence(),
-            "Check that its process is running and its machine is healthy.");
-        continue;
-      }
-      look_at_store(who, *status);
-      look_at_copies(who, *status);
-      look_at_machine(who, status->machine);
+  std::vector<symptom> of_cluster() {
+    const auto& report = cluster_.report;
+    std::map<broker_name, bool> has_master;
+    for (const auto& one : report.brokers)
+      has_master[one.broker.name] |= is_master(one);
+    look_at_routes(has_master);
+    const auto leads = [](const auto& one) {
+      return one.status && one.status->leader == one.status->id;
+    };
+    if (!report.controllers.empty() && std::ranges::none_of(report.controllers, leads))
+      add(state::controller_down, weight::trouble,
+          "The controllers have no leader, so no master can be replaced. A majority of the "
+            + std::to_string(report.controllers.size()) + " controllers must run.");
+    return finish();
+  }
+
+  std::vector<symptom> of_node(const node_figures& node) {
+    if (node.cluster) {
+      std::map<broker_name, bool> has_master;
+      for (const auto& one : node.cluster->brokers)
+        has_master[one.broker] = one.addresses.contains(0);
+      look_at_routes(has_master);
     }
+    if (node.controller && node.controller->leader == 0)
+      add(state::controller_down, weight::trouble, "this controller knows no leader");
+    for (const auto& part : node.silent)
+      add(state::unresponsive, weight::trouble, "the " + part + " does not respond");
+    for (const auto& one : cluster_.report.brokers) {
+      const auto& how = one.status->replication;
+      if (how.duty == broker_duty::joining || how.duty == broker_duty::acting
+          || (how.duty == broker_duty::following && how.behind_bytes < 0))
+        add(state::no_master, weight::trouble, "this replica reaches no master");
+    }
+    return finish();
+  }
+
+private:
+  using state = health_state;
+
+  void add(state kind, weight how_bad, std::string what, std::string way_out = {},
+           std::string group = {}) {
+    found_.push_back({how_bad, std::move(what), std::move(way_out), std::move(group), kind});
+  }
+
+  std::vector<symptom> finish() {
+    look_at_controllers();
+    for (const auto& one : cluster_.report.brokers)
+      look_at_replica(one);
     look_at_versions();
-    for (const auto& group : cluster_.groups.groups)
-      for (const auto& trouble : troubles_of(group, now_))
-        add(weight::trouble, "group " + group.group.value + ": " + trouble.sentence, {},
-            group.group.value);
-    for (const auto& [group, waiting, all] : cluster_.dead_letters)
-      if (waiting > 0)
-        add(weight::risk, "group " + group.value + " has " + grouped(waiting) + " dead letters",
-            "Find the cause, then resend them: cafmq dead-letter show " + group.value, group.value);
+    look_at_groups();
     std::ranges::stable_sort(found_, {}, &symptom::how_bad);
     return std::move(found_);
   }
 
-private:
-  void add(weight how_bad, std::string what, std::string way_out = {}, std::string group = {}) {
-    found_.push_back({how_bad, std::move(what), std::move(way_out), std::move(group)});
+  void look_at_routes(const std::map<broker_name, bool>& has_master) {
+    const auto& report = cluster_.report;
+    if (has_master.empty() && report.missing.empty())
+      add(state::no_broker, weight::trouble, "no broker is registered",
+          "Start one: cafmq node --config FILE");
+    for (const auto& broker : report.missing)
+      add(state::broker_missing, weight::trouble,
+          "broker " + broker.broker.value + " at " + broker.address + " has been missing for "
+            + duration_text(broker.missing_ms),
+          way_back_of(broker, report));
+    for (const auto& [name, has_one] : has_master)
+      if (!has_one) add(state::no_master, weight::trouble, lack_of_master(report, name));
+  }
+
+  void look_at_controllers() {
+    for (const auto& [address, status] : cluster_.report.controllers) {
+      if (!status)
+        add(state::controller_down, weight::trouble,
+            "The controller at " + address + " does not respond. Restart it.");
+      else
+        for (const auto& problem : status->problems)
+          add(state::controller_problem, weight::trouble,
+              "controller " + std::to_string(status->id) + ": " + problem);
+    }
+  }
+
+  void look_at_groups() {
+    for (const auto& group : cluster_.groups.groups)
+      for (const auto& trouble : troubles_of(group, now_))
+        add(state::group_problem, weight::trouble,
+            "group " + group.group.value + ": " + trouble.sentence, {}, group.group.value);
+    for (const auto& [group, waiting, all] : cluster_.dead_letters)
+      if (waiting > 0)
+        add(state::dead_letters, weight::risk,
+            "group " + group.value + " has " + grouped(waiting) + " dead letters",
+            "Find the cause, then resend them: cafmq dead-letter show " + group.value, group.value);
+  }
+
+  void look_at_replica(const broker_report& one) {
+    const auto& [broker, status] = one;
+    const auto who = "broker " + broker.name.value + " at " + broker.address;
+    if (!status)
+      return add(state::unresponsive, weight::trouble,
+                 who + " does not respond: " + status.sentence(),
+                 "Check that its process is running and its machine is healthy.");
+    const auto start = broker.name.value + (has_copies_ ? " at " + broker.address : "") + ": ";
+    for (const auto& problem : status->store.problems)
+      add(state_of_problem(status->store, problem), weight::trouble, start + problem);
+    for (const auto& problem : status->replication.problems)
+      add(state::replica_conflict, weight::trouble, start + problem);
+    look_at_store(who, *status);
+    if (status->replication.duty == broker_duty::leading) {
+      const auto& settings = cluster_.report.settings_of(broker);
+      look_at_permission(broker.name.value, settings);
+      look_at_copies(who, status->replication, settings);
+    }
+    look_at_machine(who, status->machine);
+  }
+
+  void look_at_permission(const std::string& name, const broker_settings& settings) {
+    const auto target = drain_target_in(settings);
+    if (!target.empty())
+      add(state::draining, weight::risk, "broker " + name + " is draining into " + target,
+          "See what is left with cafmq cluster drain " + name
+            + ", and then stop it; or add --cancel.");
+    const bool refuses_pulls = !is_permitted_by(settings, permission::read);
+    if (refuses_pulls || (target.empty() && !is_permitted_by(settings, permission::write)))
+      add(state::closed, weight::trouble,
+          "the brokerPermission of broker " + name + " refuses "
+            + (refuses_pulls ? "pulls" : "sends"),
+          "Open it: cafmq config set brokerPermission=6 --broker " + name);
   }
 
   void look_at_store(const std::string& who, const broker_status& status) {
     const auto& store = status.store;
     if (!store.accepts_messages && status.replication.duty == broker_duty::leading)
-      add(weight::trouble, who + " is not accepting messages: " + store.refusal);
+      add(state::sends_refused, weight::trouble,
+          who + " is not accepting messages: " + store.refusal);
     const store_config limits;
     const auto used =
       "the disk of " + who + " is " + std::to_string(store.disk_used_percent) + " % full";
     if (store.disk_used_percent >= limits.disk_space_clean_forcibly_ratio)
-      add(weight::trouble, used + "; messages are deleted before they expire, or refused",
+      add(state::disk_filling, weight::trouble,
+          used + "; messages are deleted before they expire, or refused",
           "Free space, give it a larger disk, or lower store.fileReservedTime.");
     else if (store.disk_used_percent >= limits.disk_max_used_space_ratio)
-      add(weight::risk, used,
+      add(state::disk_filling, weight::risk, used,
           "Free space, give it a larger disk, or lower store.fileReservedTime.");
   }
 
-  void look_at_copies(const std::string& who, const broker_status& status) {
-    const auto& how = status.replication;
-    if (how.duty != broker_duty::leading) return;
-    if (how.copies.empty())
-      add(weight::note, who + " has no slave, so its messages are on one disk only",
+  void look_at_copies(const std::string& who, const replication_status& how,
+                      const broker_settings& settings) {
+    if (how.copies.empty() && setting_in(settings, "broker.brokerRole") == "SYNC_MASTER")
+      add(state::too_few_replicas, weight::risk, who + " is a SYNC_MASTER without a slave",
+          "Start a slave: docs/replication.md");
+    else if (how.copies.empty())
+      add(state::other, weight::note, who + " has no slave, so its messages are on one disk only",
           "A slave keeps a second replica: docs/replication.md");
     for (const auto& copy : how.copies)
       if (!copy.is_in_sync) {
         const auto slave = "slave " + std::to_string(copy.member) + " of " + who;
         if (copy.silent_ms > slave_silence_max || copy.behind_bytes < 0)
-          add(weight::risk, slave + " has been silent for " + duration_text(copy.silent_ms),
+          add(state::too_few_replicas, weight::risk,
+              slave + " has been silent for " + duration_text(copy.silent_ms),
               "Start the node at " + copy.address + " again.");
         else
-          add(weight::risk, slave + " is " + readable_bytes(copy.behind_bytes) + " behind",
+          add(state::too_few_replicas, weight::risk,
+              slave + " is " + readable_bytes(copy.behind_bytes) + " behind",
               "Until it has caught up, it cannot take over from the master.");
       }
   }
@@ -100,7 +217,7 @@ private:
     if (machine.clock == 0) return;
     const auto ahead = machine.clock - std::clamp(machine.clock, cluster_.report.asked, now_);
     if (std::abs(ahead) > clock_difference_max)
-      add(weight::risk,
+      add(state::clock_skew, weight::risk,
           "the clock of " + who + " is " + duration_text(std::abs(ahead))
             + (ahead > 0 ? " ahead of" : " behind") + " this machine's",
           "Delayed messages are delivered, and old ones are deleted, at the wrong time. Use NTP on "
@@ -110,10 +227,11 @@ private:
     constexpr std::int64_t days_before_end = 30;
     const auto left = machine.certificate_ends - now_;
     if (left <= 0)
-      add(weight::trouble, "the certificate of " + who + " has expired",
-          "Replace the files and restart the node.");
+      add(state::certificate_expiring, weight::trouble,
+          "the certificate of " + who + " has expired", "Replace the files and restart the node.");
     else if (left < days_before_end * day_ms)
-      add(weight::risk, "the certificate of " + who + " expires in " + duration_text(left),
+      add(state::certificate_expiring, weight::risk,
+          "the certificate of " + who + " expires in " + duration_text(left),
           "Replace the files and restart the node.");
   }
 
@@ -122,13 +240,13 @@ private:
       "Each connection uses one. Raise the limit: LimitNOFILE= in a systemd unit, else ulimit -n.";
     if (machine.open_files_max == 0) return; // there is no limit
     if (machine.open_files * 5 >= machine.open_files_max * 4)
-      add(weight::trouble,
+      add(state::file_limit, weight::trouble,
           who + " has " + grouped(machine.open_files) + " of " + grouped(machine.open_files_max)
             + " files open",
           way_out);
     else if (machine.open_files_max < files_wanted)
-      add(weight::risk, who + " may open " + grouped(machine.open_files_max) + " files only",
-          way_out);
+      add(state::file_limit, weight::risk,
+          who + " may open " + grouped(machine.open_files_max) + " files only", way_out);
   }
 
   void look_at_versions() {
@@ -139,18 +257,48 @@ private:
     std::string all;
     for (const auto& [version, count] : versions)
       all += (all.empty() ? "" : ", ") + std::to_string(count) + " x " + version;
-    add(weight::note, "the brokers have different versions: " + all,
+    add(state::other, weight::note, "the brokers have different versions: " + all,
         "This is expected during a rolling upgrade.");
   }
 
   const checked_cluster& cluster_;
   const wall_time_ms now_ = std::max(cluster_.report.asked, cluster_.report.answered);
+  const bool has_copies_ = has_copies(cluster_.report);
   std::vector<symptom> found_;
 };
 
 } // namespace
 
-std::vector<symptom> examine(const checked_cluster& cluster) { return examination{cluster}.run(); }
+std::vector<symptom> examine(const checked_cluster& cluster) {
+  return examination{cluster}.of_cluster();
+}
+
+std::vector<symptom> examine_node(const node_figures& node, wall_time_ms now) {
+  checked_cluster seen;
+  seen.report.answered = now; // its own clock is never wrong
+  if (node.cluster) seen.report.missing = node.cluster->missing;
+  if (node.controller) seen.report.controllers.push_back({{}, *node.controller});
+  if (node.broker && node.broker->status) {
+    const auto& status = *node.broker->status;
+    const broker_info own{status.cluster, status.broker, status.broker_id, "this node"};
+    seen.report.brokers.push_back({own, status});
+    seen.report.settings[own.address] = node.broker->settings;
+    seen.groups.groups = node.broker->groups;
+  }
+  return examination{seen}.of_node(node);
+}
+
+bool is_well(const cluster_report& report) {
+  return std::ranges::none_of(examine({report, {}}), is_outage, &symptom::state);
+}
+
+std::vector<std::string> problems_of(const cluster_report& report) {
+  std::vector<std::string> lines;
+  for (const auto& one : examine({report, {}}))
+    if (one.how_bad != weight::note)
+      lines.push_back(one.what + (one.way_out.empty() ? "" : ". " + one.way_out));
+  return lines;
+}
 
 const char* name_of(symptom::weight weight) {
   constexpr const char* names[] = {"trouble", "risk", "note"};

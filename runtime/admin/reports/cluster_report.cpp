@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "actors/rules/definition_rules.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
@@ -22,7 +23,7 @@ struct drawn_member {
   std::string state;
 
   auto order() const { return std::tuple{!is_master, id, address}; }
-};
+}; // namespace
 
 const reign* reign_of(const cluster_report& report, const broker_name& name) {
   for (const auto& controller : report.controllers) {
@@ -34,27 +35,21 @@ const reign* reign_of(const cluster_report& report, const broker_name& name) {
   return nullptr;
 }
 
-bool is_master(const broker_report& report) {
-  if (!report.status) return report.broker.id == 0;
-  const auto duty = report.status->replication.duty;
-  if (duty == broker_duty::joining)
-    return report.broker.id == 0 && report.status->controllers.empty();
-  return duty == broker_duty::leading || duty == broker_duty::pausing;
-}
-
 std::string distance_text(std::int64_t behind_bytes) {
   if (behind_bytes < 0) return "connecting to its master";
   return behind_bytes == 0 ? "in sync" : readable_bytes(behind_bytes) + " behind";
 }
 
-std::string state_of(const broker_report& report, const reign* current) {
+std::string state_of(const broker_report& report, const cluster_report& cluster) {
+  const auto* current = reign_of(cluster, report.broker.name);
   if (!report.status) return "not responding";
   const auto& how = report.status->replication;
   switch (how.duty) {
     case broker_duty::joining: return "starting";
     case broker_duty::leading:
-      return report.status->store.accepts_messages ? "accepting messages"
-                                                   : "not accepting messages";
+      if (!report.status->store.accepts_messages) return "not accepting messages";
+      if (auto why = refusal_of(report, cluster); !why.empty()) return why;
+      return "accepting messages";
     case broker_duty::pausing: return "switching over to a slave";
     case broker_duty::acting: return "acting master: serves consumers only";
     case broker_duty::following: break;
@@ -79,7 +74,7 @@ members_by_name members_of(const cluster_report& report, wall_time_ms now) {
   for (const auto& one : report.brokers) {
     const auto id = one.status ? one.status->replication.member : one.broker.id;
     names[one.broker.name].push_back(
-      {is_master(one), id, one.broker.address, state_of(one, reign_of(report, one.broker.name))});
+      {is_master(one), id, one.broker.address, state_of(one, report)});
   }
   for (const auto& one : report.missing) {
     // Name servers know a master as 0, controllers by its own id.
@@ -138,59 +133,6 @@ void draw_controllers(const cluster_report& report, std::vector<std::vector<std:
   }
 }
 
-bool has_copies(const cluster_report& report) {
-  std::set<broker_name> seen;
-  const auto is_second = [&](const broker_name& name) { return !seen.insert(name).second; };
-  return std::ranges::any_of(report.brokers,
-                             [&](const broker_report& one) {
-                               return one.broker.id != 0 || is_second(one.broker.name)
-                                      || (one.status
-                                          && (!one.status->controllers.empty()
-                                              || !one.status->replication.copies.empty()));
-                             })
-         || std::ranges::any_of(report.missing, [&](const missing_broker& one) {
-              return one.broker_id != 0 || is_second(one.broker);
-            });
-}
-
-/// Names with living members, and whether one of these is the master.
-std::map<broker_name, bool> names_with_master(const cluster_report& report) {
-  std::map<broker_name, bool> names;
-  for (const auto& one : report.brokers)
-    names[one.broker.name] |= is_master(one);
-  return names;
-}
-
-std::string lack_of_master(const cluster_report& report, const broker_name& name) {
-  std::string text = name.value + " has no master, so it is not accepting messages";
-  for (const auto& one : report.brokers) {
-    if (one.broker.name != name || !one.status) continue;
-    if (!one.status->controllers.empty())
-      return text
-             + ". The controllers elect one as soon as a replica with all messages is running.";
-    if (one.status->replication.duty == broker_duty::acting)
-      text += "; consumers are served by " + one.broker.address;
-  }
-  return text + ". Restart its master.";
-}
-
-void add_controller_problems(const cluster_report& report, std::vector<std::string>& to) {
-  const auto& all = report.controllers;
-  const bool is_led = std::ranges::any_of(all, [](const controller_report& one) {
-    return one.status && one.status->leader == one.status->id;
-  });
-  if (!all.empty() && !is_led)
-    to.push_back("The controllers have no leader, so no master can be replaced. A majority of the "
-                 + std::to_string(all.size()) + " controllers must run.");
-  for (const auto& [address, status] : all) {
-    if (!status)
-      to.push_back("The controller at " + address + " does not respond. Restart it.");
-    else
-      for (const auto& problem : status->problems)
-        to.push_back("controller " + std::to_string(status->id) + ": " + problem);
-  }
-}
-
 } // namespace
 
 bool logs_metadata(const broker_status& status) {
@@ -210,6 +152,13 @@ result<cluster_report> look_at(admin& cluster) {
       controllers.insert(answers[i]->controllers.begin(), answers[i]->controllers.end());
     report.brokers.push_back({(*brokers)[i], std::move(answers[i])});
   }
+  for (auto& one : report.brokers) {
+    if (!one.status || !is_master(one)) continue;
+    if (auto found = cluster.settings(one.broker))
+      report.settings[one.broker.address] = *std::move(found);
+    else if (found.error().code == errc::request_timeout)
+      one.status = found.error();
+  }
   auto missing = cluster.missing_brokers();
   if (!missing) return missing.error();
   report.missing = *std::move(missing);
@@ -220,20 +169,41 @@ result<cluster_report> look_at(admin& cluster) {
   return report;
 }
 
-bool is_well(const cluster_report& report) {
-  const auto leads = [](const controller_report& one) {
-    return one.status && one.status->leader == one.status->id;
-  };
-  return !report.brokers.empty() && report.missing.empty()
-         && std::ranges::all_of(report.brokers,
-                                [](const broker_report& one) {
-                                  return one.status && one.status->replication.problems.empty();
-                                })
-         && std::ranges::all_of(names_with_master(report),
-                                [](const auto& one) { return one.second; })
-         && std::ranges::all_of(report.controllers,
-                                [](const auto& one) { return one.status.has_value(); })
-         && (report.controllers.empty() || std::ranges::any_of(report.controllers, leads));
+bool is_master(const broker_report& report) {
+  if (!report.status) return report.broker.id == 0;
+  const auto duty = report.status->replication.duty;
+  if (duty == broker_duty::joining)
+    return report.broker.id == 0 && report.status->controllers.empty();
+  return duty == broker_duty::leading || duty == broker_duty::pausing;
+}
+
+bool has_copies(const cluster_report& report) {
+  std::set<broker_name> seen;
+  const auto is_second = [&](const broker_name& name) { return !seen.insert(name).second; };
+  return std::ranges::any_of(report.brokers,
+                             [&](const broker_report& one) {
+                               return one.broker.id != 0 || is_second(one.broker.name)
+                                      || (one.status
+                                          && (!one.status->controllers.empty()
+                                              || !one.status->replication.copies.empty()));
+                             })
+         || std::ranges::any_of(report.missing, [&](const missing_broker& one) {
+              return one.broker_id != 0 || is_second(one.broker);
+            });
+}
+
+const broker_settings& cluster_report::settings_of(const broker_info& broker) const {
+  static const broker_settings unknown;
+  const auto found = settings.find(broker.address);
+  return found == settings.end() ? unknown : found->second;
+}
+
+std::string refusal_of(const broker_report& one, const cluster_report& report) {
+  const auto& settings = report.settings_of(one.broker);
+  if (!one.status->store.accepts_messages) return one.status->store.refusal;
+  if (const auto target = drain_target_in(settings); !target.empty())
+    return "draining into " + target;
+  return is_permitted_by(settings, permission::write) ? "" : "closed by brokerPermission";
 }
 
 std::string replication_drawing(const cluster_report& report, wall_time_ms now) {
@@ -265,23 +235,6 @@ std::string way_back_of(const missing_broker& broker, const cluster_report& repo
       : broker.broker.value;
   return "Start " + who + " again. If it will not come back: cafmq cluster forget "
          + broker.broker.value;
-}
-
-std::vector<std::string> problems_of(const cluster_report& report) {
-  std::vector<std::string> found;
-  const bool with_copies = has_copies(report);
-  for (const auto& [broker, status] : report.brokers) {
-    if (!status) continue;
-    const auto who = broker.name.value + (with_copies ? " at " + broker.address : "") + ": ";
-    for (const auto& problem : status->store.problems)
-      found.push_back(who + problem);
-    for (const auto& problem : status->replication.problems)
-      found.push_back(who + problem);
-  }
-  for (const auto& [name, has_master] : names_with_master(report))
-    if (!has_master) found.push_back(lack_of_master(report, name));
-  add_controller_problems(report, found);
-  return found;
 }
 
 } // namespace cafmq

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,13 +21,21 @@ struct cluster_report {
   std::vector<controller_report> controllers{}; ///< none: the masters are fixed
   wall_time_ms asked = 0;                       ///< brokers have answered between these
   wall_time_ms answered = 0;
+  std::map<std::string, broker_settings> settings{}; ///< of the masters, by address
+
+  /// Empty if they are unknown.
+  const broker_settings& settings_of(const broker_info& broker) const;
 };
 
 /// Asks all that belong to it. Fails when no name server answers.
 result<cluster_report> look_at(admin& cluster);
 
-/// Whether every broker answers, every broker name has a master, and nobody is missing.
-bool is_well(const cluster_report& report);
+bool is_master(const broker_report& report);
+/// Whether any broker has a replica, or can have one.
+bool has_copies(const cluster_report& report);
+
+/// Why a replica that responds takes no messages as a master, in a few words; empty: it does.
+std::string refusal_of(const broker_report& one, const cluster_report& report);
 
 /// For each broker name who is the master, who follows and how far behind; then the controllers.
 /// Empty when no broker has a copy or can have one. `now`: wall time.
@@ -38,9 +47,6 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now);
 
 /// How a missing broker comes back, or is forgotten.
 std::string way_back_of(const missing_broker& broker, const cluster_report& report);
-
-/// What else needs an operator, one sentence each, with the way out.
-std::vector<std::string> problems_of(const cluster_report& report);
 
 /// Whether this replica keeps its metadata in the log. Releases 1.0 and 1.1 both report 1.0.0.
 bool logs_metadata(const broker_status& status);

@@ -5,10 +5,11 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/admin/reports/cluster_report.hpp"
+#include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/watch.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/sparkline.hpp"
 #include "runtime/format/table.hpp"
 
@@ -25,6 +26,11 @@ wall_time_ms wall_time() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
+std::string serving_text(const broker_report& one, const cluster_report& report) {
+  const auto refusal = refusal_of(one, report);
+  return refusal.empty() ? "serving" : refusal;
+}
+
 std::string table_of(const cluster_report& report) {
   constexpr std::size_t columns = 14;
   text_table table{{"cluster", "broker", "id", "address", "version", "topics", "queues", "groups",
@@ -39,9 +45,7 @@ std::string table_of(const cluster_report& report) {
                              grouped(status->transactions),
                              readable_bytes(status->store.log_max - status->store.log_min)});
     row.resize(columns - 1);
-    row.push_back(!status                          ? status.sentence()
-                  : status->store.accepts_messages ? "serving"
-                                                   : status->store.refusal);
+    row.push_back(!status ? status.sentence() : serving_text({broker, status}, report));
     table.add(std::move(row));
   }
   for (const auto& broker : report.missing) {
@@ -57,10 +61,8 @@ std::string table_of(const cluster_report& report) {
 /// What an operator has to do; empty: nothing.
 std::string advice_for(const cluster_report& report) {
   std::string text;
-  for (const auto& broker : report.missing)
-    text += way_back_of(broker, report) + "\n";
   for (const auto& problem : problems_of(report))
-    text += problem + "\n";
+    text += printable_line(problem) + "\n";
   return text;
 }
 
@@ -105,9 +107,7 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
       in.add(status->messages_in.total, now);
       out.add(status->messages_out.total, now);
     }
-    const std::string state = !status                          ? "not responding"
-                              : status->store.accepts_messages ? "serving"
-                                                               : status->store.refusal;
+    const std::string state = !status ? "not responding" : serving_text({broker, status}, report);
     table.add({broker.name.value, broker.address, status ? grouped(in.latest()) : "-",
                sparkline(in.rates(), chart_columns), status ? grouped(out.latest()) : "-",
                sparkline(out.rates(), chart_columns), state});
@@ -138,7 +138,7 @@ void add_cluster_show_command(CLI::App& cluster, action& chosen) {
   show->add_flag("--watch", options->watch, "Show replication and traffic, refreshed every second")
     ->excludes("--json");
   show->footer("Exits with 1 if there is no broker, if a broker is missing or does not respond, or "
-               "if a broker name has no master.");
+               "if a broker name has no master or its store refuses messages.");
   show->callback([&chosen, options] {
     chosen = [options] {
       return options->watch ? watch_cluster(*options) : show_cluster(*options);

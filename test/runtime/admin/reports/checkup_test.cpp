@@ -1,6 +1,9 @@
 #include <doctest/doctest.h>
+#include <fstream>
+#include <sstream>
 
 #include "runtime/admin/reports/checkup.hpp"
+#include "support/places.hpp"
 
 namespace checkup_test {
 
@@ -103,6 +106,62 @@ TEST_CASE("checkup: a broker that hangs does not make the clocks of others wrong
   auto cluster = healthy();
   cluster.report.answered = now + 5'000; // they were waited for
   CHECK(first_of(cluster).empty());
+}
+
+TEST_CASE("checkup: a node sees the same states as a look at its cluster") {
+  auto cluster = healthy();
+  auto& master = *cluster.report.brokers[0].status;
+  auto& lines = cluster.report.settings["127.0.0.1:10911"].lines;
+  std::vector<health_state> expected;
+  const auto alert = [&](store_alert::type kind, health_state state) {
+    master.store.alerts = {{kind, 1, "text"}};
+    master.store.problems = {"text"};
+    expected = {state};
+  };
+  SUBCASE("sound") { lines = {"broker.drainTo=", "broker.brokerPermission=6"}; }
+  SUBCASE("drained") {
+    lines = {"broker.drainTo=b", "broker.brokerPermission=4"};
+    expected = {health_state::draining};
+    CHECK(replication_drawing(cluster.report, now).find("draining into b") != std::string::npos);
+    CHECK(is_well(cluster.report));
+  }
+  SUBCASE("closed") {
+    lines = {"broker.brokerPermission=4"};
+    expected = {health_state::closed};
+  }
+  SUBCASE("refusing") {
+    master.store.accepts_messages = false;
+    expected = {health_state::sends_refused};
+    CHECK_FALSE(is_well(cluster.report));
+  }
+  SUBCASE("alone") {
+    lines = {"broker.brokerRole=SYNC_MASTER"};
+    master.replication.copies.clear();
+    expected = {health_state::too_few_replicas};
+  }
+  SUBCASE("without a master") {
+    master.replication.duty = broker_duty::acting;
+    expected = {health_state::no_master};
+  }
+  SUBCASE("old backup") { alert(store_alert::backup_overdue, health_state::backup_overdue); }
+  SUBCASE("disagreement") { alert(store_alert::disagreement, health_state::disagreement); }
+  SUBCASE("drop") { alert(store_alert::undeliverable, health_state::messages_dropped); }
+  node_figures node;
+  node.broker = broker_figures{};
+  node.broker->status = master;
+  node.broker->settings = {lines};
+  for (const auto& found : {examine(cluster), examine_node(node, now)})
+    CHECK(std::ranges::equal(found, expected, {}, &symptom::state));
+}
+
+TEST_CASE("checkup: each unhealthy state has an alert") {
+  std::ostringstream rules;
+  rules
+    << std::ifstream{std::string{cafmq::test::folder} + "/../config/monitoring/alerts.yml"}.rdbuf();
+  for (const auto& one : health_states)
+    CHECK_MESSAGE(rules.str().find(std::string{"- alert: "} + one.alert + "\n")
+                    != std::string::npos,
+                  one.label);
 }
 
 } // namespace checkup_test

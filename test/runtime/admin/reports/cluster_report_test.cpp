@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/cluster_report.hpp"
 
 namespace cluster_report_test {

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+namespace cafmq {
+
+/// The ways in which a cluster can be unhealthy.
+enum class health_state : std::uint8_t {
+  no_broker,
+  broker_missing,
+  unresponsive,
+  no_master,
+  replica_conflict, ///< a replica needs a decision
+  controller_down,  ///< or the controllers have no leader
+  sends_refused,    ///< by the store of a master
+  closed,           ///< by brokerPermission
+  controller_problem,
+  draining,
+  too_few_replicas,
+  disagreement,
+  backup_overdue,
+  store_problem, ///< seen from another process, any alert of a store
+  messages_stalled,
+  messages_dropped,
+  disk_filling,
+  file_limit,
+  clock_skew,
+  certificate_expiring,
+  group_problem,
+  dead_letters,
+  other, ///< a note, or a finding about one machine or connection
+};
+
+/// Whether a part of the cluster does not serve, although nobody has asked for that.
+constexpr bool is_outage(health_state state) { return state <= health_state::sends_refused; }
+
+struct health_state_names {
+  const char* label; ///< in the metric cafmq_unhealthy
+  const char* alert; ///< in config/monitoring/alerts.yml
+};
+
+/// By `health_state`.
+inline constexpr auto health_states = std::to_array<health_state_names>({
+  {"no_broker", "CafmqNoBroker"},
+  {"broker_missing", "CafmqBrokerMissing"},
+  {"unresponsive", "CafmqBrokerHangs"},
+  {"no_master", "CafmqNoMaster"},
+  {"replica_conflict", "CafmqReplicaConflict"},
+  {"controller_down", "CafmqControllerDown"},
+  {"sends_refused", "CafmqRefusesMessages"},
+  {"closed", "CafmqBrokerClosed"},
+  {"controller_problem", "CafmqControllerProblem"},
+  {"draining", "CafmqDraining"},
+  {"too_few_replicas", "CafmqTooFewReplicas"},
+  {"disagreement", "CafmqBrokersDisagree"},
+  {"backup_overdue", "CafmqBackupOverdue"},
+  {"store_problem", "CafmqStoreDamaged"},
+  {"messages_stalled", "CafmqMessagesStalled"},
+  {"messages_dropped", "CafmqMessagesDropped"},
+  {"disk_filling", "CafmqDiskFilling"},
+  {"file_limit", "CafmqFilesRunOut"},
+  {"clock_skew", "CafmqClockSkew"},
+  {"certificate_expiring", "CafmqCertificateExpiring"},
+  {"group_problem", "CafmqGroupStuck"},
+  {"dead_letters", "CafmqDeadLetters"},
+});
+static_assert(health_states.size() == static_cast<std::size_t>(health_state::other));
+
+} // namespace cafmq
