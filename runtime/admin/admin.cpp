@@ -19,6 +19,7 @@
 #include "runtime/admin/reset_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 #include "runtime/admin/transaction_questions.hpp"
+#include "runtime/admin/unread_queues.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/client/outbox.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -170,6 +171,12 @@ result<changed_topic> admin::update_topic(const topic_name& topic, const topic_a
                                           const broker_choice& where, unread_policy unread) {
   return result_of(
     [&] { return administration::update_topic(*cluster_, topic, change, where, unread); });
+}
+result<std::vector<unread_messages>> admin::unread(const unread_query& query) {
+  return result_of([&] { return administration::find_unread(*cluster_, query); });
+}
+result<std::vector<unreachable_broker>> admin::absent_masters(const broker_choice& where) {
+  return result_of([&] { return absent_masters_in(cluster_->info(), where); });
 }
 result<changed_topic> admin::delete_topic(const topic_name& topic, const broker_choice& where) {
   return result_of([&] { return administration::delete_topic(*cluster_, topic, where); });

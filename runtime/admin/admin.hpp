@@ -64,6 +64,16 @@ struct unread_messages {
   bool operator==(const unread_messages&) const = default;
 };
 
+/// Which of the unread messages to count.
+struct unread_query {
+  topic_name topic{}; ///< empty: all; with an age, those that have their broker's retention
+  broker_choice where{};
+  std::int32_t first_queue = 0;
+  /// Only those that are older. Zero with a topic: than the retention of their broker.
+  std::optional<std::chrono::seconds> older_than{};
+  bool of_dead_letters = false; ///< without a topic: of the dead-letter topics instead
+};
+
 /// What `update_topic` does with unread messages in queues that it takes away.
 enum class unread_policy : std::uint8_t {
   keep,    ///< the queues stay readable until all groups have consumed them
@@ -353,6 +363,11 @@ public:
   result<changed_topic> update_topic(const topic_name& topic, const topic_alteration& change,
                                      const broker_choice& where = {},
                                      unread_policy unread = unread_policy::keep);
+  /// What groups have not consumed on the running masters, so that a change would take it from
+  /// them.
+  result<std::vector<unread_messages>> unread(const unread_query& query);
+  /// The broker names of the choice that have no master now, so that a change does not reach them.
+  result<std::vector<unreachable_broker>> absent_masters(const broker_choice& where = {});
   /// With all its messages; returns who had it, as it was. Failures: topic_not_exist, when none
   /// had.
   result<changed_topic> delete_topic(const topic_name& topic, const broker_choice& where = {});

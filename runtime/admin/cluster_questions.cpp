@@ -29,6 +29,22 @@ std::vector<broker_info> brokers_of(const cluster_info& info) {
   return found;
 }
 
+std::vector<unreachable_broker> absent_masters_in(const cluster_info& info,
+                                                  const broker_choice& where) {
+  std::vector<unreachable_broker> found;
+  for (const auto& one : info.missing)
+    if (one.broker_id == 0 && is_chosen(where, one.cluster, one.broker))
+      found.push_back({one.broker,
+                       "broker " + one.broker.value + " at " + one.address
+                         + " has been missing for " + duration_text(one.missing_ms),
+                       one.missing_ms});
+  for (const auto& one : info.brokers)
+    if (!one.addresses.contains(0) && is_chosen(where, one.cluster, one.broker)
+        && std::ranges::count(found, one.broker, &unreachable_broker::broker) == 0)
+      found.push_back({one.broker, "broker " + one.broker.value + " has no master"});
+  return found;
+}
+
 namespace {
 
 /// Requests whose timeouts run at the same time.
@@ -152,14 +168,9 @@ std::vector<broker_info> cluster_questions::masters(const broker_choice& where) 
 
 cluster_questions::found_masters cluster_questions::find_masters() const {
   const auto known = info();
-  found_masters found{brokers_of(known), {}};
+  found_masters found{brokers_of(known), absent_masters_in(known, {})};
   std::erase_if(found.there, [](const broker_info& broker) { return broker.id != 0; });
-  for (const auto& broker : known.missing)
-    if (broker.broker_id == 0)
-      found.missing.push_back({broker.broker,
-                               "broker " + broker.broker.value + " at " + broker.address
-                                 + " has been missing for " + duration_text(broker.missing_ms),
-                               broker.missing_ms});
+
   if (found.there.empty() && found.missing.empty())
     refuse(errc::broker_not_exist, "no broker is registered; start one");
   return found;

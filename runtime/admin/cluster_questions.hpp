@@ -29,6 +29,10 @@ struct refused {
 /// Each member of each broker name in the routes.
 std::vector<broker_info> brokers_of(const cluster_info& info);
 
+/// The chosen broker names whose master is missing, or of which only slaves run.
+std::vector<unreachable_broker> absent_masters_in(const cluster_info& info,
+                                                  const broker_choice& where);
+
 /// Asks the name server and the brokers of a cluster: what all operations of `admin` are made of.
 /// Each function throws `refused` where there is no answer.
 class cluster_questions {

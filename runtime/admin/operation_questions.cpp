@@ -2,7 +2,11 @@
 
 #include <algorithm>
 
+#include "actors/rules/definition_rules.hpp"
+#include "actors/rules/drain_rules.hpp"
+#include "config/cluster_changes.hpp"
 #include "messages/type_ids.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
@@ -18,13 +22,45 @@ Reply operate(const cluster_questions& cluster, const broker_info& broker, const
   return std::move(*reply);
 }
 
+std::string target_fault(const cluster_questions& cluster, const broker_info& drained,
+                         const broker_info& target) {
+  const auto own = cluster.ask_broker<broker_settings>(drained, get_settings{});
+  return drain_target_fault(cluster.ask_broker<broker_status>(target, get_broker_status{}),
+                            cluster.ask_broker<broker_settings>(target, get_settings{}),
+                            setting_in(own, "store.storePathRootDir") != "");
+}
+
 broker_name choose_target(const cluster_questions& cluster, const broker_info& drained) {
-  for (const auto& other : cluster.masters({.cluster = drained.cluster.value}))
-    if (other.name != drained.name
-        && operate<drain_status>(cluster, other, get_drain_status{}).accepts_sends)
-      return other.name;
-  refuse(errc::broker_not_exist, "cluster " + drained.cluster.value
-                                   + " has no other broker that accepts sends; add one first");
+  std::string advice = "add one first";
+  for (const auto& other : cluster.masters({.cluster = drained.cluster.value})) {
+    if (other.name == drained.name) continue;
+    advice = target_fault(cluster, drained, other);
+    if (advice.empty()) return other.name;
+  }
+  refuse(errc::broker_not_exist,
+         "cluster " + drained.cluster.value + " has no other broker that accepts sends; " + advice);
+}
+
+/// For each replica by its address: the assignment that records a change for the whole cluster.
+/// Releases before 1.2 have no such setting.
+std::map<std::string, std::string> cluster_records(const cluster_questions& cluster,
+                                                   const change_settings& wanted,
+                                                   const changed_replicas& chosen) {
+  auto time = system_wall_clock()();
+  if (cafmq::changes_in(wanted, time).empty()) return {};
+  std::map<std::string, cluster_changes> known;
+  for (const auto& one : chosen.replicas) {
+    const auto shown = cluster.try_broker<broker_settings>(one.broker, get_settings{});
+    if (!shown && code_of(shown.error()) != errc::no_permission) refuse(one.broker, shown.error());
+    if (const auto text = shown ? setting_in(*shown, cluster_settings_key) : std::nullopt)
+      time = time_after(known[one.broker.address] = read_cluster_changes(*text), time);
+  }
+  std::map<std::string, std::string> records;
+  for (auto& [address, changes] : known) {
+    merge_cluster_changes(changes, cafmq::changes_in(wanted, time));
+    records[address] = cluster_settings_assignment(changes);
+  }
+  return records;
 }
 
 } // namespace
@@ -58,10 +94,18 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
   for (auto& one : result.replicas)
     one.changes = operate<settings_changed>(cluster, one.broker, trial).changes;
   if (wanted.only_checks) return result;
+  std::map<std::string, std::string> records;
+  if (where.broker.empty() && address.empty()) records = cluster_records(cluster, wanted, result);
   std::string done_on;
   for (auto& one : result.replicas)
     try {
-      one.changes = operate<settings_changed>(cluster, one.broker, wanted).changes;
+      auto request = wanted;
+      const auto record = records.find(one.broker.address);
+      if (record != records.end()) request.assignments.push_back(record->second);
+      one.changes = operate<settings_changed>(cluster, one.broker, request).changes;
+      if (record != records.end())
+        std::erase_if(one.changes,
+                      [](const auto& each) { return each.key == cluster_settings_key; });
       done_on += (done_on.empty() ? "" : ", ") + one.broker.address;
     } catch (refused& end) {
       if (!done_on.empty())
@@ -74,15 +118,15 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
 broker_name begin_drain(const cluster_questions& cluster, const broker_name& broker,
                         const broker_name& target) {
   const auto drained = cluster.masters({.broker = broker.value}).front();
-  auto chosen = target;
-  if (chosen.value.empty())
-    chosen = operate<drain_status>(cluster, drained, get_drain_status{}).target;
+  const auto running = operate<drain_status>(cluster, drained, get_drain_status{}).target;
+  auto chosen = target.value.empty() ? running : target;
   if (chosen.value.empty()) chosen = choose_target(cluster, drained);
-  const auto other = cluster.masters({.broker = chosen.value}).front();
-  if (chosen != broker && !operate<drain_status>(cluster, other, get_drain_status{}).accepts_sends)
-    refuse(errc::invalid_parameter,
-           "broker " + chosen.value
-             + " is not accepting sends, or is also being drained; choose another target");
+  // A running drain reports what it waits for.
+  if (chosen != broker && chosen != running)
+    if (auto fault =
+          target_fault(cluster, drained, cluster.masters({.broker = chosen.value}).front());
+        !fault.empty())
+      refuse(errc::invalid_parameter, std::move(fault));
   change_settings_on(cluster, {{"broker.drainTo=" + chosen.value}}, {.broker = broker.value});
   return chosen;
 }

@@ -8,8 +8,11 @@
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
+#include "config/cluster_changes.hpp"
 #include "messages/duration_text.hpp"
+#include "messages/topic_retention.hpp"
 #include "runtime/admin/unread_queues.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
@@ -133,12 +136,37 @@ void stop_reading(const cluster_questions& cluster, const shrinking_broker& one,
   changed.unread.insert(changed.unread.end(), unread.begin(), unread.end());
 }
 
+/// What a broker that misses this change learns from the others.
+cluster_changes changes_in(const topic_alteration& change, wall_time_ms time) {
+  cluster_changes result;
+  const auto add_number = [&](const char* field, const auto& value) {
+    if (value) result[field] = {time, std::to_string(*value)};
+  };
+  add_number(topic_field::read_queues, change.read_queues);
+  add_number(topic_field::write_queues, change.write_queues);
+  add_number(topic_field::perm, change.perm);
+  add_number(topic_field::order, change.order);
+  if (change.type) result[message_type_attribute].time = time;
+  if (change.retention) result[retention_attribute].time = time;
+  topic_config changed;
+  change.apply_to(changed);
+  for (const auto& [name, value] : changed.attributes)
+    result[name].value = value;
+  return result;
+}
+
+/// A topic that was deleted on one broker on purpose no longer belongs to all.
+void unmark(const cluster_questions& cluster, const topic_name& topic, const cluster_name& in) {
+  for (const auto& broker : cluster.masters({.cluster = in.value}))
+    if (auto known = config_on(cluster, broker, topic);
+        known && known->attributes.erase(whole_cluster_attribute) > 0)
+      set_on(cluster, broker, *known);
+}
+
 /// Changes all but the reading of queues that go, if their messages are to be kept.
 void change_on(const cluster_questions& cluster, const broker_info& broker,
-               const topic_config& known, const topic_alteration& change, unread_policy unread,
+               const topic_config& known, const topic_config& wanted, unread_policy unread,
                changed_topic& changed, std::vector<shrinking_broker>& shrinking) {
-  auto wanted = known;
-  change.apply_to(wanted);
   auto first = wanted;
   const bool loses_queues = wanted.read_queues < known.read_queues;
   if (loses_queues && unread == unread_policy::keep) {
@@ -180,13 +208,13 @@ ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& t
       part.problem = end.why.sentence;
     }
   }
-  for (const auto& broker : cluster.info().missing)
-    if (broker.broker_id == 0 && is_chosen(where, broker.cluster, broker.broker))
-      ensured.brokers[broker.broker] = {topic_outcome::failed,
-                                        {},
-                                        "the broker has been missing for "
-                                          + duration_text(broker.missing_ms),
-                                        broker.missing_ms};
+  for (const auto& one : absent_masters_in(cluster.info(), where))
+    ensured.brokers[one.broker] = {topic_outcome::failed,
+                                   {},
+                                   one.missing_ms ? "the broker has been missing for "
+                                                      + duration_text(*one.missing_ms)
+                                                  : one.problem,
+                                   one.missing_ms};
   ensured.routed = await_change(cluster, topic, there);
   return ensured;
 }
@@ -196,9 +224,19 @@ changed_topic update_topic(const cluster_questions& cluster, const topic_name& t
                            unread_policy unread) {
   changed_topic changed;
   std::vector<shrinking_broker> shrinking;
+  std::vector<std::pair<broker_info, topic_config>> found;
+  auto time = system_wall_clock()();
   for (const auto& broker : cluster.masters(where))
-    if (const auto known = config_on(cluster, broker, topic))
-      change_on(cluster, broker, *known, change, unread, changed, shrinking);
+    if (const auto known = config_on(cluster, broker, topic)) {
+      found.emplace_back(broker, *known);
+      time = time_after(cafmq::changes_in(*known), time);
+    }
+  for (const auto& [broker, known] : found) {
+    auto wanted = known;
+    change.apply_to(wanted);
+    if (where.broker.empty()) record_changes(wanted, changes_in(change, time));
+    change_on(cluster, broker, known, wanted, unread, changed, shrinking);
+  }
   if (changed.brokers.empty()) refuse_unknown(cluster, topic);
   changed.routed = await_change(cluster, topic, changed.brokers);
   for (const auto& one : shrinking)
@@ -217,6 +255,7 @@ changed_topic delete_topic(const cluster_questions& cluster, const topic_name& t
   for (const auto& broker : cluster.masters(where)) {
     auto known = config_on(cluster, broker, topic);
     if (!known) continue;
+    if (!where.broker.empty()) unmark(cluster, topic, broker.cluster);
     cluster.ask_broker<topic_deleted>(broker, cafmq::delete_topic{topic});
     deleted.brokers[broker.name] = std::move(*known);
   }

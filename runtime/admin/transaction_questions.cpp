@@ -9,6 +9,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/record.hpp"
+#include "runtime/admin/reports/cluster_report.hpp"
 
 namespace cafmq::administration {
 
@@ -105,7 +106,13 @@ transaction_end record_decision(const cluster_questions& cluster, found_half par
   return end(cluster, parked, state);
 }
 
-/// A parked message is sent like a new one, but with its id.
+/// Since release 1.2, a broker delivers a parked message when it records the commit.
+bool delivers_parked(const cluster_questions& cluster, const broker_info& broker) {
+  const auto status = cluster.try_broker<broker_status>(broker, get_broker_status{});
+  return status && logs_metadata(*status);
+}
+
+/// Otherwise it is sent like a new one, but with its id.
 void deliver(const cluster_questions& cluster, const found_half& parked) {
   const auto found = cluster.ask_broker<found_messages>(
     parked.broker, cafmq::view_message{parked.transaction.facts.position});
@@ -180,13 +187,21 @@ transaction_end resolve_transaction(const cluster_questions& cluster, const std:
     refuse(errc::message_not_found, "no open transaction has a message with the id " + id);
   if (const auto& decision = parked->decision)
     return decision->is_commit ? transaction_end::committed : transaction_end::rolled_back;
-  if (was_delivered(cluster, *parked))
+  bool is_delivered = was_delivered(cluster, *parked);
+  if (is_delivered) {
     state = transaction_state::commit;
-  else if (state == transaction_state::commit)
+  } else if (state == transaction_state::commit && !delivers_parked(cluster, parked->broker)) {
     deliver(cluster, *parked);
+    is_delivered = true;
+  }
   if (state == transaction_state::unknown) return transaction_end::parked;
   how = record_decision(cluster, *parked, state);
-  if (state == transaction_state::commit) return transaction_end::committed;
+  if (is_delivered || how == transaction_end::committed) return transaction_end::committed;
+  if (state == transaction_state::commit)
+    refuse(
+      errc::topic_not_exist,
+      "message " + id
+        + " cannot be committed: its topic was deleted, or you may not send to it; roll it back");
   return how == transaction_end::rolled_back ? how : transaction_end::parked;
 }
 

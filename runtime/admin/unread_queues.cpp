@@ -4,7 +4,95 @@
 #include <map>
 #include <set>
 
+#include "actors/rules/definition_rules.hpp"
+#include "messages/topic_retention.hpp"
+#include "runtime/admin/group_questions.hpp"
+#include "runtime/system/actor_system.hpp"
+
 namespace cafmq::administration {
+
+namespace {
+
+std::vector<group_description> groups_on(const cluster_questions& cluster,
+                                         const broker_info& broker) {
+  std::vector<cafmq::describe_group> requests;
+  for (const auto& summary : cluster.ask_broker<group_list>(broker, list_groups{}).groups)
+    if (summary.consumers && summary.model != message_model::broadcasting)
+      requests.push_back({summary.group, true});
+  std::vector<group_description> groups;
+  for (auto& group : cluster.ask_many<group_description>(broker, requests))
+    if (group)
+      groups.push_back(std::move(*group));
+    else if (code_of(group.error()) != errc::group_not_exist) // deleted just now
+      refuse(broker, group.error());
+  return groups;
+}
+
+std::vector<topic_name> topics_for(const cluster_questions& cluster, const broker_info& broker,
+                                   const unread_query& query) {
+  if (!query.topic.value.empty()) return {query.topic};
+  std::vector<topic_name> names;
+  for (const auto& one : cluster.ask_broker<topic_configs>(broker, get_topic_configs{}).topics)
+    if (is_dead_letter_topic(one.topic)
+          ? query.of_dead_letters
+          : !query.of_dead_letters && (!query.older_than || retention_of(one).count() == 0)
+              && !is_retry_topic(one.topic)
+              && !cafmq::is_system_topic(one.topic, broker.cluster, broker.name))
+      names.push_back(one.topic);
+  return names;
+}
+
+/// Only the messages count that were stored before the result.
+wall_time_ms time_limit_of(const cluster_questions& cluster, const broker_info& broker,
+                           const unread_query& query) {
+  if (!query.older_than) return INT64_MAX;
+  std::chrono::milliseconds age = *query.older_than;
+  if (age.count() == 0 && !query.topic.value.empty()) {
+    const auto hours = setting_in(cluster.ask_broker<broker_settings>(broker, get_settings{}),
+                                  "store.fileReservedTime");
+    age = parse_retention(hours.value_or("")).value_or(topic_retention_max);
+  }
+  return system_wall_clock()() - age.count();
+}
+
+/// `one` counts up to the end of the queue. Returns how many of these were stored before `limit`.
+std::int64_t count_before(const cluster_questions& cluster, const broker_info& broker,
+                          const unread_messages& one, const queue_bounds& bounds,
+                          wall_time_ms limit) {
+  const auto& [topic, name, id] = one.queue;
+  auto first = bounds.max + -one.count;
+  if (is_dead_letter_topic(topic) && one.group.value.empty()) { // without those that were resent
+    const group_name group{topic.value.substr(dead_letter_topic_prefix.size())};
+    first = std::max(first, committed_offset(cluster, broker, group, {topic, id}));
+  }
+  if (bounds.max_timestamp < limit) return bounds.max - first;
+  if (bounds.min_timestamp >= limit) return 0;
+  return cluster.ask_broker<found_offset>(broker, search_offset{topic, id, limit}).offset - first;
+}
+
+} // namespace
+
+std::vector<unread_messages> find_unread(const cluster_questions& cluster,
+                                         const unread_query& query) {
+  std::vector<unread_messages> found;
+  for (const auto& broker : cluster.masters(query.where)) {
+    const auto groups = groups_on(cluster, broker);
+    const auto limit = time_limit_of(cluster, broker, query);
+    for (const auto& topic : topics_for(cluster, broker, query)) {
+      const auto stored = cluster.try_broker<topic_stats>(broker, get_topic_stats{topic});
+      if (!stored && code_of(stored.error()) == errc::topic_not_exist) continue;
+      if (!stored) refuse(broker, stored.error());
+      const auto& queues = stored->queues;
+      const queue_range range{query.first_queue, static_cast<std::int32_t>(queues.size())};
+      for (auto& one : unread_messages_in(topic, broker.name, *stored, groups, range)) {
+        const auto& bounds = queues[static_cast<std::size_t>(one.queue.id.value)].bounds;
+        one.count = count_before(cluster, broker, one, bounds, limit);
+        if (one.count > 0) found.push_back(std::move(one));
+      }
+    }
+  }
+  return found;
+}
 
 std::vector<unread_messages> unread_messages_in(const topic_name& topic, const broker_name& broker,
                                                 const topic_stats& stored,
@@ -40,17 +128,7 @@ std::vector<unread_messages> unread_in(const cluster_questions& cluster, const b
     return range.contains(queue) && bounds.max.value > 0;
   };
   if (std::ranges::none_of(stored.queues, was_used)) return {};
-  std::vector<group_description> groups;
-  for (const auto& summary : cluster.ask_broker<group_list>(broker, list_groups{}).groups) {
-    if (!summary.consumers || summary.model == message_model::broadcasting) continue;
-    auto group =
-      cluster.try_broker<group_description>(broker, cafmq::describe_group{summary.group, true});
-    if (group)
-      groups.push_back(std::move(*group));
-    else if (code_of(group.error()) != errc::group_not_exist) // deleted just now
-      refuse(broker, group.error());
-  }
-  return unread_messages_in(topic, broker.name, stored, groups, range);
+  return unread_messages_in(topic, broker.name, stored, groups_on(cluster, broker), range);
 }
 
 } // namespace cafmq::administration

@@ -27,4 +27,7 @@ std::vector<unread_messages> unread_messages_in(const topic_name& topic, const b
 std::vector<unread_messages> unread_in(const cluster_questions& cluster, const broker_info& broker,
                                        const topic_name& topic, queue_range range);
 
+std::vector<unread_messages> find_unread(const cluster_questions& cluster,
+                                         const unread_query& query);
+
 } // namespace cafmq::administration

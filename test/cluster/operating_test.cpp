@@ -127,6 +127,50 @@ TEST_CASE_FIXTURE(two_brokers, "topic create: a broker that joins later has the 
   CHECK(topics.size() == 3);
 }
 
+TEST_CASE_FIXTURE(two_brokers, "changes: a command that misses a broker fails, and it catches up") {
+  lose("broker-b");
+  ask({"topic", "update", "orders", "--queues", "6", "--retention", "9d"}, 1);
+  ask({"group", "set", "ledger", "--retries", "3"}, 1);
+  ask({"config", "set", "fileReservedTime=500"}, 1);
+  ask({"config", "set", "deleteFileBatchMax=3", "--broker", "broker-a"});
+  start_broker("broker-b");
+  const auto value_of = [&](const char* key) {
+    return of_b(ask({"config", "get", key})).at(0)["value"];
+  };
+  const auto has_caught_up = [&] {
+    return value_of("fileReservedTime") == "500" && ask({"topic", "show", "orders"}).size() == 12;
+  };
+  const auto deadline = std::chrono::steady_clock::now() + 20s;
+  while (!has_caught_up() && std::chrono::steady_clock::now() < deadline) {
+  }
+  CHECK(has_caught_up());
+  CHECK(value_of("deleteFileBatchMax") != "3");
+  CHECK(of_b(ask({"topic", "create", "orders"})).at(0)["retention"] == "9d");
+  lose("broker-b");
+  ask({"topic", "delete", "orders"}, 1);
+}
+
+TEST_CASE_FIXTURE(two_brokers, "changes: a command says how many unread messages it gives up") {
+  ask({"topic", "create", "pay", "--queues", "1", "--broker", "broker-a"});
+  ask({"produce", "pay", "--count", "9"});
+  ask({"group", "set", "billing"});
+  const auto warns = [&](const options& words, const std::string& text) {
+    ask(words);
+    return holds(text_of_log("commands"), text);
+  };
+  CHECK_FALSE(warns({"group", "reset", "billing", "--topic", "pay", "--to", "first"}, "unread"));
+  CHECK_FALSE(warns({"topic", "update", "pay", "--retention", "1h"}, "unread"));
+  CHECK_FALSE(warns({"topic", "update", "pay", "--retention", "default"}, "unread"));
+  CHECK(warns({"group", "reset", "billing", "--topic", "pay", "--to", "2"},
+              "2 unread messages will be skipped"));
+  CHECK(warns({"config", "set", "fileReservedTime=0", "--dry-run"},
+              "7 unread messages on broker-a are older"));
+  CHECK(warns({"topic", "update", "pay", "--perm", "w"},
+              "7 unread messages will be unreadable: 7 of group billing"));
+  CHECK(warns({"group", "delete", "billing"}, "before 7 unread messages"));
+  CHECK(warns({"topic", "delete", "pay"}, "9 unread messages will be deleted"));
+}
+
 TEST_CASE_FIXTURE(two_brokers, "cluster show --watch: goes on until Ctrl-C, and ends well") {
   cafmq::test::child_process view{
     {cafmq::test::program, "cluster", "show", "--watch", "-n", name_servers()}, log_of("view")};

@@ -4,6 +4,7 @@
 
 #include "runtime/admin/reports/drain_report.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/loss_prompt.hpp"
 #include "runtime/cli/stop_signal.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
@@ -18,14 +19,19 @@ struct drain_options : client_options {
   bool drop_unread = false;
   bool no_wait = false;
   bool cancel = false;
+  bool yes = false;
 };
+
+std::int64_t unread_of(const drain_status& status) {
+  std::int64_t sum = 0;
+  for (const auto& one : status.unread)
+    sum += one.messages;
+  return sum;
+}
 
 void print_drain(const drain_options& options, const drain_status& status, bool can_stop) {
   if (!options.json)
     return print(options.broker + ": " + printable_line(drain_text(status)) + "\n");
-  std::int64_t unread = 0;
-  for (const auto& one : status.unread)
-    unread += one.messages;
   print(json_line{}
           .text("brokerName", options.broker)
           .text("target", status.target.value)
@@ -34,7 +40,7 @@ void print_drain(const drain_options& options, const drain_status& status, bool 
           .number("delayed", status.delayed)
           .number("openTransactions", status.open_transactions)
           .number("parkedTransactions", status.parked_transactions)
-          .number("unread", unread)
+          .number("unread", unread_of(status))
           .text("problem", status.problem)
           .flag("canStop", can_stop)
           .str()
@@ -55,6 +61,11 @@ exit_code watch_drain(const drain_options& options, admin& cluster, stop_signal&
       throw command_failed(exit_code::failed, "the master of " + options.broker
                                                 + " is not being drained; repeat the command");
     const bool can_stop = options.drop_unread ? status.is_settled : is_drained(status);
+    if (can_stop && !status.unread.empty())
+      confirm_loss(std::to_string(unread_of(status))
+                     + " unread messages, counted once per group, will be lost with "
+                     + options.broker,
+                   options.yes);
     if (can_stop || (drain_text(status) != shown && clock::now() >= next_line)) {
       print_drain(options, status, can_stop);
       shown = drain_text(status);
@@ -105,6 +116,7 @@ void add_drain_command(CLI::App& cluster, action& chosen) {
     ->add_flag("--cancel", options->cancel,
                "Cancel the drain, so that the broker accepts sends again")
     ->excludes(target);
+  add_yes_flag(*drain, options->yes);
   add_client_options(*drain, *options);
   drain->footer(
     "The broker leaves the write routes, and refuses sends after drainGracePeriod. It then moves "

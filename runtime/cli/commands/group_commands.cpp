@@ -3,9 +3,11 @@
 #include <memory>
 #include <optional>
 
+#include "messages/names.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/loss_prompt.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/stop_signal.hpp"
 #include "runtime/cli/watch.hpp"
@@ -19,6 +21,7 @@ namespace {
 
 struct group_options : client_options {
   std::string group;
+  bool yes = false;
   bool watch = false;
   std::string topic;
   std::string to;
@@ -111,10 +114,33 @@ std::string change_text(const group_move::queue& queue) {
   return grouped(std::abs(distance)) + (distance > 0 ? " skipped" : " redelivered");
 }
 
+void confirm_skip(admin& cluster, const group_options& options, const group_target& target) {
+  std::vector<unread_messages> skipped;
+  for (const auto& one :
+       value_or_fail(cluster.move_group({options.group}, {options.topic}, target, true)).queues)
+    if (one.before != no_offset && one.after > one.before)
+      skipped.push_back({one.queue, one.after - one.before});
+  confirm_loss(skipped, "will be skipped", options.yes);
+}
+
+/// A group with members is not deleted, and the deletion says so.
+void confirm_deletion(admin& cluster, const group_options& options) {
+  const auto group = value_or_fail(cluster.describe_group({options.group}));
+  if (group.summary.members > 0) return;
+  if (group.lag() > 0)
+    confirm_loss("group " + options.group + " will lose its place before " + grouped(group.lag())
+                   + " unread messages and retries",
+                 options.yes);
+  confirm_loss(cluster.unread({dead_letter_topic_of({options.group})}),
+               "among its dead letters will be deleted", options.yes);
+}
+
 exit_code reset_group(const group_options& options) {
   const auto target = target_of(options);
-  const auto moved = value_or_fail(
-    open_admin(options).move_group({options.group}, {options.topic}, target, options.dry_run));
+  auto cluster = open_admin(options);
+  if (!options.dry_run) confirm_skip(cluster, options, target);
+  const auto moved =
+    value_or_fail(cluster.move_group({options.group}, {options.topic}, target, options.dry_run));
   text_table table{{"broker", "queue", "from", "to", "messages"}};
   for (const auto& queue : moved.queues) {
     const auto before = queue.before == no_offset ? std::string{"-"} : grouped(queue.before.value);
@@ -153,7 +179,9 @@ group_alteration alteration_of(const group_options& options) {
 /// The broker's response has only the first two settings; the others are shown if they were named.
 exit_code set_group(const group_options& options) {
   const auto change = alteration_of(options);
-  const auto now = value_or_fail(open_admin(options).update_group({options.group}, change));
+  auto cluster = open_admin(options);
+  const auto absent = value_or_fail(cluster.absent_masters());
+  const auto now = value_or_fail(cluster.update_group({options.group}, change));
   json_line line;
   line.text("group", options.group)
     .number("retries", now.retry_times_max)
@@ -175,11 +203,13 @@ exit_code set_group(const group_options& options) {
     text += "; lite subscriptions are " + options.lite_model;
   }
   print((options.json ? line.str() : text) + "\n");
-  return exit_code::ok;
+  return end_with(absent, "it takes the change from the other brokers when it is back");
 }
 
 exit_code remove_group(const group_options& options) {
-  const auto deleted = value_or_fail(open_admin(options).delete_group({options.group}));
+  auto cluster = open_admin(options);
+  confirm_deletion(cluster, options);
+  const auto deleted = value_or_fail(cluster.delete_group({options.group}));
   if (options.json) {
     std::vector<std::string> brokers;
     for (const auto& broker : deleted.brokers)
@@ -256,6 +286,7 @@ void add_group_commands(CLI::App& app, action& chosen) {
     ->check(zero_or_more);
   reset->add_option("-b,--broker", options->broker, "Only in the queues of this broker");
   reset->add_flag("--dry-run", options->dry_run, "Only show what would change");
+  add_yes_flag(*reset, options->yes);
   add_client_options(*reset, *options);
   reset->footer("Members finish their current messages and resume at the new offsets; their "
                 "commits cannot undo the reset.\n"
@@ -272,6 +303,7 @@ void add_group_commands(CLI::App& app, action& chosen) {
   auto* remove =
     group->add_subcommand("delete", "Delete a consumer group without members, with its offsets");
   remove->add_option("GROUP", options->group, "The group")->required();
+  add_yes_flag(*remove, options->yes);
   add_client_options(*remove, *options);
   remove->footer(
     "The command can be repeated. A later group with this name starts as a new group.");

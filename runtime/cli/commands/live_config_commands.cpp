@@ -1,8 +1,10 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/loss_prompt.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
 
@@ -15,6 +17,7 @@ struct live_options : client_options {
   broker_choice where;
   std::string address;
   bool only_checks = false;
+  bool yes = false;
 };
 
 json_line replica_line(const broker_info& broker) {
@@ -25,9 +28,37 @@ json_line replica_line(const broker_info& broker) {
   return line;
 }
 
+/// What a new value takes from the consumers of a master; nullopt: nothing.
+std::optional<unread_query> loss_by(const setting_change& change, const broker_info& master) {
+  const auto before = std::atoll(change.before.c_str()), after = std::atoll(change.after.c_str());
+  unread_query query{.where = {.broker = master.name.value}};
+  if (change.key == "broker.brokerPermission" && (before & ~after & permission::read) != 0)
+    return query;
+  query.older_than = std::chrono::hours{after};
+  query.of_dead_letters = change.key == "store.deadLetterReservedTime";
+  if ((query.of_dead_letters || change.key == "store.fileReservedTime") && after < before)
+    return query;
+  return std::nullopt;
+}
+
+void confirm_settings(admin& cluster, const live_options& options, change_settings wanted) {
+  wanted.only_checks = true;
+  for (const auto& [broker, changes] :
+       value_or_fail(cluster.change_settings(wanted, options.where, options.address)).replicas)
+    for (const auto& one : changes)
+      if (const auto query = loss_by(one, broker); query && broker.id == 0)
+        confirm_loss(
+          cluster.unread(*query),
+          "on " + broker.name.value
+            + (query->older_than ? " are older than the new " : " are closed by the new ")
+            + one.key,
+          options.yes || options.only_checks);
+}
+
 exit_code change_live(const live_options& options, const change_settings& wanted) {
-  const auto done =
-    value_or_fail(open_admin(options).change_settings(wanted, options.where, options.address));
+  auto cluster = open_admin(options);
+  confirm_settings(cluster, options, wanted);
+  const auto done = value_or_fail(cluster.change_settings(wanted, options.where, options.address));
   text_table table{
     {"broker", "address", "key", "before", options.only_checks ? "would be" : "now"}};
   for (const auto& [broker, changes] : done.replicas) {
@@ -48,6 +79,9 @@ exit_code change_live(const live_options& options, const change_settings& wanted
   std::ranges::transform(done.missing, missing.begin(), [](const missing_broker& one) {
     return unreachable_broker{one.broker, "its replica at " + one.address + " is offline"};
   });
+  if (options.address.empty())
+    for (auto& one : value_or_fail(cluster.absent_masters(options.where)))
+      if (!one.missing_ms) missing.push_back(std::move(one));
   return end_with(missing, "repeat the command when it is back");
 }
 
@@ -120,6 +154,8 @@ void add_live_config_commands(CLI::App& config, action& chosen) {
     chosen = [options] { return change_live(*options, {{}, options->keys, options->only_checks}); };
   });
 
+  for (auto* command : {set, reset})
+    add_yes_flag(*command, options->yes);
   for (auto* command : {set, reset})
     command->add_flag("--dry-run", options->only_checks,
                       "Check the change, and show what it would do");

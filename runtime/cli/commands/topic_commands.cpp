@@ -5,6 +5,7 @@
 
 #include "messages/topic_retention.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/loss_prompt.hpp"
 #include "runtime/cli/topic_update.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
@@ -27,6 +28,7 @@ struct topic_options : client_options {
   bool order = false;
   bool all = false;
   bool drop_unread = false;
+  bool yes = false;
 };
 
 std::string permission_text(std::int32_t perm) {
@@ -107,14 +109,30 @@ void warn_unless_routed(bool routed) {
   if (!routed) std::fprintf(stderr, "cafmq: the name server does not show the change yet\n");
 }
 
-/// A broker that comes back has its topics as they were.
-void warn_of_missing(admin& cluster, const topic_options& options, const char* advice) {
+/// Fails if a broker with the topic has no master.
+exit_code end_of_change(admin& cluster, const topic_options& options, const std::string& advice) {
   const auto topics = value_or_fail(cluster.topic_summaries(options.topic, true));
-  for (const auto& topic : topics)
-    for (const auto& queues : topic.missing)
-      if (options.broker.empty() || options.broker == queues.broker.value)
-        std::fprintf(stderr, "cafmq: broker %s is missing, so its topic %s is unchanged; %s\n",
-                     queues.broker.value.c_str(), options.topic.c_str(), advice);
+  auto absent = value_or_fail(cluster.absent_masters(chosen_brokers(options)));
+  std::erase_if(absent, [&](const unreachable_broker& one) {
+    const auto is_among = [&](const auto& parts) {
+      return std::ranges::count(parts, one.broker, &queue_route::broker) > 0;
+    };
+    return topics.empty() || !(is_among(topics.front().missing) || is_among(topics.front().queues));
+  });
+  return end_with(absent, ("its topic " + options.topic + " is unchanged; " + advice).c_str());
+}
+
+void confirm_update(admin& cluster, const topic_options& options) {
+  const auto change = wanted_change(options);
+  const auto confirm = [&](std::int32_t first_queue, std::optional<std::chrono::seconds> age,
+                           const char* fate) {
+    confirm_loss(cluster.unread({{options.topic}, chosen_brokers(options), first_queue, age}), fate,
+                 options.yes);
+  };
+  if (change.perm && (*change.perm & permission::read) == 0) confirm(0, {}, "will be unreadable");
+  if (change.read_queues && options.drop_unread)
+    confirm(*change.read_queues, {}, "will be removed with their queues");
+  if (change.retention) confirm(0, change.retention, "will expire");
 }
 
 // -- create --------------------------------------------------------------------------------------
@@ -200,6 +218,7 @@ exit_code update_existing(const topic_options& options) {
   warn_of_retention(wanted_change(options));
   stop_signal stop;
   auto cluster = open_admin(options);
+  confirm_update(cluster, options);
   const auto changed = update_until_complete(stop, [&, change = wanted_change(options)] {
     return value_or_fail(
       cluster.update_topic({options.topic}, change, chosen_brokers(options),
@@ -215,12 +234,13 @@ exit_code update_existing(const topic_options& options) {
                taken_messages(config), retention_shown(config)});
   }
   if (!options.json) print("updated\n" + table.render());
-  warn_of_missing(cluster, options, "update it again when the broker is back");
-  return exit_code::ok;
+  return end_of_change(cluster, options, "update it again when the broker is back");
 }
 
 exit_code remove_topic(const topic_options& options) {
   auto cluster = open_admin(options);
+  confirm_loss(cluster.unread({{options.topic}, chosen_brokers(options)}), "will be deleted",
+               options.yes);
   const auto deleted =
     value_or_fail(cluster.delete_topic({options.topic}, chosen_brokers(options)));
   warn_unless_routed(deleted.routed);
@@ -229,8 +249,7 @@ exit_code remove_topic(const topic_options& options) {
       print(json_line{}.text("brokerName", broker.value).text("topic", options.topic).str() + "\n");
     else
       print("deleted " + options.topic + " on " + broker.value + "\n");
-  warn_of_missing(cluster, options, "delete it again when the broker is back");
-  return exit_code::ok;
+  return end_of_change(cluster, options, "delete it again when the broker is back");
 }
 
 // -- list, show ----------------------------------------------------------------------------------
@@ -394,6 +413,8 @@ void add_topic_commands(CLI::App& app, action& chosen) {
     add(*topic, "delete", "Delete a topic with all its messages", options, chosen, remove_topic);
   for (auto* command : {create, update, remove})
     add_place(*command, *options);
+  for (auto* command : {update, remove})
+    add_yes_flag(*command, options->yes);
   for (auto* command : {create, update})
     add_shape(*command, *options);
   add(*topic, "list", "List all topics with their queues", options, chosen, show_topics)
