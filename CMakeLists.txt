@@ -52,7 +52,7 @@ endforeach()
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 find_package(CAF 0.17.6 REQUIRED COMPONENTS core io)
-find_package(Codecs REQUIRED COMPONENTS isal lz4 zstd nghttp2 protobuf-lite)
+find_package(Codecs REQUIRED COMPONENTS isal lz4 zstd nghttp2 protobuf-lite expat)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(Raft REQUIRED)
@@ -125,7 +125,7 @@ include(cmake/planted_bug.cmake)
 include(cmake/commit.cmake)
 cafmq_folder(runtime)
 target_link_libraries(cafmq_runtime PUBLIC cafmq_actors CAF::io
-                      PRIVATE nlohmann_json::nlohmann_json Codecs::isal OpenSSL::SSL spdlog::spdlog)
+                      PRIVATE nlohmann_json::nlohmann_json Codecs::isal Codecs::expat OpenSSL::SSL spdlog::spdlog)
 
 # Clusters on virtual time, scenarios and the explorer. Nothing that serves messages depends on it.
 file(GLOB_RECURSE simulator_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/testing/*.cpp")

@@ -1,8 +1,9 @@
 # find_package(Codecs REQUIRED COMPONENTS isal lz4 zstd) gives Codecs::isal (checksums), Codecs::lz4 and Codecs::zstd;
-# likewise nghttp2 and protobuf-lite. Not every system has CMake packages of these libraries.
+# likewise expat, nghttp2 and protobuf-lite. Not every system has CMake packages of these libraries.
 set(Codecs_isal_HEADER isa-l/crc.h)
 set(Codecs_lz4_HEADER lz4.h)
 set(Codecs_zstd_HEADER zstd.h)
+set(Codecs_expat_HEADER expat.h)
 set(Codecs_nghttp2_HEADER nghttp2/nghttp2.h)
 set(Codecs_protobuf-lite_HEADER google/protobuf/message_lite.h)
 foreach(component IN LISTS Codecs_FIND_COMPONENTS)

@@ -23,7 +23,7 @@ else()
 endif()
 target_compile_options(cafmq_library INTERFACE "$<INSTALL_INTERFACE:-idirafter${installed_headers}/cafmq/tree>")
 target_link_libraries(cafmq_library PUBLIC CAF::core CAF::io PRIVATE Codecs::isal Codecs::lz4 Codecs::zstd OpenSSL::Crypto OpenSSL::SSL
-                      Codecs::nghttp2 Codecs::protobuf-lite
+                      Codecs::expat Codecs::nghttp2 Codecs::protobuf-lite
                       Raft::raft ZLIB::ZLIB simdjson::simdjson spdlog::spdlog yaml-cpp $<BUILD_INTERFACE:cafmq_warnings>)
 if(NOT CAFMQ_INSTALL)
   return()

@@ -4,6 +4,7 @@
 #include <cassert>
 #include <mutex>
 #include <span>
+#include <sstream>
 
 #include "messages/errors.hpp"
 
@@ -13,6 +14,11 @@ namespace {
 
 /// Enough for a store of 60 TB.
 constexpr std::int64_t index_bytes_max = 256LL * 1024 * 1024;
+
+/// Names the last backups, one per line, for a location whose listing may lack them.
+constexpr const char* recent_object = "recent-backups";
+constexpr std::size_t recent_count_max = 100;
+constexpr std::int64_t recent_bytes_max = 64 * recent_count_max;
 
 std::uint64_t chunk_hash(const std::string& object, std::int64_t bytes) {
   return std::hash<std::string>{}(object + " " + std::to_string(bytes));
@@ -42,6 +48,23 @@ caf::error no_backup(backup_location& location) {
                                            + "/. Run cafmq backup create again to complete it");
 }
 
+caf::expected<void> add_unlisted(backup_location& location, std::vector<std::string>& names) {
+  const auto is_archived = [](const auto& read) {
+    return !read && code_of(read.error()) == errc::not_supported;
+  };
+  std::string text;
+  const auto found = location.get(recent_object, recent_bytes_max, text);
+  if (!found && !is_archived(found)) return found.error();
+  std::istringstream lines{found && *found ? text : ""};
+  for (std::string name; std::getline(lines, name);) {
+    if (!backup_number(name) || std::ranges::count(names, name) > 0) continue;
+    const auto exists = location.get(index_object(name), 0, text);
+    if (!exists && !is_archived(exists)) return exists.error();
+    if (!exists || *exists) names.push_back(name);
+  }
+  return caf::unit;
+}
+
 caf::expected<std::int64_t> remove_unused_chunks(backup_location& location, const chunk_set& used) {
   std::vector<std::string> unused;
   std::int64_t unused_bytes = 0;
@@ -65,10 +88,33 @@ caf::expected<std::vector<std::string>> backup_names(backup_location& location) 
       names.push_back(std::move(name));
   });
   if (!listed) return listed.error();
+  if (location.may_list_late())
+    if (auto added = add_unlisted(location, names); !added) return added.error();
   std::sort(names.begin(), names.end(), [](const std::string& a, const std::string& b) {
     return std::pair{backup_number(a), a} < std::pair{backup_number(b), b};
   });
   return names;
+}
+
+caf::expected<void> save_backup(backup_location& location, const named_backup& backup,
+                                const std::vector<std::string>& earlier) {
+  if (location.may_list_late()) {
+    std::string recent;
+    for (const auto& name : std::span{earlier}.last(std::min(earlier.size(), recent_count_max)))
+      recent += name + "\n";
+    if (auto written = location.put(recent_object, recent + backup.name + "\n"); !written)
+      return written;
+  }
+  const auto text = write_index(backup.index);
+  if (auto written = location.put(index_object(backup.name), text); !written) return written;
+  if (auto synced = location.sync(); !synced) return synced;
+  std::string stored;
+  const auto found = location.get(index_object(backup.name), std::ssize(text), stored);
+  if (!found) return found.error();
+  if (*found && stored == text) return caf::unit;
+  return make_error(errc::io_error,
+                    "backup " + backup.name + " is not complete: " + location.description()
+                      + " does not return the index that it has accepted; run the command again");
 }
 
 caf::expected<named_backup> load_backup(backup_location& location, const std::string& name) {
@@ -96,17 +142,18 @@ caf::expected<named_backup> load_backup(backup_location& location, const std::st
 
 caf::expected<chunk_set> chunk_set::stored_in(backup_location& location) {
   chunk_set found;
-  const auto listed = location.list(chunks_folder, [&](const auto& object, std::int64_t bytes) {
-    found.sorted_hashes_.push_back(chunk_hash(object, bytes));
-  });
+  const auto listed =
+    location.list_readable(chunks_folder, [&](const auto& object, std::int64_t bytes) {
+      found.sorted_hashes_.push_back(chunk_hash(object, bytes));
+    });
   if (!listed) return listed.error();
   std::sort(found.sorted_hashes_.begin(), found.sorted_hashes_.end());
   return found;
 }
 
-void chunk_set::add(const backup_index& index) {
+void chunk_set::add(const std::vector<indexed_file>& files) {
   auto& hashes = sorted_hashes_;
-  for (const auto& file : index.files)
+  for (const auto& file : files)
     for (const auto& one : file.chunks)
       hashes.push_back(chunk_hash(chunk_object(file.path, one), one.bytes));
   std::sort(hashes.begin(), hashes.end());
@@ -121,11 +168,14 @@ bool chunk_set::contains(const std::string& object, std::int64_t bytes) const {
 caf::expected<void> check_complete(backup_location& location, const named_backup& backup) {
   const auto stored = chunk_set::stored_in(location);
   if (!stored) return stored.error();
-  for (const auto& file : backup.index.files)
-    for (const auto& one : file.chunks)
-      if (!stored->contains(chunk_object(file.path, one), one.bytes))
-        return chunk_fault(location, backup, file, one, "is missing or has the wrong size");
-  return caf::unit;
+  const auto check = [&](chunk_number number, std::string& buffer) -> caf::expected<void> {
+    const auto& file = backup.index.files[number.file];
+    const auto& one = file.chunks[number.chunk];
+    if (stored->contains(chunk_object(file.path, one), one.bytes)) return caf::unit;
+    if (location.may_list_late()) return fetch_chunk(location, backup, number, buffer);
+    return chunk_fault(location, backup, file, one, "is missing or has the wrong size");
+  };
+  return for_each_chunk(backup.index.files, check, {});
 }
 
 caf::expected<void> fetch_chunk(backup_location& location, const named_backup& backup,
@@ -159,17 +209,23 @@ caf::expected<std::vector<std::string>> verify_backup(backup_location& location,
   return faults;
 }
 
-caf::expected<pruned_backups> prune_backups(backup_location& location, std::int64_t keep) {
+caf::expected<pruned_backups> prune_backups(backup_location& location, std::int64_t keep,
+                                            const std::string& newest) {
   assert(keep > 0);
   if (auto begun = location.begin_writing(); !begun) return begun.error();
-  const auto names = backup_names(location);
+  auto names = backup_names(location);
   if (!names) return names.error();
-  const auto old = std::span{*names}.first(std::max<std::int64_t>(0, std::ssize(*names) - keep));
+  auto& old = *names;
+  std::erase(old, newest);
+  if (!newest.empty()) old.push_back(newest);
   chunk_set used;
-  for (const auto& name : std::span{*names}.subspan(old.size())) {
-    const auto kept = load_backup(location, name);
+  for (; keep > 0 && !old.empty(); old.pop_back()) {
+    const auto kept = load_backup(location, old.back());
+    // A listing may still have an index that was removed.
+    if (!kept && code_of(kept.error()) == errc::message_not_found && old.back() != newest) continue;
     if (!kept) return kept.error();
-    used.add(kept->index);
+    used.add(kept->index.files);
+    --keep;
   }
   // Indexes first, so that an interruption leaves no backup without its chunks.
   for (const auto& name : old)

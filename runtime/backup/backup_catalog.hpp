@@ -21,6 +21,10 @@ struct named_backup {
 /// The names of the backups, oldest first.
 caf::expected<std::vector<std::string>> backup_names(backup_location& location);
 
+/// Writes the index, which completes a backup, and reads it back. `earlier`: its `backup_names`.
+caf::expected<void> save_backup(backup_location& location, const named_backup& backup,
+                                const std::vector<std::string>& earlier);
+
 /// The newest backup if `name` is empty. An older one never replaces a damaged one silently.
 /// Errors: message_not_found, store_corrupt, io_error.
 caf::expected<named_backup> load_backup(backup_location& location, const std::string& name);
@@ -28,17 +32,18 @@ caf::expected<named_backup> load_backup(backup_location& location, const std::st
 /// Chunks by name and size, in eight bytes each.
 class chunk_set {
 public:
-  /// The chunks that the location lists.
+  /// The chunks that the location lists, without archived ones.
   static caf::expected<chunk_set> stored_in(backup_location& location);
 
-  void add(const backup_index& index);
+  void add(const std::vector<indexed_file>& files);
   bool contains(const std::string& object, std::int64_t bytes) const;
 
 private:
   std::vector<std::uint64_t> sorted_hashes_;
 };
 
-/// Checks by a listing that each chunk is there. Errors: store_corrupt, with names; io_error.
+/// Checks that each chunk can be read: by a listing, or else by reading it. Errors: store_corrupt,
+/// with names; not_supported; io_error.
 caf::expected<void> check_complete(backup_location& location, const named_backup& backup);
 
 /// Reads a chunk and checks it. Errors: store_corrupt, with names; io_error.
@@ -56,7 +61,9 @@ struct pruned_backups {
 };
 
 /// Removes all but the newest `keep` backups, and then the chunks that none of these uses. It
-/// removes nothing if the index of one of these is damaged (store_corrupt). Pre: `keep` > 0.
-caf::expected<pruned_backups> prune_backups(backup_location& location, std::int64_t keep);
+/// removes nothing if the index of one of these is damaged (store_corrupt). `newest` stays even if
+/// the location does not show it yet. Pre: `keep` > 0.
+caf::expected<pruned_backups> prune_backups(backup_location& location, std::int64_t keep,
+                                            const std::string& newest = {});
 
 } // namespace cafmq::backup

@@ -48,14 +48,13 @@ public:
   caf::expected<void> copy(const std::vector<snapshot_file>& sources) {
     const auto stored = chunk_set::stored_in(location_);
     if (!stored) return stored.error();
+    in_use_.add(files_);
     std::vector<indexed_file> files;
     const auto is_known = plan(sources, files);
     const auto copy_one = [&](chunk_number number, std::string& buffer) -> caf::expected<void> {
       const auto& source = sources[number.file];
       auto& one = files[number.file].chunks[number.chunk];
-      const auto is_stored = [&] {
-        return stored->contains(chunk_object(source.path(), one), one.bytes);
-      };
+      const auto is_stored = [&] { return can_reuse(*stored, source.path(), one); };
       if (is_known[number.file] && is_stored()) return caf::unit;
       if (auto done = source.read(one.offset, one.bytes, buffer); !done) return done;
       if (std::ssize(buffer) != one.bytes) return rewritten(source.path());
@@ -94,6 +93,16 @@ public:
   }
 
 private:
+  /// A listed chunk that the last backup does not use may have been pruned already.
+  bool can_reuse(const chunk_set& listed, const std::string& path, const chunk& one) const {
+    const auto object = chunk_object(path, one);
+    if (!listed.contains(object, one.bytes)) return false;
+    if (!location_.may_list_late() || in_use_.contains(object, one.bytes)) return true;
+    std::string start;
+    const auto found = location_.get(object, 0, start);
+    return found && *found;
+  }
+
   /// Returns for each file whether the checksums of its chunks are known without reading it.
   std::vector<bool> plan(const std::vector<snapshot_file>& sources,
                          std::vector<indexed_file>& files) const {
@@ -112,6 +121,7 @@ private:
   const backup_request& request_;
   backup_location& location_;
   std::vector<indexed_file> files_;
+  chunk_set in_use_;
   std::atomic<std::int64_t> copied_bytes_ = 0;
 };
 
@@ -135,7 +145,7 @@ caf::expected<std::vector<indexed_file>> former_files(backup_location& location,
                                                       const std::string& store_id) {
   for (auto name = names.rbegin(); name != names.rend(); ++name) {
     auto former = load_backup(location, *name);
-    if (!former && code_of(former.error()) == errc::store_corrupt) continue;
+    if (!former && code_of(former.error()) != errc::io_error) continue; // corrupt, archived or gone
     if (!former) return former.error();
     if (former->index.store_id == store_id) return std::move(former->index.files);
     return make_error(errc::invalid_parameter,
@@ -173,15 +183,15 @@ caf::expected<backup_index> copy_consistently(const backup_request& request,
   }
 }
 
-caf::expected<void> complete(backup_location& location, const named_backup& backup) {
+caf::expected<void> complete(backup_location& location, const named_backup& backup,
+                             const std::vector<std::string>& earlier) {
   if (auto synced = location.sync(); !synced) return synced;
   if (auto whole = check_complete(location, backup); !whole)
-    return make_error(errc::io_error, "no backup was made, because a chunk that was written has "
-                                      "been lost; run the command again. "
-                                        + sentence(whole.error()));
-  const auto object = std::string{indexes_folder} + "/" + backup.name;
-  if (auto written = location.put(object, write_index(backup.index)); !written) return written;
-  return location.sync();
+    return make_error(
+      errc::io_error,
+      "no backup was made, because a chunk that was written cannot be read; run the command again. "
+        + sentence(whole.error()));
+  return save_backup(location, backup, earlier);
 }
 
 } // namespace
@@ -208,7 +218,7 @@ caf::expected<created_backup> create_backup(const backup_request& request,
   index->begun = begun;
   const auto number = names->empty() ? 1 : backup_number(names->back()).value_or(0) + 1;
   named_backup backup{backup_name(number, begun), std::move(*index)};
-  if (auto completed = complete(location, backup); !completed) return completed.error();
+  if (auto completed = complete(location, backup, *names); !completed) return completed.error();
   return created_backup{std::move(backup), copier.copied_bytes()};
 }
 

@@ -9,7 +9,7 @@
 namespace cafmq::backup {
 
 /// Where backups are kept: objects named `FOLDER/NAME`. Several threads may call `put` and `get` at
-/// once. Errors: io_error.
+/// once. Errors: io_error; not_supported, if an object is archived.
 class backup_location {
 public:
   using object_visitor = std::function<void(const std::string& object, std::int64_t bytes)>;
@@ -23,6 +23,13 @@ public:
   virtual caf::expected<void> begin_writing() { return caf::unit; }
   /// Visits the objects of a folder, in any order.
   virtual caf::expected<void> list(const std::string& folder, const object_visitor& visit) = 0;
+  /// The same without archived objects, which cannot be read at once.
+  virtual caf::expected<void> list_readable(const std::string& folder,
+                                            const object_visitor& visit) {
+    return list(folder, visit);
+  }
+  /// Whether a listing may lack new objects, or still have removed ones.
+  virtual bool may_list_late() const { return false; }
   /// The object appears whole or not at all.
   virtual caf::expected<void> put(const std::string& object, std::string_view bytes) = 0;
   /// Replaces the contents of `out`; false if there is no such object. Of an object that is longer

@@ -7,7 +7,9 @@
 #include <set>
 #include <unistd.h>
 
+#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
 #include "actors/broker/store/store_manifest.hpp"
+#include "config/settings_overlay.hpp"
 #include "runtime/backup/open_file.hpp"
 #include "runtime/storage/file_directory.hpp"
 
@@ -99,11 +101,25 @@ bool has_chunk(const open_file& file, const chunk& one, std::string& buffer) {
          && checksum(buffer) == one.crc;
 }
 
+/// As settings, these times also reach the replicas that copy the restored store.
+caf::expected<void> note_restore(file_directory& store, wall_time_ms backup, wall_time_ms now) {
+  const auto path = std::string{"config/"} + changed_settings_file;
+  const auto text = store.read_small(path);
+  if (!text) return text.error();
+  auto entries = settings_overlay::read(text->value_or("{}"));
+  if (!entries) return caf::unit; // the broker refuses to start, and says what to do
+  (*entries)["store.restoredAt"] = {std::to_string(now), "0"};
+  // A store that is restored again has not aged as its store times say.
+  entries->try_emplace("store.restoredFrom", settings_overlay::entry{std::to_string(backup), "0"});
+  return store.write_small(path, settings_overlay::write(*entries));
+}
+
 } // namespace
 
 caf::expected<std::int64_t> restore_backup(backup_location& location, const named_backup& backup,
                                            const std::string& root,
-                                           const progress_callback& progress) {
+                                           const progress_callback& progress,
+                                           const std::function<wall_time_ms()>& clock) {
   file_directory store{root};
   // The lock is a file, so the first check comes before it.
   auto done = check_restorable(store, backup);
@@ -127,6 +143,7 @@ caf::expected<std::int64_t> restore_backup(backup_location& location, const name
     return opened->sync();
   };
   if (done) done = for_each_chunk(backup.index.files, restore_one, progress);
+  if (done && clock) done = note_restore(store, backup.index.begun, clock());
   if (!done) return done.error();
   const auto manifest = root + "/" + manifest_path;
   if (::rename((root + "/" + staged_manifest_path).c_str(), manifest.c_str()) != 0)

@@ -1,55 +1,48 @@
 #pragma once
 
-#include <chrono>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "runtime/backup/backup_location.hpp"
-#include "runtime/backup/s3_settings.hpp"
+#include "runtime/backup/s3_client.hpp"
 
 namespace cafmq::backup {
 
-struct http_request {
-  std::string method;
-  std::string url; ///< its query is sorted and escaped, as a signature needs it
-  std::string_view body{};
-  std::vector<std::string> headers{};
-  std::size_t response_bytes_max = 0; ///< a longer response is cut off there
-};
-
-/// Signs and sends a request, replaces the contents of `response`, and returns the HTTP status.
-/// Several threads call it at once. Errors: io_error, if another attempt may help; config_invalid.
-using http_transport =
-  std::function<caf::expected<int>(const http_request&, std::string& response)>;
+struct xml_element;
 
 /// Backups in an S3 bucket. Each object is one PUT, so a broken upload leaves nothing behind.
-/// Requests are repeated after a temporary failure.
 class s3_location : public backup_location {
 public:
-  using pause_function = std::function<void(std::chrono::milliseconds)>;
+  s3_location(const s3_settings& settings, s3_ports ports)
+      : name_(settings.name), prefix_(settings.prefix), client_(settings, std::move(ports)) {}
 
-  s3_location(s3_settings settings, http_transport send, pause_function pause)
-      : settings_(std::move(settings)), send_(std::move(send)), pause_(std::move(pause)) {}
-
-  std::string description() const override { return settings_.name; }
+  std::string description() const override { return name_; }
+  bool may_list_late() const override { return true; }
   caf::expected<void> list(const std::string& folder, const object_visitor& visit) override;
+  caf::expected<void> list_readable(const std::string& folder,
+                                    const object_visitor& visit) override;
   caf::expected<void> put(const std::string& object, std::string_view bytes) override;
   caf::expected<bool> get(const std::string& object, std::int64_t bytes_max,
                           std::string& out) override;
   caf::expected<void> remove(const std::string& object) override;
 
 private:
-  std::string url_of(const std::string& object) const;
-  /// False if the server answers NoSuchKey. `verb` and `object` are for errors.
-  caf::expected<bool> ask(http_request request, const char* verb, const std::string& object,
-                          std::string& response) const;
-  caf::error failure(const char* verb, const std::string& object, std::string reason) const;
+  /// `verb` and `object` are for errors.
+  caf::expected<http_reply> ask(const s3_client::request& request, const char* verb,
+                                const std::string& object, std::string& response);
+  caf::error failure(const char* verb, const std::string& object, const caf::error& why) const;
+  using entry_filter =
+    std::function<caf::expected<bool>(const std::string& object, const xml_element& entry)>;
+  caf::expected<void> list_if(const std::string& folder, const entry_filter& is_wanted,
+                              const object_visitor& visit);
+  caf::expected<bool> is_readable(const std::string& object, std::string storage_class);
 
-  s3_settings settings_;
-  http_transport send_;
-  pause_function pause_;
+  std::string name_;
+  std::string prefix_;
+  s3_client client_;
+  std::set<std::string> found_readable_; ///< of the objects whose class does not tell
 };
 
 } // namespace cafmq::backup

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <cctype>
 #include <initializer_list>
-#include <sstream>
 
 #include "messages/errors.hpp"
-#include "runtime/storage/metadata_directory.hpp"
 
 namespace cafmq::backup {
 
@@ -28,70 +26,98 @@ bool consists_of(std::string_view text, std::string_view others) {
   });
 }
 
-std::string trimmed(const std::string& text) {
-  constexpr const char* blanks = " \t\r";
-  const auto first = text.find_first_not_of(blanks);
-  return first == text.npos ? "" : text.substr(first, text.find_last_not_of(blanks) - first + 1);
+std::string aws_endpoint(const char* service, const std::string& region) {
+  return std::string{"https://"} + service + "." + region
+         + (region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
 }
 
-s3_credentials credentials_of_profile(const std::string& text, const std::string& profile) {
-  s3_credentials found;
-  std::istringstream lines{text};
-  bool is_wanted = false;
-  for (std::string line; std::getline(lines, line);) {
-    const auto equals = line.find('=');
-    const auto key = trimmed(line.substr(0, equals));
-    if (key.starts_with('[')) is_wanted = key == "[" + profile + "]";
-    if (!is_wanted || equals == line.npos) continue;
-    const auto value = trimmed(line.substr(equals + 1));
-    if (key == "aws_access_key_id") found.access_key = value;
-    if (key == "aws_secret_access_key") found.secret_key = value;
-    if (key == "aws_session_token") found.session_token = value;
-  }
-  return found;
-}
-
-caf::expected<s3_credentials> find_credentials(const s3_options& options,
-                                               const environment& variable) {
-  s3_credentials found{variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"),
-                       variable("AWS_SESSION_TOKEN")};
-  const auto is_complete = [&] { return !found.access_key.empty() && !found.secret_key.empty(); };
-  if (options.credentials_file.empty() && !(found.access_key + found.secret_key).empty()) {
-    if (is_complete()) return found;
-    return invalid_s3("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither");
-  }
-  const auto path = first_set({options.credentials_file, variable("AWS_SHARED_CREDENTIALS_FILE"),
-                               variable("HOME") + "/.aws/credentials"});
-  const auto text = read_whole_file(path);
-  if (!text) return text.error();
-  const auto profile = first_set({variable("AWS_PROFILE"), "default"});
-  found = credentials_of_profile(text->value_or(""), profile);
-  if (is_complete()) return found;
-  return invalid_s3(
-    "no S3 credentials: " + path
-    + (*text ? " has no aws_access_key_id and aws_secret_access_key in [" + profile + "]"
-             : " does not exist")
-    + ". Name a file with --credentials, or set AWS_ACCESS_KEY_ID and "
-      "AWS_SECRET_ACCESS_KEY");
-}
-
-caf::expected<std::string> url_of_bucket(std::string endpoint, const std::string& bucket,
-                                         const std::string& region) {
-  if (endpoint.empty()) {
-    const auto host = "s3." + region + ".amazonaws.com";
-    // The wildcard of AWS's certificate covers no name with a dot.
-    return bucket.find('.') == bucket.npos ? "https://" + bucket + "." + host
-                                           : "https://" + host + "/" + bucket;
-  }
+caf::expected<std::string> checked_endpoint(std::string endpoint, const std::string& service) {
   if (endpoint.ends_with('/')) endpoint.pop_back();
-  const bool is_http = endpoint.starts_with("http://") || endpoint.starts_with("https://");
-  const auto host = is_http ? endpoint.substr(endpoint.find("//") + 2) : "";
-  if (host.empty() || !consists_of(host, ".-_:[]")) // it is not shown: it may hold a password
-    return invalid_s3("the S3 endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
-  return endpoint + "/" + bucket;
+  if (is_endpoint(endpoint)) return endpoint;
+  // It is not shown: it may hold a password.
+  return invalid_s3("the " + service
+                    + " endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
+}
+
+caf::expected<credentials_source> find_role(const std::string& kind, const std::string& region,
+                                            const environment& variable) {
+  if (kind == "instance-role") {
+    const auto endpoint = checked_endpoint(
+      first_set({variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "http://169.254.169.254"}),
+      "metadata");
+    if (!endpoint) return endpoint.error();
+    return credentials_source{instance_role{*endpoint}};
+  }
+  if (kind != "web-identity")
+    return invalid_s3("--credentials-from is web-identity or instance-role");
+  const auto endpoint =
+    checked_endpoint(first_set({variable("AWS_ENDPOINT_URL_STS"), variable("AWS_ENDPOINT_URL"),
+                                aws_endpoint("sts", region)}),
+                     "STS");
+  if (!endpoint) return endpoint.error();
+  const web_identity identity{*endpoint, variable("AWS_WEB_IDENTITY_TOKEN_FILE"),
+                              variable("AWS_ROLE_ARN"),
+                              first_set({variable("AWS_ROLE_SESSION_NAME"), "cafmq"})};
+  if (identity.token_file.empty() || identity.role.empty())
+    return invalid_s3("a web identity needs AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN");
+  return credentials_source{identity};
+}
+
+caf::expected<credentials_source> find_keys(const s3_options& options,
+                                            const environment& variable) {
+  const s3_credentials fixed{variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"),
+                             variable("AWS_SESSION_TOKEN")};
+  credentials_source source = fixed;
+  if (!options.credentials_file.empty() || (fixed.access_key + fixed.secret_key).empty())
+    source =
+      credentials_file{first_set({options.credentials_file, variable("AWS_SHARED_CREDENTIALS_FILE"),
+                                  variable("HOME") + "/.aws/credentials"}),
+                       first_set({variable("AWS_PROFILE"), "default"})};
+  else if (fixed.access_key.empty() || fixed.secret_key.empty())
+    return invalid_s3("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither");
+  if (const auto found = fetch_credentials(source, {}); !found) return found.error();
+  return source;
+}
+
+caf::expected<s3_address> find_address(const std::string& bucket, const s3_options& options,
+                                       const environment& variable) {
+  s3_address address{
+    bucket,
+    first_set(
+      {options.region, variable("AWS_REGION"), variable("AWS_DEFAULT_REGION"), "us-east-1"}),
+    first_set({options.endpoint, variable("AWS_ENDPOINT_URL_S3"), variable("AWS_ENDPOINT_URL")})};
+  if (!is_region_name(address.region))
+    return invalid_s3("an S3 region has only letters, digits, '_' and '-'");
+  if (address.endpoint.empty()) {
+    // The wildcard of AWS's certificate covers no name with a dot.
+    address.is_virtual_host = bucket.find('.') == bucket.npos;
+  } else {
+    auto endpoint = checked_endpoint(address.endpoint, "S3");
+    if (!endpoint) return endpoint.error();
+    address.endpoint = std::move(*endpoint);
+    address.is_virtual_host = address.endpoint.ends_with(".aliyuncs.com");
+  }
+  if (options.addressing.empty()) return address;
+  address.is_virtual_host = options.addressing == "virtual";
+  if (address.is_virtual_host || options.addressing == "path") return address;
+  return invalid_s3("--addressing is path or virtual");
 }
 
 } // namespace
+
+bool is_region_name(std::string_view text) { return !text.empty() && consists_of(text, "-_"); }
+
+bool is_endpoint(std::string_view text) {
+  if (!text.starts_with("http://") && !text.starts_with("https://")) return false;
+  const auto host = text.substr(text.find("//") + 2);
+  return !host.empty() && consists_of(host, ".-_:[]");
+}
+
+std::string s3_address::url() const {
+  auto server = endpoint.empty() ? aws_endpoint("s3", region) : endpoint;
+  return is_virtual_host ? server.insert(server.find("//") + 2, bucket + ".")
+                         : server + "/" + bucket;
+}
 
 caf::expected<s3_settings> resolve_s3(std::string_view url, const s3_options& options,
                                       const environment& variable) {
@@ -104,21 +130,16 @@ caf::expected<s3_settings> resolve_s3(std::string_view url, const s3_options& op
     return invalid_s3("an S3 location is s3://BUCKET[/PREFIX], with names of letters, digits, '.', "
                       "'_' and '-' that do not end in '.'");
   settings.prefix = path.substr(path.find('/') + 1);
-  settings.region = first_set(
-    {options.region, variable("AWS_REGION"), variable("AWS_DEFAULT_REGION"), "us-east-1"});
-  if (!consists_of(settings.region, "-_"))
-    return invalid_s3("an S3 region has only letters, digits, '_' and '-'");
-  auto bucket_url = url_of_bucket(
-    first_set({options.endpoint, variable("AWS_ENDPOINT_URL_S3"), variable("AWS_ENDPOINT_URL")}),
-    path.substr(0, path.find('/')), settings.region);
-  if (!bucket_url) return bucket_url.error();
-  settings.bucket_url = std::move(*bucket_url);
+  auto address = find_address(path.substr(0, path.find('/')), options, variable);
+  if (!address) return address.error();
+  settings.address = std::move(*address);
+  settings.has_fixed_addressing = !options.addressing.empty();
   settings.ca_bundle = variable("AWS_CA_BUNDLE");
-  auto credentials = find_credentials(options, variable);
+  auto credentials = options.credentials_from.empty()
+                       ? find_keys(options, variable)
+                       : find_role(options.credentials_from, settings.address.region, variable);
   if (!credentials) return credentials.error();
-  if (std::ranges::any_of(credentials->access_key + credentials->session_token,
-                          [](unsigned char c) { return c <= ' '; })) // these go into headers
-    return invalid_s3("the S3 access key or session token contains a space or a line break");
+
   settings.credentials = std::move(*credentials);
   return settings;
 }

@@ -5,23 +5,35 @@
 #include <string>
 #include <string_view>
 
+#include "runtime/backup/s3_credentials.hpp"
+
 namespace cafmq::backup {
 
 inline constexpr std::string_view s3_scheme = "s3://";
 
-struct s3_credentials {
-  std::string access_key;
-  std::string secret_key;
-  std::string session_token;
+/// Where a bucket is reached.
+struct s3_address {
+  std::string bucket;
+  std::string region;
+  std::string endpoint;         ///< empty: that of AWS for the region
+  bool is_virtual_host = false; ///< the bucket is in the host name, and not in the path
+
+  /// Without a slash at the end.
+  std::string url() const;
+  bool operator==(const s3_address&) const = default;
 };
 
+bool is_region_name(std::string_view text);
+/// Whether it is http://HOST[:PORT] or https://HOST[:PORT].
+bool is_endpoint(std::string_view text);
+
 struct s3_settings {
-  std::string name;       ///< s3://BUCKET/PREFIX
-  std::string bucket_url; ///< without a slash at the end
-  std::string prefix;     ///< empty, or with a slash at the end
-  std::string region;
+  std::string name;   ///< s3://BUCKET/PREFIX
+  std::string prefix; ///< empty, or with a slash at the end
+  s3_address address;
+  bool has_fixed_addressing = false;
   std::string ca_bundle; ///< empty: the system's
-  s3_credentials credentials;
+  credentials_source credentials;
 };
 
 /// What the command line says; empty where it says nothing.
@@ -29,13 +41,15 @@ struct s3_options {
   std::string endpoint{};
   std::string region{};
   std::string credentials_file{};
+  std::string credentials_from{}; ///< web-identity or instance-role
+  std::string addressing{};       ///< path or virtual
 };
 
 /// The value of an environment variable; empty if it is not set.
 using environment = std::function<std::string(const char* name)>;
 
-/// Completes the options from the variables and the credentials file of AWS's tools. There is no
-/// other source of credentials, and no error holds any. Errors: config_invalid, io_error.
+/// Completes the options from the variables and the credentials file of AWS's tools. It contacts
+/// no server, and no error holds credentials. Errors: config_invalid, io_error.
 caf::expected<s3_settings> resolve_s3(std::string_view url, const s3_options& options,
                                       const environment& variable);
 

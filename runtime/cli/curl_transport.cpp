@@ -17,6 +17,7 @@ namespace {
 constexpr long curl_connect_seconds = 10;
 /// A transfer that makes no progress for so long has failed.
 constexpr long curl_stall_seconds = 60;
+constexpr long curl_link_local_seconds = 3;
 
 struct curl_functions {
   decltype(&curl_global_init) global_init = nullptr;
@@ -60,13 +61,27 @@ struct curl_response {
   }
 };
 
+std::size_t receive_header(char* part, std::size_t, std::size_t size, void* reply) {
+  constexpr std::size_t headers_max = 100;
+  auto& headers = static_cast<backup::http_reply*>(reply)->headers;
+  std::string_view line{part, size};
+  line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
+  const auto colon = line.find(':');
+  if (colon == line.npos || headers.size() == headers_max) return size;
+  std::string name{line.substr(0, colon)};
+  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
+  headers[name] = line.substr(std::min(line.find_first_not_of(" \t", colon + 1), line.size()));
+  return size;
+}
+
 /// Each request borrows a handle, which keeps its connection for the next one.
 class curl_pool {
 public:
-  curl_pool(const curl_functions& curl, backup::s3_settings settings)
-      : curl_(curl), settings_(std::move(settings)) {}
+  curl_pool(const curl_functions& curl, std::string ca_bundle)
+      : curl_(curl), ca_bundle_(std::move(ca_bundle)) {}
 
-  caf::expected<int> send(const backup::http_request& request, std::string& response) {
+  caf::expected<backup::http_reply> send(const backup::http_request& request,
+                                         std::string& response) {
     auto handle = borrow();
     if (!handle) return make_error(errc::io_error, "libcurl is out of memory");
     auto status = perform(handle.get(), request, response);
@@ -92,51 +107,62 @@ private:
     return (curl_.easy_setopt)(handle, option, value) == CURLE_OK;
   }
 
+  bool set_signature(CURL* handle, const backup::signing_key& key) const {
+    const auto signer = "aws:amz:" + key.region + ":s3";
+    return set(handle, CURLOPT_AWS_SIGV4, signer.c_str())
+           && set(handle, CURLOPT_USERNAME, key.access_key.c_str())
+           && set(handle, CURLOPT_PASSWORD, key.secret_key.c_str());
+  }
+
   /// Redirects are not followed, which is the default.
   bool set_connection(CURL* handle) const {
-    const auto signer = "aws:amz:" + settings_.region + ":s3";
-    return set(handle, CURLOPT_AWS_SIGV4, signer.c_str())
-           && set(handle, CURLOPT_USERNAME, settings_.credentials.access_key.c_str())
-           && set(handle, CURLOPT_PASSWORD, settings_.credentials.secret_key.c_str())
-           && set(handle, CURLOPT_NOSIGNAL, 1L)
+    return set(handle, CURLOPT_NOSIGNAL, 1L)
            && set(handle, CURLOPT_CONNECTTIMEOUT, curl_connect_seconds)
            && set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L)
            && set(handle, CURLOPT_LOW_SPEED_TIME, curl_stall_seconds)
-           && (settings_.ca_bundle.empty()
-               || set(handle, CURLOPT_CAINFO, settings_.ca_bundle.c_str()));
+           && (ca_bundle_.empty() || set(handle, CURLOPT_CAINFO, ca_bundle_.c_str()));
   }
 
   /// With POSTFIELDS, libcurl can send the body again when it finds a kept connection closed.
   bool set_request(CURL* handle, const backup::http_request& request) const {
     return set(handle, CURLOPT_URL, request.url.c_str())
            && set(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str())
+           && (!request.signature || set_signature(handle, *request.signature))
+           && (request.method != "HEAD" || set(handle, CURLOPT_NOBODY, 1L))
+           && (!request.is_link_local
+               || (set(handle, CURLOPT_NOPROXY, "*")
+                   && set(handle, CURLOPT_TIMEOUT, curl_link_local_seconds)))
            && (request.body.empty()
                || (set(handle, CURLOPT_POSTFIELDSIZE_LARGE, curl_off_t{std::ssize(request.body)})
                    && set(handle, CURLOPT_POSTFIELDS, request.body.data())));
   }
 
-  caf::expected<int> perform(CURL* handle, const backup::http_request& request,
-                             std::string& response) const {
+  caf::expected<backup::http_reply> perform(CURL* handle, const backup::http_request& request,
+                                            std::string& response) const {
     curl_slist* first = nullptr;
     for (const auto& header : request.headers)
       first = curl_.slist_append(first, header.c_str());
     if (!request.body.empty())
-      first = curl_.slist_append(first, "content-type: application/octet-stream");
+      first = curl_.slist_append(first, ("content-type: " + request.content_type).c_str());
     const std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers{first,
                                                                               curl_.slist_free_all};
     response.clear();
+    backup::http_reply reply;
     curl_response received{response, request.response_bytes_max};
     std::array<char, CURL_ERROR_SIZE> reason{};
     if (!set_connection(handle) || !set_request(handle, request)
         || !set(handle, CURLOPT_HTTPHEADER, first)
         || !set(handle, CURLOPT_WRITEFUNCTION, &curl_response::receive)
         || !set(handle, CURLOPT_WRITEDATA, &received)
+        || !set(handle, CURLOPT_HEADERFUNCTION, &receive_header)
+        || !set(handle, CURLOPT_HEADERDATA, &reply)
         || !set(handle, CURLOPT_ERRORBUFFER, reason.data()))
       return make_error(errc::config_invalid, "S3 needs libcurl 7.88 or later");
     const auto code = curl_.easy_perform(handle);
     long status = 0;
     (curl_.easy_getinfo)(handle, CURLINFO_RESPONSE_CODE, &status);
-    if (code == CURLE_OK || received.is_cut) return static_cast<int>(status);
+    reply.status = static_cast<int>(status);
+    if (code == CURLE_OK || received.is_cut) return reply;
     const std::string text = reason[0] != '\0' ? reason.data() : curl_.easy_strerror(code);
     if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
       return make_error(errc::config_invalid, text + "; AWS_CA_BUNDLE names a private authority");
@@ -144,19 +170,19 @@ private:
   }
 
   const curl_functions curl_;
-  const backup::s3_settings settings_;
+  const std::string ca_bundle_;
   std::mutex mutex_;
   std::vector<owned_handle> idle_;
 };
 
 } // namespace
 
-caf::expected<backup::http_transport> make_curl_transport(const backup::s3_settings& settings) {
+caf::expected<backup::http_transport> make_curl_transport(const std::string& ca_bundle) {
   curl_functions curl;
   if (!curl.load())
     return make_error(errc::io_error, "S3 needs the curl library: apt-get install libcurl4");
   return backup::http_transport{
-    [pool = std::make_shared<curl_pool>(curl, settings)](const auto& request, auto& response) {
+    [pool = std::make_shared<curl_pool>(curl, ca_bundle)](const auto& request, auto& response) {
       return pool->send(request, response);
     }};
 }

@@ -11,11 +11,13 @@
 #include <thread>
 #include <unistd.h>
 
+#include "actors/broker/store/store_manifest.hpp"
 #include "config/config_reader.hpp"
 #include "messages/errors.hpp"
 #include "runtime/backup/backup_creation.hpp"
 #include "runtime/backup/backup_restoring.hpp"
 #include "runtime/backup/folder_location.hpp"
+#include "runtime/backup/s3_location.hpp"
 #include "runtime/backup/store_snapshot.hpp"
 #include "runtime/cli/curl_transport.hpp"
 #include "runtime/cli/terminal/progress.hpp"
@@ -23,6 +25,7 @@
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/net/file_limit.hpp"
+#include "runtime/storage/file_directory.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::program {
@@ -64,10 +67,10 @@ std::unique_ptr<backup::backup_location> open_location(const backup_options& opt
     const char* value = std::getenv(name);
     return std::string{value == nullptr ? "" : value};
   }));
-  auto transport = checked(make_curl_transport(settings));
+  const auto pause = [](std::chrono::milliseconds time) { std::this_thread::sleep_for(time); };
   return std::make_unique<backup::s3_location>(
-    std::move(settings), std::move(transport),
-    [](std::chrono::milliseconds time) { std::this_thread::sleep_for(time); });
+    settings,
+    backup::s3_ports{checked(make_curl_transport(settings.ca_bundle)), pause, system_wall_clock()});
 }
 
 /// --store replaces the folder of the configuration file.
@@ -146,6 +149,14 @@ std::function<void()> offsets_waiter(const backup_options& options, const broker
     };
 }
 
+/// The store may be mounted read-only, which does not harm the backup.
+void note_backup(const std::string& store, wall_time_ms time) {
+  if (const auto noted = file_directory{store}.write_small(last_backup_path, std::to_string(time));
+      !noted)
+    std::fprintf(stderr, "cafmq: the broker cannot report the age of this backup: %s\n",
+                 printable_line(sentence(noted.error())).c_str());
+}
+
 exit_code create(const backup_options& options) {
   const auto broker = broker_of(options);
   const auto location = open_location(options);
@@ -157,9 +168,10 @@ exit_code create(const backup_options& options) {
                                                    .await_offsets = offsets_waiter(options, broker),
                                                    .progress = progress_of(options, "saved bytes")},
                                                   *location));
+  note_backup(broker.store.store_path_root_dir, made.backup.index.begun);
   backup::pruned_backups pruned;
   if (options.keep > 0)
-    pruned = checked(backup::prune_backups(*location, options.keep),
+    pruned = checked(backup::prune_backups(*location, options.keep, made.backup.name),
                      backup_text(made.backup) + " is complete, but pruning failed: ");
   if (options.json) {
     print(backup_line("summary", made.backup)
@@ -221,13 +233,14 @@ exit_code restore(const backup_options& options) {
   const auto root = broker_of(options).store.store_path_root_dir;
   const auto location = open_location(options);
   const auto one = checked(backup::load_backup(*location, options.name));
-  const auto fetched =
-    checked(backup::restore_backup(*location, one, root, progress_of(options, "restored bytes")));
+  const auto fetched = checked(backup::restore_backup(
+    *location, one, root, progress_of(options, "restored bytes"), system_wall_clock()));
   if (options.json)
     print(backup_line("summary", one).number("copiedBytes", fetched).text("store", root).str()
           + "\n");
   else
-    print(backup_text(one) + " is restored to " + root
+    print(backup_text(one) + " is restored to " + root + "\nit lacks what was stored after "
+          + readable_time(one.index.begun) + "; all retentions count from now"
           + "\nthe broker's first start rebuilds the consume queues and the key index\n");
   return exit_code::ok;
 }
@@ -270,6 +283,16 @@ void add_location_options(CLI::App& command, backup_options& options) {
                 "An AWS credentials file; default: the variables AWS_ACCESS_KEY_ID and "
                 "AWS_SECRET_ACCESS_KEY, then ~/.aws/credentials")
     ->type_name("FILE");
+  command
+    .add_option("--credentials-from", options.s3.credentials_from,
+                "Use the temporary credentials of a role, and renew them")
+    ->type_name("web-identity|instance-role")
+    ->excludes("--credentials");
+  command
+    .add_option(
+      "--addressing", options.s3.addressing,
+      "Whether the bucket is in the path or in the host name; default: as the server needs it")
+    ->type_name("path|virtual");
   command.add_flag("--json", options.json, "JSON for scripts: one object per line");
 }
 

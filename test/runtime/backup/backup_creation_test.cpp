@@ -39,7 +39,17 @@ struct watched_location : folder_location {
   }
   caf::expected<void> list(const std::string& folder, const object_visitor& visit) override {
     if (folder == chunks_folder && after_snapshot) std::exchange(after_snapshot, {})();
-    return folder_location::list(folder, visit);
+    if (!is_late) return folder_location::list(folder, visit);
+    for (const auto& [object, bytes] : frozen)
+      if (object.starts_with(folder)) visit(object, bytes);
+    return caf::unit;
+  }
+  bool may_list_late() const override { return is_late; }
+  /// Listings stay as they are now.
+  void freeze_listing() {
+    for (const auto* folder : {chunks_folder, indexes_folder})
+      REQUIRE(list(folder, [&](const auto& object, auto bytes) { frozen[object] = bytes; }));
+    is_late = true;
   }
   caf::expected<void> put(const std::string& object, std::string_view bytes) override {
     if (--requests_left < 0) return make_error(errc::io_error, "interrupted");
@@ -54,6 +64,8 @@ struct watched_location : folder_location {
   std::function<void()> after_snapshot;
   std::atomic<int> requests_left = INT32_MAX;
   std::string lost_prefix = "none";
+  bool is_late = false;
+  std::map<std::string, std::int64_t> frozen;
 };
 
 struct scratch_store : test::temporary_directory, file_directory {
@@ -390,6 +402,31 @@ TEST_CASE_FIXTURE(backup_stage, "backup: a store that lacks a file is refused by
   REQUIRE(fs::remove(directory / lost));
   CHECK(mentions(refusal(try_create()), lost));
   CHECK_FALSE(fs::exists(scratch / "backups"));
+}
+
+TEST_CASE_FIXTURE(backup_stage, "backup: a late listing costs no kept backup a chunk") {
+  const auto save_with = [&](const char* note) {
+    REQUIRE(directory.write_small("config/note", note));
+    return create().backup.name;
+  };
+  save_with("first");
+  const auto listed = save_with("second");
+  location.freeze_listing();
+  std::vector<std::string> names;
+  for (const auto* note :
+       {"second", "third", "first"}) { // the last one is pruned, but still listed
+    names.push_back(save_with(note));
+    REQUIRE(prune_backups(location, 2, names.back()));
+    CHECK(faults(names.size() > 1 ? names.end()[-2] : listed).empty());
+    CHECK(faults(names.back()).empty());
+  }
+  location.is_late = false;
+  CHECK(backup_names(location).value() == std::vector{names[1], names[2]});
+}
+
+TEST_CASE_FIXTURE(backup_stage, "backup: without its index it is not complete") {
+  location.lost_prefix = indexes_folder;
+  CHECK(mentions(refusal(try_create()), "is not complete"));
 }
 
 } // namespace backup_creation_test

@@ -7,34 +7,57 @@
 
 #include "messages/errors.hpp"
 #include "runtime/backup/s3_location.hpp"
+#include "runtime/backup/xml_tree.hpp"
 #include "support/child_process.hpp"
+#include "support/mutated_text.hpp"
 
 namespace s3_location_test {
 
 using namespace cafmq;
 using namespace cafmq::backup;
 
+s3_credentials keys_of(const caf::expected<s3_settings>& settings) {
+  return fetch_credentials(settings.value().credentials, {}).value();
+}
+
+std::string error_of(const std::string& code) { return "<Error><Code>" + code + "</Code></Error>"; }
+
+struct canned {
+  int status = 0;
+  std::string body;
+  std::map<std::string, std::string> headers{};
+};
+
 struct s3_stage {
   std::map<std::string, std::string> variables{{"AWS_ACCESS_KEY_ID", "the-key"},
                                                {"AWS_SECRET_ACCESS_KEY", "the-secret"},
                                                {"AWS_SESSION_TOKEN", "the-token"}};
   /// Status 0 is a broken connection. The last response is repeated.
-  std::deque<std::pair<int, std::string>> responses;
+  std::deque<canned> responses;
   std::vector<http_request> requests;
-  s3_location location{
-    resolve("s3://b/x/", {.endpoint = "http://127.0.0.1:1/"}).value(),
-    [this](const auto& request, auto& response) { return answer(request, response); }, [](auto) {}};
+  std::vector<std::string> bodies;
+  wall_time_ms now = 1'800'000'000'000; // 2027-01-15T08:00:00Z
+  s3_location location = open({.endpoint = "http://127.0.0.1:1/"});
+
+  s3_location open(const s3_options& options) {
+    const auto send = [this](const auto& request, auto& response) {
+      return answer(request, response);
+    };
+    return {resolve("s3://b/x/", options).value(), {send, [](auto) {}, [this] { return now; }}};
+  }
+  signing_key last_key() const { return requests.back().signature.value_or(signing_key{}); }
 
   caf::expected<s3_settings> resolve(std::string_view url, const s3_options& options = {}) {
     return resolve_s3(url, options, [this](const char* name) { return variables[name]; });
   }
-  caf::expected<int> answer(const http_request& request, std::string& response) {
+  caf::expected<http_reply> answer(const http_request& request, std::string& response) {
     requests.push_back(request);
-    const auto [status, body] = responses.front();
+    bodies.emplace_back(request.body);
+    const auto [status, body, headers] = responses.front();
     if (responses.size() > 1) responses.pop_front();
     response = body;
     if (status == 0) return make_error(errc::io_error, "connection reset");
-    return status;
+    return http_reply{status, headers};
   }
 };
 
@@ -49,8 +72,8 @@ std::string continued(const std::string& token) {
 }
 
 TEST_CASE_FIXTURE(s3_stage, "s3_settings: the URL names bucket and prefix") {
-  CHECK(resolve("s3://b", {.region = "r"}).value().bucket_url == "https://b.s3.r.amazonaws.com");
-  CHECK(resolve("s3://b.c/x").value().bucket_url == "https://s3.us-east-1.amazonaws.com/b.c");
+  CHECK(resolve("s3://b", {.region = "r"}).value().address.url() == "https://b.s3.r.amazonaws.com");
+  CHECK(resolve("s3://b.c/x").value().address.url() == "https://s3.us-east-1.amazonaws.com/b.c");
   CHECK(resolve("s3://b/").value().prefix.empty());
   CHECK(resolve("s3://b/x/y").value().prefix == "x/y/");
   for (const auto* url : {"s3://", "s3:///x", "s3://b//x", "s3://b/../x", "s3://b/a b", "gs://b"})
@@ -67,13 +90,13 @@ TEST_CASE_FIXTURE(s3_stage, "s3_settings: credentials come from variables or a f
   const test::temporary_directory home;
   std::ofstream{home / "keys"} << "[default]\naws_access_key_id = a\r\naws_secret_access_key=b=\n"
                                   "[other]\naws_access_key_id = c\naws_secret_access_key = d\n";
-  CHECK(resolve("s3://b").value().credentials.secret_key == "the-secret");
-  const auto named = resolve("s3://b", {.credentials_file = home / "keys"}).value().credentials;
+  CHECK(keys_of(resolve("s3://b")).secret_key == "the-secret");
+  const auto named = keys_of(resolve("s3://b", {.credentials_file = home / "keys"}));
   CHECK((named.access_key == "a" && named.secret_key == "b=" && named.session_token.empty()));
   variables["AWS_SESSION_TOKEN"] = "two\nlines";
   CHECK_FALSE(resolve("s3://b"));
   variables = {{"AWS_SHARED_CREDENTIALS_FILE", home / "keys"}, {"AWS_PROFILE", "other"}};
-  CHECK(resolve("s3://b").value().credentials.access_key == "c");
+  CHECK(keys_of(resolve("s3://b")).access_key == "c");
   variables["AWS_ACCESS_KEY_ID"] = "without-secret";
   CHECK_FALSE(resolve("s3://b"));
   variables = {{"HOME", home.path()}};
@@ -97,7 +120,7 @@ TEST_CASE_FIXTURE(s3_stage, "s3_location: a listing follows its pages with a can
 }
 
 TEST_CASE_FIXTURE(s3_stage, "s3_location: an upload has checksums, and is repeated if it breaks") {
-  responses = {{0, ""}, {503, ""}, {400, "<Code>BadDigest</Code>"}, {200, ""}};
+  responses = {{0, ""}, {503, ""}, {400, "<Error><Code>BadDigest</Code></Error>"}, {200, ""}};
   REQUIRE(location.put("chunks/a", "abc"));
   REQUIRE(requests.size() == 4);
   CHECK(requests.back().url == "http://127.0.0.1:1/b/x/chunks/a");
@@ -113,13 +136,172 @@ TEST_CASE_FIXTURE(s3_stage, "s3_location: an upload has checksums, and is repeat
 
 TEST_CASE_FIXTURE(s3_stage, "s3_location: a refusal is final, and shows no credentials") {
   std::string out;
-  responses = {{404, "<Code>NoSuchKey</Code>"},
-               {404, "<Code>NoSuchBucket</Code>"},
-               {403, "<Code>AccessDenied</Code><Message>the-key the-secret the-token</Message>"}};
+  responses = {
+    {404, "<Error><Code>NoSuchKey</Code></Error>"},
+    {404, "<Error><Code>NoSuchBucket</Code></Error>"},
+    {403,
+     "<Error><Code>AccessDenied</Code><Message>the-key the-secret the-token</Message></Error>"}};
   CHECK_FALSE(location.get("a", 1, out).value());
   CHECK(sentence(location.get("a", 1, out).error()).ends_with("create the bucket first"));
   CHECK(sentence(location.get("a", 1, out).error()).find("AccessDenied (*** *** ***)") != out.npos);
   CHECK(requests.size() == 3);
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_settings: China and virtual hosts") {
+  const auto url = [&](const s3_options& options) {
+    return resolve("s3://b", options).value().address.url();
+  };
+  CHECK(url({.region = "cn-north-1"}) == "https://b.s3.cn-north-1.amazonaws.com.cn");
+  CHECK(url({.endpoint = "https://oss-cn-hangzhou.aliyuncs.com"})
+        == "https://b.oss-cn-hangzhou.aliyuncs.com");
+  CHECK(url({.endpoint = "http://localhost:1", .addressing = "virtual"}) == "http://b.localhost:1");
+  CHECK_FALSE(resolve("s3://b", {.addressing = "other"}));
+  auto bucket = open({.endpoint = "http://localhost:1"});
+  responses = {{403, error_of("SecondLevelDomainForbidden")}, {200, ""}};
+  REQUIRE(bucket.remove("a"));
+  REQUIRE(bucket.remove("a"));
+  CHECK(requests.size() == 3);
+  CHECK(requests.back().url == "http://b.localhost:1/x/a");
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_location: an error inside a 200 response is an error") {
+  std::string out;
+  responses = {{200, "\n <?xml version=\"1.0\"?>" + error_of("InternalError")}, {200, ""}};
+  CHECK(location.put("a", "abc"));
+  CHECK(requests.size() == 2);
+  const auto denied = error_of("AccessDenied");
+  responses = {{200, denied}};
+  CHECK_FALSE(location.put("a", "abc"));
+  CHECK_FALSE(location.remove("a"));
+  CHECK_FALSE(location.get("a", 1'000, out));
+  CHECK(location.get("a", std::ssize(denied), out).value()); // a chunk may hold anything
+}
+
+TEST_CASE_FIXTURE(s3_stage,
+                  "s3_location: redirects are followed, but not away from TLS or for ever") {
+  auto bucket = open({.endpoint = "https://localhost:1"});
+  responses = {{301, error_of("PermanentRedirect"), {{"x-amz-bucket-region", "eu-west-1"}}},
+               {307, "", {{"location", "https://localhost:2/b/x/a"}}},
+               {200, ""}};
+  REQUIRE(bucket.put("a", "abc"));
+  CHECK(requests.back().url == "https://localhost:2/b/x/a");
+  CHECK(bodies.back() == "abc");
+  CHECK(last_key().region == "eu-west-1");
+  for (const std::string next :
+       {"http://localhost:2/a", "file:///a", "https://u@localhost/", "/again"}) {
+    requests.clear();
+    responses = {{307, "", {{"location", next}}}};
+    CHECK_FALSE(bucket.put("a", "abc"));
+    CHECK(requests.size() == (next == "/again" ? 6 : 1));
+  }
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_location: archived objects are not readable") {
+  const auto is_readable = [&](const std::string& storage_class, const canned& head = {}) {
+    responses = {{200, "<ListBucketResult><Contents><Key>x/chunks/a</Key><StorageClass>"
+                         + storage_class + "</StorageClass></Contents></ListBucketResult>"},
+                 head};
+    bool is_listed = false;
+    REQUIRE(location.list_readable("chunks", [&](const auto&, auto) { is_listed = true; }));
+    return is_listed;
+  };
+  for (const auto* archive : {"GLACIER", "DEEP_ARCHIVE", "ColdArchive"})
+    CHECK_FALSE(is_readable(archive));
+  CHECK(is_readable("GLACIER_IR"));
+  CHECK_FALSE(
+    is_readable("INTELLIGENT_TIERING", {200, "", {{"x-amz-archive-status", "ARCHIVE_ACCESS"}}}));
+  CHECK(is_readable("INTELLIGENT_TIERING", {200, ""}));
+  responses = {{403, error_of("InvalidObjectState")}};
+  std::string out;
+  CHECK(sentence(location.get("a", 1, out).error()).find("is archived") != out.npos);
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_credentials: a file is read again when its keys are refused") {
+  const test::temporary_directory home;
+  const auto write = [&](const char* key) {
+    std::ofstream{home / "keys"} << "[default]\naws_secret_access_key=s\naws_access_key_id=" << key;
+  };
+  write("old");
+  auto bucket = open({.endpoint = "http://127.0.0.1:1", .credentials_file = home / "keys"});
+  responses = {{200, ""}, {400, error_of("ExpiredToken")}, {200, ""}};
+  REQUIRE(bucket.remove("a"));
+  write("new");
+  REQUIRE(bucket.remove("a"));
+  CHECK(last_key().access_key == "new");
+}
+
+std::string sts_response(const std::string& key) {
+  return "<AssumeRoleWithWebIdentityResponse "
+         "xmlns='urn:sts'><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>"
+         + key
+         + "</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>token</"
+           "SessionToken><Expiration>2027-01-15T09:00:00Z</Expiration></Credentials></"
+           "AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>";
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_credentials: a web identity must be selected, and is renewed") {
+  const test::temporary_directory home;
+  variables = {{"HOME", home.path()},
+               {"AWS_ROLE_ARN", "arn:role"},
+               {"AWS_WEB_IDENTITY_TOKEN_FILE", home / "token"},
+               {"AWS_ENDPOINT_URL_STS", "http://127.0.0.1:2"}};
+  std::ofstream{home / "token"} << "first\n";
+  CHECK_FALSE(resolve("s3://b"));
+  auto bucket = open({.endpoint = "http://127.0.0.1:1", .credentials_from = "web-identity"});
+  const auto key_after = [&](wall_time_ms minutes, std::deque<canned> from_sts) {
+    now += minutes * 60'000;
+    responses = std::move(from_sts);
+    responses.push_back({200, ""});
+    REQUIRE(bucket.remove("a"));
+    return last_key().access_key;
+  };
+  CHECK(key_after(0, {{200, sts_response("one")}}) == "one");
+  CHECK(requests[0].url == "http://127.0.0.1:2/");
+  CHECK_FALSE(requests[0].signature);
+  CHECK(key_after(50, {}) == "one");
+  CHECK(requests.size() == 3);
+  CHECK(key_after(7, {{503, ""}}) == "one");
+  std::ofstream{home / "token"} << "second";
+  CHECK(key_after(1, {{200, sts_response("two")}}) == "two");
+  CHECK(
+    bodies.end()[-2].ends_with("RoleArn=arn%3Arole&RoleSessionName=cafmq&WebIdentityToken=second"));
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_credentials: an instance role needs a session token") {
+  variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] = "http://127.0.0.1:2/";
+  const std::string keys =
+    R"({"AccessKeyId":"one","SecretAccessKey":"s","Token":"t","Expiration":"2027-01-15T09:00:00Z"})";
+  const auto remove = [&](const std::string& json) {
+    requests.clear();
+    responses = {{200, "session"}, {200, "role\n"}, {200, json}, {200, ""}};
+    return static_cast<bool>(
+      open({.endpoint = "http://127.0.0.1:1", .credentials_from = "instance-role"}).remove("a"));
+  };
+  REQUIRE(remove(keys));
+  CHECK(requests[2].url == "http://127.0.0.1:2/latest/meta-data/iam/security-credentials/role");
+  CHECK(requests[2].headers == std::vector<std::string>{"x-aws-ec2-metadata-token: session"});
+  CHECK(last_key().access_key == "one");
+  for (unsigned seed = 0; seed < 3'000; ++seed) {
+    const bool is_done = remove(test::mutated_text(keys, seed));
+    REQUIRE_MESSAGE(is_done == !last_key().secret_key.empty(), seed);
+  }
+}
+
+TEST_CASE("xml_tree: it reads what XML allows, and refuses the rest") {
+  const std::string text =
+    "<s:a xmlns:s='x'><!-- <b>no</b> --><b c='>'>&#x41;<![CDATA[<]]></b><e/></s:a>";
+  CHECK(parse_xml(text).name == "a");
+  CHECK(parse_xml(text).child("b").text == "A<");
+  CHECK(parse_xml("<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>").name.empty());
+  std::string deep = "<a/>";
+  for (int depth = 2; depth < 40; ++depth) {
+    deep.insert(0, "<a>").append("</a>");
+    CHECK(parse_xml(deep).name.empty() == (depth >= 16));
+  }
+  for (unsigned seed = 0; seed < 20'000; ++seed) {
+    const auto damaged = test::mutated_text(seed % 2 == 0 ? text : sts_response("k"), seed);
+    REQUIRE_MESSAGE(damaged.find(parse_xml(damaged).name) != damaged.npos, seed);
+  }
 }
 
 } // namespace s3_location_test
