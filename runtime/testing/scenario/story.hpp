@@ -123,6 +123,7 @@ enum class deed : std::uint8_t {
   set,              ///< running brokers get `settings` at once
   retain,           ///< `topic` gets the retention `by`; 0: that of its brokers
   drain,            ///< a broker name, into the first other one
+  cancel_drain,     ///< of a broker name
   set_controllers,  ///< these are all controllers from now on
   force_master,     ///< the fullest running replica, if this broker name has no master
   back_up,          ///< the disk of a stopped broker or controller

@@ -149,6 +149,43 @@ void add_live_changes(story& to, dice& random) {
   }
 }
 
+/// A drain goes either way, is cancelled, reversed and repeated, or is part of a chain. A group may
+/// be offline meanwhile.
+void vary_drain(story& to, dice random) {
+  const auto first = std::ranges::find(to.steps, deed::drain, &step::what);
+  if (first == to.steps.end()) return;
+  std::string drained = "broker-a", other = "broker-b";
+  if (random.chance(35)) std::swap(drained, other);
+  first->who = {drained};
+  const auto turns = random.one_of({0, 1, 2, 2, 4});
+  if (turns > 0)
+    first->at = std::max(700ms, std::chrono::floor<std::chrono::milliseconds>(
+                                  first->at / 3)); // to leave time for the rest
+  const auto begin = std::chrono::floor<std::chrono::milliseconds>(first->at);
+  auto at = begin;
+  const auto add = [&](std::chrono::milliseconds when, deed what, const std::string& who) {
+    if (when <= to.lasts - 1s) to.steps.push_back({.at = when, .what = what, .who = {who}});
+  };
+  for (int turn = 0; turn < turns; ++turn) {
+    const bool cancels = turn % 2 == 0;
+    at +=
+      std::chrono::milliseconds{cancels ? random.between(2'000, 7'000) : random.between(0, 1'000)};
+    if (!cancels && random.chance(80)) std::swap(drained, other);
+    add(at, cancels ? deed::cancel_drain : deed::drain, drained);
+  }
+  if (!to.is_strict && random.chance(25) && !has_step(to, {deed::join_controllers})) {
+    to.brokers.push_back(aging_broker("broker-c", random));
+    add(std::max(700ms, begin - std::chrono::milliseconds{random.between(0, 5'000)}), deed::drain,
+        "broker-c");
+  }
+  if (random.chance(50)) return;
+  for (const auto& client : to.clients) {
+    if (!client.name.starts_with("billing")) continue;
+    add(begin, deed::stop, client.name);
+    add(at + 5s, deed::start, client.name);
+  }
+}
+
 } // namespace
 
 story invent_long(std::uint64_t seed, checking mode) {
@@ -163,6 +200,7 @@ story invent_long(std::uint64_t seed, checking mode) {
   if (random.chance(50)) add_aging_group(made, "shipping", random);
   add_episodes(made, random);
   add_live_changes(made, random);
+  vary_drain(made, dice{~seed});
   // Some producers finish early, so that their kind of message is absent for days.
   for (auto& client : made.clients)
     if (auto* sender = std::get_if<sender_role>(&client.does)) {

@@ -53,6 +53,15 @@ caf::error virtual_performance::drain(const std::string& broker) {
   return problem;
 }
 
+caf::error virtual_performance::cancel_drain(const std::string& broker) {
+  auto problem = make_error(errc::broker_not_exist, "no replica responds");
+  for (const auto* replica : members_of(story_, broker))
+    if (answers(replica->name))
+      problem = outcome_of<settings_changed>(cluster_.system, cluster_.broker(replica->name),
+                                             change_settings{{"drainTo="}, {"brokerPermission"}});
+  return problem;
+}
+
 caf::error virtual_performance::set_controllers(const std::vector<std::string>& controllers) {
   change_controllers wanted;
   for (const auto& name : controllers)

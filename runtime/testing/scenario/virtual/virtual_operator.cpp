@@ -104,6 +104,7 @@ caf::expected<broker_config> virtual_performance::config_of(const broker_role& b
   auto config = std::move(values->broker);
   const auto replicas = members_of(story_, broker_name_of(broker));
   config.broker_name = broker_name_of(broker);
+  if (broker_names(story_).size() == 1) config.cluster_sync_interval = {}; // it can miss nothing
   config.broker_id = std::ranges::find(replicas, &broker) - replicas.begin();
   if (uses_controllers(broker.name))
     ++config.broker_id;
@@ -151,6 +152,7 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
       return {};
     case deed::set: return set_while_running(name, what.settings);
     case deed::drain: return drain(broker_name_of(story_, name));
+    case deed::cancel_drain: return cancel_drain(broker_name_of(story_, name));
     case deed::resend: resend(name); return {};
     case deed::recall: recall(name); return {};
     case deed::force_master:

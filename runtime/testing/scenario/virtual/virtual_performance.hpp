@@ -165,6 +165,7 @@ private:
   caf::error set_while_running(const std::string& broker, const std::vector<std::string>& settings);
   caf::error retain(const step& what);
   caf::error drain(const std::string& broker);
+  caf::error cancel_drain(const std::string& broker);
   caf::error set_controllers(const std::vector<std::string>& controllers);
 
   simulation::simulated_cluster cluster_;
