@@ -9,6 +9,7 @@
 #include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/health_drill.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
 namespace cafmq::program {
@@ -78,8 +79,8 @@ story_trial failed_trial(const std::string& death) {
 }
 
 story_trial try_story(const scenario::story& what, std::uint64_t seed) {
-  const auto stage = scenario::make_virtual_stage(seed);
-  const auto played = scenario::play(what, *stage);
+  const auto stage = std::make_unique<scenario::virtual_performance>(seed);
+  auto played = scenario::play(what, *stage);
   story_trial result;
   result.faults = std::ranges::count_if(what.steps, is_fault);
   if (!played) {
@@ -88,6 +89,9 @@ story_trial try_story(const scenario::story& what, std::uint64_t seed) {
     result.broken.push_back({"the story can be played", sentence(played.error())});
     return result;
   }
+  // 11 is coprime to the periods of the generators' features.
+  if (seed % 11 < 2 && played->kept_all())
+    played->verdicts.push_back(scenario::health_is_reported_truly(*stage, seed));
   result.lasted = std::chrono::duration_cast<std::chrono::milliseconds>(
     scenario::calendar{played->run}.between({}, played->run.healed));
   result.covered = {what, played->run};
