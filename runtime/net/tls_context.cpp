@@ -8,6 +8,7 @@
 #include <fstream>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <utility>
 
 #include "actors/support/log.hpp"
@@ -183,6 +184,57 @@ caf::expected<tls_context::loaded> load_context(const tls_setup& setup, const pe
   return result;
 }
 
+/// Null: it is valid now.
+const char* time_problem(const certificate_ptr& certificate) {
+  if (X509_cmp_current_time(X509_get0_notAfter(certificate.get())) <= 0) return "has expired";
+  return X509_cmp_current_time(X509_get0_notBefore(certificate.get())) >= 0 ? "is not valid yet"
+                                                                            : nullptr;
+}
+
+bool has_damaged_certificate(std::string_view pem) {
+  constexpr std::string_view mark = "-----BEGIN CERTIFICATE";
+  std::size_t begun = 0;
+  for (auto at = pem.find(mark); at != pem.npos; at = pem.find(mark, at + 1))
+    ++begun;
+  return begun > certificates_in(pem).size();
+}
+
+/// What peers would refuse, although OpenSSL loads it.
+caf::error check_replacement(const tls_setup& setup, const pem_texts& texts) {
+  constexpr const char* damaged = "a certificate in it is truncated or damaged";
+  if (has_damaged_certificate(texts.certificate)) return unusable(setup.certificate, damaged);
+  if (has_damaged_certificate(texts.authorities)) return unusable(setup.authorities, damaged);
+  const auto authorities = certificates_in(texts.authorities);
+  if (!authorities.empty() && std::ranges::all_of(authorities, time_problem))
+    return unusable(setup.authorities, "none of its certificates is valid now");
+  const auto chain = certificates_in(texts.certificate);
+  for (const auto& one : chain)
+    if (const auto* problem = time_problem(one))
+      return unusable(setup.certificate,
+                      "the certificate for " + names_text(names_of(*one)) + " " + problem);
+  const bool is_client = setup.use == tls_use::client;
+  if (!chain.empty()
+      && X509_check_purpose(chain.front().get(),
+                            is_client ? X509_PURPOSE_SSL_CLIENT : X509_PURPOSE_SSL_SERVER, 0)
+           != 1)
+    return unusable(setup.certificate,
+                    is_client ? "it is not valid for clients" : "it is not valid for servers");
+  return {};
+}
+
+caf::expected<tls_context::loaded> load_replacement(const tls_setup& setup,
+                                                    const pem_texts& texts) {
+  if (auto problem = check_replacement(setup, texts)) return problem;
+  if (!setup.issuers.path.empty()) {
+    auto native = texts;
+    if (auto problem = read_pem(setup.issuers, native.authorities)) return problem;
+    const auto as_node = load_context(
+      {tls_use::node, setup.certificate, setup.key, setup.issuers, setup.node_names}, native);
+    if (!as_node) return as_node.error();
+  }
+  return load_context(setup, texts);
+}
+
 } // namespace
 
 caf::expected<std::shared_ptr<tls_context>> tls_context::make(tls_setup setup) {
@@ -227,7 +279,7 @@ bool tls_context::look() {
     last_problem_.clear();
     return true;
   }
-  auto next = texts ? load_context(setup_, *texts) : texts.error();
+  auto next = texts ? load_replacement(setup_, *texts) : texts.error();
   if (!next) {
     const auto problem = sentence(next.error());
     if (std::exchange(last_problem_, problem) != problem)

@@ -31,6 +31,8 @@ struct tls_setup {
   tls_file key{};
   tls_file authorities{};   ///< without them, peers are not verified
   std::string node_names{}; ///< `node`: its own certificate must have one of them
+  /// `server`: if set, a reloaded certificate must also be fit for a node under these authorities.
+  tls_file issuers{};
 };
 
 /// OpenSSL's context for a set of files, replaced when they change. Thread-safe.

@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 #include <utility>
 
+
 namespace cafmq {
 
 namespace {
@@ -74,11 +75,17 @@ caf::expected<std::shared_ptr<tls_terms>> tls_terms::make(const node_config& con
   terms->verifies_clients_ = !config.tls_server_trust_cert_path.empty();
   terms->policy_ = peer_policy{config};
   if (terms->may_encrypt() && (!config.tls_server_cert_path.empty() || terms->verifies_clients_)) {
-    auto made =
-      tls_context::make({tls_use::server,
-                         {"node.tlsServerCertPath", config.tls_server_cert_path},
-                         {"node.tlsServerKeyPath", config.tls_server_key_path},
-                         {"node.tlsServerTrustCertPath", config.tls_server_trust_cert_path}});
+    // Files that serve both purposes are replaced for both or for none.
+    const auto& native = config.cluster_tls;
+    const bool is_shared =
+      native.mode != cluster_tls_mode::off && native.cert_path == config.tls_server_cert_path;
+    auto made = tls_context::make(
+      {tls_use::server,
+       {"node.tlsServerCertPath", config.tls_server_cert_path},
+       {"node.tlsServerKeyPath", config.tls_server_key_path},
+       {"node.tlsServerTrustCertPath", config.tls_server_trust_cert_path},
+       native.node_names,
+       {"node.clusterTlsTrustCertPath", is_shared ? native.trust_cert_path : ""}});
     if (!made) return made.error();
     terms->configured_ = std::move(*made);
   }

@@ -85,6 +85,30 @@ TEST_CASE_FIXTURE(node_files,
   CHECK(terms.certificate_ends() > first_end);
 }
 
+TEST_CASE_FIXTURE(node_files, "tls_context: applications never get an unusable replacement") {
+  config.tls_server_cert_path = certificate_file("node");
+  config.tls_server_key_path = key_file("node");
+  const auto shared = *tls_terms::make(config);
+  config.cluster_tls = {};
+  auto terms = *tls_terms::make(config);
+  SUBCASE("expired") { issue("node", {.common_name = "n", .lifetime = std::chrono::seconds{-60}}); }
+  SUBCASE("for clients") { issue("node", {certificate_kind::client, "n"}); }
+  SUBCASE("with half a chain") {
+    write(certificate_file("node"), issue_node("node") + pem().substr(0, 200));
+  }
+  SUBCASE("that the node refuses for itself") {
+    const test_authority foreign;
+    write(certificate_file("node"), foreign.issue_node("node"));
+    std::filesystem::rename(foreign.key_file("node"), key_file("node"));
+    terms = shared;
+  }
+  CHECK_FALSE(terms->reload());
+  CHECK(certificate_in(terms->identity()) == first);
+  const auto next = issue_node("node");
+  CHECK(terms->reload());
+  CHECK(certificate_in(terms->identity()) == next);
+}
+
 TEST_CASE_FIXTURE(node_files, "tls_context: a certificate ends no later than its authority") {
   issue("node", {.common_name = default_node_name, .lifetime = std::chrono::days{365}});
   const auto terms = tls_terms::make(config);
