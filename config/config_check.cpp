@@ -133,6 +133,15 @@ private:
       faults_.add("node.trustedAddresses",
                   "is \"" + node.trusted_addresses
                     + "\"; write addresses or networks, such as 10.0.0.0/24;10.1.0.7");
+    if (!is_address_list(node.proxy_protocol_addresses))
+      faults_.add("node.proxyProtocolAddresses",
+                  "is \"" + node.proxy_protocol_addresses
+                    + "\"; write addresses or networks, such as 10.0.1.0/24;10.1.0.7");
+    if (node.client_memory_bytes > 0 && node.client_memory_bytes < std::int64_t{64} * 1024 * 1024)
+      faults_.add(
+        "node.clientMemoryBytes",
+        "is " + std::to_string(node.client_memory_bytes)
+          + ", but must be 0 (automatic) or at least 64 MiB, so that the largest request fits");
     check_tls(node, faults_);
     const auto timeout = values_.node.connection_timeout.count();
     if (timeout > 0 && timeout < 300)

@@ -18,6 +18,8 @@ struct console_config {
   bool use_tls = false;
   /// The cluster that the pages show; empty: that of the node.
   std::vector<std::string> namesrv_addr;
+  /// The brokers' users may log in, with their permissions.
+  bool cluster_users = false;
 };
 
 } // namespace cafmq

@@ -22,6 +22,13 @@ void add_node_fields(std::vector<config_field>& table) {
   f.text("trustedAddresses", &node_config::trusted_addresses,
          "The other machines that may control the node, such as 10.0.0.0/24;10.1.0.7; it also "
          "limits peers with a certificate. Empty: all. Applications may come from elsewhere.");
+  f.text("proxyProtocolAddresses", &node_config::proxy_protocol_addresses,
+         "The load balancers that may name a client's address in a PROXY header, version 1 or 2, "
+         "such as 10.0.1.0/24. Empty: none.");
+  f.number("clientMemoryBytes", &node_config::client_memory_bytes, "bytes", 0, tib,
+           "The budget for the requests, responses and memberships of all remoting and gRPC "
+           "clients. Beyond it the largest connections are closed. 0 is an eighth of the memory, "
+           "from 64 to 512 MiB.");
   f.choice("tlsServerMode", &node_config::tls_server_mode, {"DISABLED", "PERMISSIVE", "ENFORCING"},
            "Whether RocketMQ clients use TLS: PERMISSIVE accepts both TLS and clear text.");
   f.text("tlsServerCertPath", &node_config::tls_server_cert_path,
@@ -142,12 +149,16 @@ void add_console_fields(std::vector<config_field>& table) {
   f.number("listenPort", &config::listen_port, "", 0, 65'535,
            "The port of the console, /metrics, /health and /ready; 0 picks a free port.");
   f.text("bindAddress", &config::bind_address,
-         "The address to listen on. Beyond this machine the pages need console.usersFile; metrics "
+         "The address to listen on. Beyond this machine the pages need console.clusterUsers or "
+         "console.usersFile; metrics "
          "and health probes need no authentication.");
   f.text("usersFile", &config::users_file,
          "The console's users, one per line: name:role:hash. The role is viewer or operator, the "
          "hash is from `openssl passwd -6`. The file is reloaded when it changes. Empty: every "
-         "local user has access.");
+         "local user has access, unless clusterUsers is set.");
+  f.flag("clusterUsers", &config::cluster_users,
+         "The brokers' users can log in, with their passwords and permissions. The users of "
+         "usersFile can, too.");
   f.flag("useTLS", &config::use_tls, "Serve HTTPS, with node.tlsServerCertPath.");
   f.addresses("namesrvAddr", &config::namesrv_addr,
               "Name servers of the cluster that the pages show; empty: those of this node.");

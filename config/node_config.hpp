@@ -72,6 +72,10 @@ struct node_config {
   std::uint16_t grpc_listen_port = 0;
   /// Event loops for RocketMQ's clients; 0: one per core, but one in all with up to two cores.
   std::uint32_t io_threads = 0;
+  /// Load balancers that may send a PROXY header, as in `names_address`; empty: none.
+  std::string proxy_protocol_addresses{};
+  /// For the requests, responses and memberships of all clients; 0: by the machine's memory.
+  std::int64_t client_memory_bytes = 0;
 };
 
 } // namespace cafmq

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <memory>
 
-#include "actors/rules/name_rules.hpp"
 #include "actors/rules/offset_reset.hpp"
 #include "actors/security/keeper_requests.hpp"
+#include "actors/security/message_access.hpp"
 #include "actors/support/countdown.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
@@ -33,15 +33,6 @@ void broker_port::restrict_to_own_topics(const principal& who, end_transactions&
   };
 }
 
-/// A message that waits in a topic of the broker belongs to the topic that it was sent to, too.
-bool broker_port::may_read(const principal& who, const record_view& record) const {
-  const topic_name topic{std::string{record.topic}};
-  if (!permits(who, read_message{topic})) return false;
-  if (is_open_to_clients(topic)) return true;
-  const topic_name own{own_topic_of(record.properties)};
-  return own.value.empty() || permits(who, read_message{own});
-}
-
 void broker_port::view(const principal& who, view_message wanted,
                        const on_reply<found_messages>& done, const on_error& failed) const {
   forward(wanted).then(
@@ -61,21 +52,7 @@ void broker_port::view(const principal& who, view_message wanted,
 void broker_port::query(const principal& who, query_messages wanted,
                         const on_reply<found_messages>& done, const on_error& failed) const {
   forward(std::move(wanted))
-    .then(
-      [=, this](const found_messages& found) {
-        if (who.is_unrestricted()) return done(found);
-        byte_block::bytes readable;
-        std::int32_t count = 0;
-        const auto* next = found.records.data();
-        for_each_record(found.records.span(), [&](const record_view& record) {
-          const auto* const start = std::exchange(next, next + record.size);
-          if (!may_read(who, record)) return;
-          readable.insert(readable.end(), start, next);
-          ++count;
-        });
-        done({count, byte_block{std::move(readable)}});
-      },
-      failed);
+    .then([=](const found_messages& found) { done(readable_part(who, found)); }, failed);
 }
 
 void broker_port::ask_keeper(const principal& who, access_request message,
@@ -121,9 +98,11 @@ void broker_port::recall_by_key(const principal& who, const std::string& unique_
   const auto recall = [=, this](const found_messages& found) {
     topic_name topic;
     for_each_record(found.records.span(), [&](const record_view& record) {
-      if (topic.value.empty()
-          && find_property(record.properties, property::unique_key) == unique_key)
-        topic.value = own_topic_of(record.properties);
+      if (find_property(record.properties, property::unique_key) != unique_key) return;
+      // Another topic may use the same id.
+      topic_name own{own_topic_of(record.properties)};
+      if (!own.value.empty() && (topic.value.empty() || !permits(who, recall_message{{}, topic})))
+        topic = std::move(own);
     });
     if (!topic.value.empty()) return request(who, recall_message{unique_key, topic}, done, failed);
     failed(make_error(errc::message_not_found,

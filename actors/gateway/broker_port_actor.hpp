@@ -2,12 +2,14 @@
 
 #include <chrono>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "actors/gateway/client_limits.hpp"
 #include "actors/gateway/session_facts.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/security/authorization.hpp"
@@ -41,6 +43,10 @@ struct controller_access {
   std::shared_ptr<const live_config> live{}; ///< where set, it has the present addresses
 };
 
+/// Gets the broker's users as they are now.
+using rules_source =
+  std::function<void(const on_reply<std::shared_ptr<const access_list>>&, const on_error&)>;
+
 /// The only way from a protocol adapter to its broker. Every call names its principal and is
 /// authorized; refusals and administrative changes go to the audit log. It lives in the state of a
 /// session actor, in which the callbacks run; a refusal calls `failed` before the call returns.
@@ -49,6 +55,9 @@ public:
   broker_port() = default;
   broker_port(caf::scheduled_actor* session, broker_handle broker, const session_facts& facts,
               controller_access controllers = {});
+
+  /// With it, a pull or pop is authorized again when its messages arrive.
+  void follow_users(rules_source source) { current_rules_ = std::move(source); }
 
   const ip_address& client_address() const { return client_address_; }
 
@@ -64,7 +73,8 @@ public:
   /// For what a session serves from memory, or must refuse as a whole before it begins.
   template <class Operation>
   [[nodiscard]] caf::error authorize(const principal& who, const Operation& operation) const {
-    auto refused = gateway::authorize(who, cluster_, operation);
+    auto refused = check_limits(operation);
+    if (!refused) refused = gateway::authorize(who, cluster_, operation);
     if (refused) log_refusal(who.name(), refused);
     return refused;
   }
@@ -82,8 +92,11 @@ public:
     else if constexpr (administrative_change<Request>)
       change(who, caf::actor_cast<whole_broker>(broker_), message, std::move(done),
              std::move(failed));
-    else if constexpr (std::is_same_v<Request,
-                                      pop_lite> || std::is_same_v<Request, sync_lite_topics>)
+    else if constexpr (std::is_same_v<Request, pull_messages>)
+      pull({who, std::move(message), std::move(done), std::move(failed)});
+    else if constexpr (std::is_base_of_v<pop_messages, Request>)
+      pop(who, std::move(message), std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, sync_lite_topics>)
       make_request(session_, caf::actor_cast<lite_handle>(broker_), caf::infinite,
                    std::move(message))
         .then(std::move(done), std::move(failed));
@@ -185,6 +198,21 @@ private:
   /// For changes and controllers, where another node may fall silent.
   static constexpr std::chrono::seconds remote_limit{60};
 
+  struct open_pull {
+    principal who;
+    pull_messages request;
+    on_reply<pulled_messages> done;
+    on_error failed;
+    std::chrono::steady_clock::time_point queued{};
+  };
+  /// The pulls of one group from one queue.
+  struct pull_window {
+    std::size_t running = 0;
+    std::size_t pulled_bytes = 0; ///< since the first one has had to wait
+    std::list<open_pull> waiting; ///< bounded by the connection's limit of open requests
+  };
+  using pull_windows = std::map<std::pair<group_name, local_queue>, pull_window>;
+
   audit::origin origin_of(std::string_view user) const {
     return {std::string{user}, client_address_.text(), client_port_};
   }
@@ -223,7 +251,17 @@ private:
             const on_error& failed) const;
   void query(const principal& who, query_messages wanted, const on_reply<found_messages>& done,
              const on_error& failed) const;
-  bool may_read(const principal& who, const record_view& record) const;
+  void pull(open_pull wanted) const;
+  void start_pull(pull_windows::iterator window, open_pull wanted) const;
+  void end_pull(pull_windows::iterator window, std::size_t bytes) const;
+  void pop(const principal& who, pop_messages wanted, on_reply<popped_messages> done,
+           on_error failed) const;
+  void pop(const principal& who, pop_lite wanted, on_reply<popped_lite> done,
+           on_error failed) const;
+  void deliver(const principal& who, const query_assignment& what, const popped_messages& popped,
+               const on_reply<popped_messages>& done, const on_error& failed) const;
+  void authorize_again(const principal& who, const query_assignment& what,
+                       const on_reply<principal>& done, const on_error& failed) const;
   void ask_keeper(const principal& who, access_request message, const on_reply<access_answer>& done,
                   const on_error& failed) const;
   void connect(const std::string& controller, const on_reply<controller_link>& done,
@@ -239,6 +277,8 @@ private:
   ip_address client_address_;
   std::int32_t client_port_ = 0;
   controller_access controllers_;
+  rules_source current_rules_;
+  mutable pull_windows pulls_;
 };
 
 } // namespace cafmq::gateway

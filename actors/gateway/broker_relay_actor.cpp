@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/gateway/relay_link_actor.hpp"
+#include "actors/support/countdown.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/errors.hpp"
 
@@ -30,10 +31,27 @@ caf::error too_late(const topic_name& topic, const broker_name& broker, bool was
   return make_error(errc::request_timeout, who + " has no reachable master; try again");
 }
 
+caf::error too_many_requests() {
+  return make_error(errc::system_busy, "a connection may have "
+                                         + std::to_string(broker_relay::requests_max)
+                                         + " open requests");
+}
+
 } // namespace
 
 broker_relay::broker_relay(caf::scheduled_actor* session, relay_parts parts)
     : session_(session), parts_(std::move(parts)) {}
+
+/// What waits for the users of a link keeps that link alive.
+broker_relay::~broker_relay() {
+  for (const auto& known : links_)
+    if (known.second) known.second->awaiting_users.clear();
+}
+
+void broker_relay::close() {
+  for (const auto& known : links_)
+    if (known.second) session_->demonitor(known.second->broker.address());
+}
 
 // -- routes ---------------------------------------------------------------------------------------
 
@@ -50,14 +68,50 @@ void broker_relay::find_route(const topic_name& topic, const on_reply<topic_rout
   if (routes_.size() >= routes_max && !routes_.contains(topic))
     return failed(make_error(errc::system_busy,
                              "a connection may use " + std::to_string(routes_max) + " topics"));
+  if (const auto known = routes_.find(topic); known != routes_.end() && known->second.route)
+    return done(*known->second.route);
+  if (!has_room()) return failed(too_many_requests());
   const auto [known, is_new] = routes_.try_emplace(topic);
-  if (known->second.route) return done(*known->second.route);
   known->second.waiting.emplace_back(done, failed);
-  if (!is_new) return;
+  ++route_waiters_;
+  if (is_new) unasked_routes_.push_back(topic);
+  ask_for_routes();
+}
+
+/// In rounds, because each subscription lists all topics.
+void broker_relay::ask_for_routes() {
+  if (unasked_routes_.empty() || std::exchange(is_asking_routes_, true)) return;
   subscribe(); // first, so that no change is missed
-  make_request(session_, parts_.name_server, caf::infinite, get_topic_route{topic})
-    .then([this](const topic_route& route) { take_route(route); },
-          [this, topic](const caf::error& why) { fail_route(topic, why); });
+  const countdown open{unasked_routes_.size(), [this](const caf::error&) {
+                         is_asking_routes_ = false;
+                         ask_for_routes();
+                       }};
+  for (const auto& topic : std::exchange(unasked_routes_, {}))
+    make_request(session_, parts_.name_server, caf::infinite, get_topic_route{topic})
+      .then(
+        [this, open](const topic_route& route) {
+          take_route(route);
+          open.finish();
+        },
+        [this, open, topic](const caf::error& why) {
+          fail_route(topic, why);
+          open.finish();
+        });
+}
+
+/// Each broker has a topic of its own name.
+void broker_relay::find_broker_topics(const on_reply<std::vector<topic_name>>& done,
+                                      const on_error& failed) {
+  const auto take = [=](const cluster_info& cluster) {
+    std::vector<topic_name> topics;
+    topics.reserve(cluster.brokers.size());
+    for (const auto& one : cluster.brokers)
+      topics.push_back({one.broker.value});
+    if (!topics.empty()) return done(topics);
+    failed(make_error(errc::service_not_available,
+                      "no broker is registered at this name server; try again"));
+  };
+  make_request(session_, parts_.name_server, caf::infinite, get_cluster_info{}).then(take, failed);
 }
 
 void broker_relay::fail_route(const topic_name& topic, const caf::error& why) {
@@ -65,6 +119,7 @@ void broker_relay::fail_route(const topic_name& topic, const caf::error& why) {
   if (known == routes_.end() || known->second.route) return;
   const auto waiting = std::move(known->second.waiting);
   routes_.erase(known);
+  route_waiters_ -= waiting.size();
   for (const auto& one : waiting)
     one.second(why);
 }
@@ -82,6 +137,7 @@ void broker_relay::take_route(const topic_route& route) {
   if (known == routes_.end() || route.brokers.empty() || known->second.route == route) return;
   const bool is_change = known->second.route.has_value();
   known->second.route = route;
+  route_waiters_ -= known->second.waiting.size();
   for (const auto& one : std::exchange(known->second.waiting, {}))
     one.first(route);
   if (!is_change) return flush();
@@ -114,6 +170,14 @@ void broker_relay::find_link(const broker_route& broker, const std::string& addr
     if (found.brokers.empty()) return static_cast<void>(links_.erase(address));
     session_->monitor(found.brokers.front());
     links_[address] = std::make_shared<relay_link>(session_, address, found.brokers.front(), facts);
+    // Whoever waits for the users holds an attempt, and so the link.
+    links_[address]->port.follow_users(
+      [this, weak = std::weak_ptr{links_[address]}](const auto& done, const on_error& failed) {
+        const auto link = weak.lock();
+        link->awaiting_users.emplace_back(
+          [=](const caf::error& why) { why ? failed(why) : done(weak.lock()->users.rules); });
+        fetch_rules(link);
+      });
     fetch_terms(links_[address]);
   };
   make_request(session_, caf::actor_cast<broker_lookup_handle>(parts_.name_server), caf::infinite,
@@ -137,6 +201,8 @@ void broker_relay::fetch_terms(const std::shared_ptr<relay_link>& link) {
 /// CAF does not fail the requests that a lost node has left unanswered.
 void broker_relay::take_down(const caf::actor_addr& who) {
   const auto is_down = [&](const auto& link) { return link && link->broker.address() == who; };
+  for (const auto& known : links_)
+    if (is_down(known.second)) known.second->awaiting_users.clear();
   std::erase_if(links_, [&](const auto& known) { return is_down(known.second); });
   for (auto& [id, request] : requests_) {
     if (!is_down(request.link)) continue;
@@ -147,11 +213,14 @@ void broker_relay::take_down(const caf::actor_addr& who) {
 
 // -- requests -------------------------------------------------------------------------------------
 
+/// Also brings the memory account up to date.
+bool broker_relay::has_room() {
+  return memory_.resize((requests_.size() + route_waiters_) * attempt_overhead_bytes)
+         && requests_.size() < requests_max && route_waiters_ < requests_max;
+}
+
 void broker_relay::submit(relay_request wanted) {
-  if (requests_.size() >= requests_max)
-    return wanted.failed(
-      make_error(errc::system_busy,
-                 "a connection may have " + std::to_string(requests_max) + " open requests"));
+  if (!has_room()) return wanted.failed(too_many_requests());
   const auto id = ++last_id_;
   remind_by(wanted.deadline);
   const auto topic = wanted.topic;
@@ -162,6 +231,7 @@ void broker_relay::submit(relay_request wanted) {
 }
 
 void broker_relay::flush() {
+  has_room();
   for (const auto& known : links_)
     if (known.second) known.second->sends.flush();
 }
@@ -192,7 +262,10 @@ void broker_relay::start(std::uint64_t id) {
   request.link = link->second;
   request.retry_at = time_point::max();
   if (!link->second->may_have_users) return run(id, ++request.tries);
-  link->second->unauthenticated.emplace_back(id, ++request.tries);
+  link->second->awaiting_users.emplace_back(
+    [this, id, number = ++request.tries](const caf::error& why) {
+      why ? fail_try(id, number, why) : run(id, number);
+    });
   fetch_rules(link->second);
 }
 
@@ -274,12 +347,12 @@ void broker_relay::fail_try(std::uint64_t id, std::uint32_t number, const caf::e
 // -- users ----------------------------------------------------------------------------------------
 
 void broker_relay::fetch_rules(const std::shared_ptr<relay_link>& link) {
-  if (link->unauthenticated.empty() || std::exchange(link->is_fetching_users, true)) return;
+  if (link->awaiting_users.empty() || std::exchange(link->is_fetching_users, true)) return;
   const auto known = link->users.rules ? link->users : *parts_.last_rules;
   const auto go_on = [this, link,
-                      tries = std::exchange(link->unauthenticated, {})](const caf::error& why) {
-    for (const auto& [id, number] : tries)
-      why ? fail_try(id, number, why) : run(id, number);
+                      waiting = std::exchange(link->awaiting_users, {})](const caf::error& why) {
+    for (const auto& one : waiting)
+      one(why);
     link->sends.flush();
     link->is_fetching_users = false;
     fetch_rules(link);
@@ -313,6 +386,7 @@ void broker_relay::run(std::uint64_t id, std::uint32_t number) {
     link.port.log_refusal(from.user, who.error());
     return fail(id, who.error());
   }
+  if (parts_.memory) parts_.memory->mark_authenticated();
   const auto attempt = std::make_shared<relay_attempt::state>();
   attempt->relay = this;
   attempt->request = id;

@@ -10,6 +10,7 @@
 
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/caller.hpp"
+#include "actors/gateway/memory_budget.hpp"
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/send_preparation.hpp"
 #include "actors/security/shared_rules.hpp"
@@ -73,7 +74,9 @@ private:
 
   explicit relay_attempt(std::shared_ptr<const state> shared) : state_(std::move(shared)) {}
   void confirm_topic(std::string_view waiting_topic, const std::string& unique_key,
-                     const topic_name& topic, const std::function<void()>& done) const;
+                     const topic_name& topic, const on_reply<bool>& done) const;
+  void confirm_half(const transaction_decision& decision, const topic_name& topic,
+                    const on_reply<bool>& done) const;
 
   std::shared_ptr<const state> state_;
 };
@@ -99,6 +102,7 @@ struct relay_parts {
   std::shared_ptr<shared_rules> last_rules;
   std::function<void(const topic_name&)> route_changed;
   client_transport transport = client_transport::clear_text;
+  std::shared_ptr<memory_account> memory{};
 };
 
 /// Takes the requests of a proxy's client to whichever broker serves them, also in another process.
@@ -113,6 +117,7 @@ public:
   static constexpr std::size_t requests_max = 8'192;
 
   broker_relay(caf::scheduled_actor* session, relay_parts parts);
+  ~broker_relay();
 
   /// Either an attempt succeeds or `failed` is called, by the deadline and maybe at once.
   void submit(relay_request wanted);
@@ -123,6 +128,11 @@ public:
   void find_route(const topic_name& topic, const on_reply<topic_route>& done,
                   const on_error& failed);
 
+  /// A topic for each registered broker, for a request that names none.
+  void find_broker_topics(const on_reply<std::vector<topic_name>>& done, const on_error& failed);
+
+  /// Before the session ends. A broker would keep its monitor for as long as it runs.
+  void close();
   void wake();
   void take_route(const topic_route& route);
   void take_down(const caf::actor_addr& who);
@@ -150,6 +160,8 @@ private:
   time_point now() const { return session_->clock().now(); }
   void remind_by(time_point when);
   void subscribe();
+  void ask_for_routes();
+  bool has_room();
   void fail_route(const topic_name& topic, const caf::error& why);
   std::vector<std::uint64_t> request_ids() const;
   open_request* find_try(std::uint64_t id, std::uint32_t number);
@@ -170,6 +182,10 @@ private:
   /// By address. Null: the name server is being asked.
   std::map<std::string, std::shared_ptr<relay_link>, std::less<>> links_;
   std::map<std::uint64_t, open_request> requests_; ///< oldest first
+  std::vector<topic_name> unasked_routes_;
+  bool is_asking_routes_ = false;
+  std::size_t route_waiters_ = 0;
+  memory_lease memory_{parts_.memory};
   std::uint64_t last_id_ = 0;
   time_point reminder_ = time_point::max();
 };

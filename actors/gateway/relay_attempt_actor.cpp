@@ -1,6 +1,8 @@
 #include <utility>
 
 #include "actors/gateway/relay_link_actor.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "actors/rules/scoped_recall.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
@@ -25,28 +27,46 @@ void relay_attempt::send(
   state_->link->sends.submit(who(), std::move(prepared), {*this, std::move(done)});
 }
 
-/// A broker in another process is not told which topic its client may decide for. So every waiting
-/// message with this key must belong to the topic.
+/// For a broker that looks the key up in all topics: each waiting message with it must be of
+/// `topic`.
 void relay_attempt::confirm_topic(std::string_view waiting_topic, const std::string& unique_key,
-                                  const topic_name& topic,
-                                  const std::function<void()>& done) const {
-  if (state_->link->is_local || !state_->link->may_have_users || who().is_unrestricted())
-    return done();
+                                  const topic_name& topic, const on_reply<bool>& done) const {
   constexpr std::int32_t same_hash_max = 64;
-  const auto confirm = [=, attempt = *this](const found_messages& found) {
+  const auto confirm = [=](const found_messages& found) {
     int own = 0, others = 0;
     for_each_record(found.records.span(), [&](const record_view& record) {
       const auto name = own_topic_of(record.properties);
       if (!name.empty() && find_property(record.properties, property::unique_key) == unique_key)
         ++(name == topic.value ? own : others);
     });
-    if (own > 0 && others == 0 && found.count < same_hash_max) return done();
-    attempt(make_error(errc::message_not_found, "no message of topic " + topic.value
-                                                  + " is scheduled under the id " + unique_key));
+    done(own > 0 && others == 0 && found.count < same_hash_max);
   };
   port().request(principal::unrestricted(),
                  query_messages{{std::string{waiting_topic}}, unique_key, same_hash_max}, confirm,
                  *this);
+}
+
+/// A broker in another process is not told which topic its client may decide for. It goes by the
+/// offset of the half message, which only the key index can replace once retention has removed it.
+void relay_attempt::confirm_half(const transaction_decision& decision, const topic_name& topic,
+                                 const on_reply<bool>& done) const {
+  if (state_->link->is_local || !who().has_policies()) return done(true);
+  const auto use_index = [=, attempt = *this](const caf::error&) {
+    attempt.confirm_topic(half_topic, decision.unique_key, topic, done);
+  };
+  const auto confirm = [=](const pulled_messages& pulled) {
+    const auto found = check_record(pulled.records.span());
+    if (found.kind != record_kind::valid || found.record.offset != decision.half)
+      return use_index({});
+    done(own_topic_of(found.record.properties) == topic.value);
+  };
+  pull_messages pull;
+  pull.group.value = tools_group;
+  pull.topic.value = half_topic;
+  pull.queue = {0};
+  pull.from = decision.half;
+  pull.count_max = 1;
+  port().request(principal::unrestricted(), std::move(pull), confirm, use_index);
 }
 
 void relay_attempt::end_transaction(const topic_name& topic, const group_name& group,
@@ -68,7 +88,8 @@ void relay_attempt::end_transaction(const topic_name& topic, const group_name& g
     attempt.port().request(principal::unrestricted(), query_messages{topic, decision.unique_key},
                            look, attempt);
   };
-  confirm_topic(half_topic, decision.unique_key, topic, [=, attempt = *this] {
+  confirm_half(decision, topic, [=, attempt = *this](bool is_own) {
+    if (!is_own) return ended({{transaction_end::gone}});
     attempt.port().request(attempt.who(), end_transactions{group, {decision}}, ended, attempt);
   });
 }
@@ -76,9 +97,17 @@ void relay_attempt::end_transaction(const topic_name& topic, const group_name& g
 void relay_attempt::recall(const recall_message& wanted,
                            const on_reply<message_recalled>& done) const {
   if (const auto why = port().authorize(who(), wanted)) return (*this)(why);
-  confirm_topic(timer_topic, wanted.unique_key, wanted.topic, [=, attempt = *this] {
-    attempt.port().request(attempt.who(), wanted, done, attempt);
-  });
+  if (state_->link->is_local) return port().request(who(), wanted, done, *this);
+  const auto try_earlier_release = [=, attempt = *this](const caf::error& why) {
+    if (sentence(why).find(recall_scope_separator) == std::string::npos) return attempt(why);
+    attempt.confirm_topic(timer_topic, wanted.unique_key, wanted.topic, [=](bool is_own) {
+      if (is_own) return attempt.port().request(attempt.who(), wanted, done, attempt);
+      attempt(make_error(errc::message_not_found, "no message of topic " + wanted.topic.value
+                                                    + " is scheduled under the id "
+                                                    + wanted.unique_key));
+    });
+  };
+  port().request(principal::unrestricted(), with_scope_in_key(wanted), done, try_earlier_release);
 }
 
 void relay_attempt::join(const join_consumer_group& member,

@@ -38,8 +38,8 @@ struct relay_link {
   bool may_have_users = true;
   shared_rules users;
   bool is_fetching_users = false;
-  /// The request and the number of each try that came after the present fetch began.
-  std::vector<std::pair<std::uint64_t, std::uint32_t>> unauthenticated;
+  /// What began to wait for the users after the present fetch began.
+  std::vector<on_error> awaiting_users;
 };
 
 } // namespace cafmq::gateway

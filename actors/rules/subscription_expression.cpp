@@ -34,6 +34,10 @@ caf::expected<subscription_expression> subscription_expression::parse(std::strin
     result.condition_ = text;
     return result;
   }
+  if (text.size() > property_filter::length_max)
+    return make_error(errc::subscription_parse_failed,
+                      "the filter expression has " + std::to_string(text.size())
+                        + " bytes; the limit is " + std::to_string(property_filter::length_max));
   auto rest = trimmed(text);
   if (rest.empty() || rest == "*") return result;
   for (bool more = true; more;) {

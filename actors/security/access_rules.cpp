@@ -21,11 +21,12 @@ std::optional<entry_rank> rank_of(const access_entry& entry, std::string_view re
 }
 
 bool is_granted(const access_user& user, std::string_view resource, std::uint8_t any_of,
-                const ip_address& client) {
+                const ip_address& client, bool needs_whole_name = false) {
   entry_rank best{};
   int allowed = 0, denied = 0;
   for (const auto& entry : user.entries) {
     if ((entry.actions & any_of) == 0) continue;
+    if (needs_whole_name && entry.allows && entry.resource.ends_with('*')) continue;
     const auto rank = rank_of(entry, resource);
     if (!rank || *rank < best || (!entry.sources.empty() && !names_address(entry.sources, client)))
       continue;
@@ -39,7 +40,7 @@ bool is_granted(const access_user& user, std::string_view resource, std::uint8_t
 
 bool may(const access_user& user, const access_need& need, const ip_address& client) {
   if (user.is_super) return true;
-  if (!is_granted(user, need.resource, need.any_of, client)) return false;
+  if (!is_granted(user, need.resource, need.any_of, client, need.needs_whole_name)) return false;
   if (need.resource != all_topics) return true;
   return std::ranges::all_of(user.entries, [&](const access_entry& entry) {
     return !entry.resource.starts_with("Topic:")

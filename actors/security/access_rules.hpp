@@ -14,6 +14,7 @@ namespace cafmq::gateway {
 struct access_need {
   std::string resource;
   std::uint8_t any_of = 0;
+  bool needs_whole_name = false; ///< no entry with a wildcard grants it
 
   bool operator==(const access_need&) const = default;
 };

@@ -1,7 +1,9 @@
 #include "actors/security/authorization.hpp"
 
+#include <algorithm>
 #include <string>
 
+#include "actors/security/message_access.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -25,7 +27,8 @@ access_need group_need(const group_name& group, std::uint8_t any_of) {
 /// A retry topic belongs to its group, whose consumers both send and read there.
 access_need topic_need(const topic_name& topic, std::uint8_t any_of) {
   if (topic.value.empty()) return {std::string{all_topics}, any_of};
-  if (!is_retry_topic(topic)) return {"Topic:" + topic.value, any_of};
+  if (!is_retry_topic(topic))
+    return {"Topic:" + topic.value, any_of, any_of == may_subscribe && is_internal_topic(topic)};
   if ((any_of & may_publish) != 0) any_of = (any_of & ~may_publish) | may_subscribe;
   return group_need({topic.value.substr(retry_topic_prefix.size())}, any_of);
 }
@@ -43,6 +46,7 @@ access_needs consumer_needs(const group_name& group, const std::vector<Part>& pa
       result.push_back(topic_need(part.topic, any_of));
     else
       result.push_back(topic_need(part.queue.topic, any_of));
+  result.erase(std::unique(result.begin(), result.end()), result.end());
   return result;
 }
 
@@ -99,7 +103,11 @@ access_needs needs_of(const leave_consumer_group& x) {
   return {group_need(x.group, may_subscribe)};
 }
 access_needs needs_of(const view_message&) { return {}; }
-access_needs needs_of(const read_message& x) { return {topic_need(x.topic, reads)}; }
+access_needs needs_of(const read_message& x) {
+  auto need = topic_need(x.topic, reads);
+  need.needs_whole_name = is_internal_topic(x.topic);
+  return {std::move(need)};
+}
 access_needs needs_of(const query_messages& x) {
   return x.topic.value.empty() ? access_needs{} : access_needs{topic_need(x.topic, reads)};
 }

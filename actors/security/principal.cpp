@@ -28,7 +28,12 @@ caf::error anonymous() {
 
 caf::expected<principal> principal::authenticate(std::shared_ptr<const access_list> rules,
                                                  const credentials& claimed) {
-  if (names_address(rules->trusted_sources, claimed.address)) return unrestricted();
+  if (names_address(rules->trusted_sources, claimed.address)) {
+    auto trusted = unrestricted();
+    trusted.rules_ = std::move(rules);
+    trusted.address_ = claimed.address;
+    return trusted;
+  }
   if (claimed.user.empty()) return anonymous();
   const auto user = rules->users.find(claimed.user);
   const bool is_known = user != rules->users.end();
@@ -50,9 +55,9 @@ caf::expected<principal> principal::authenticate(std::shared_ptr<const access_li
 }
 
 principal principal::renewed(std::shared_ptr<const access_list> rules) const {
-  if (user_ == nullptr || rules == rules_) return *this;
+  if (!is_revocable() || rules == rules_) return *this;
   const auto has_same_secret = [&](std::string_view now) { return now == user_->second.secret; };
-  auto result = authenticate(std::move(rules), {user_->first, address_, has_same_secret});
+  auto result = authenticate(std::move(rules), {name(), address_, has_same_secret});
   return result ? std::move(*result) : principal{};
 }
 
@@ -64,9 +69,11 @@ caf::error principal::check(const access_need& need) const {
     return untrusted_change();
   }
   if (may(user_->second, need, address_)) return {};
-  return make_error(errc::no_permission, "user " + user_->first + " lacks the "
-                                           + action_names(need.any_of) + " permission on "
-                                           + need.resource);
+  return make_error(
+    errc::no_permission,
+    "user " + user_->first + " lacks the " + action_names(need.any_of) + " permission on "
+      + need.resource
+      + (need.needs_whole_name ? "; an internal topic needs a policy with its whole name" : ""));
 }
 
 caf::error untrusted_change() {

@@ -43,6 +43,13 @@ public:
   /// No policy applies to it.
   bool is_unrestricted() const { return level_ >= level::without_policies; }
   bool is_authenticated() const { return level_ != level::none; }
+  bool has_policies() const { return level_ == level::by_policies; }
+  /// Whether a change of the users can take its permissions away.
+  bool is_revocable() const { return rules_ != nullptr; }
+  /// Whether another request was signed with this user's password. True without a user.
+  bool has_signed(const std::function<bool(std::string_view)>& is_signed_with) const {
+    return user_ == nullptr || is_signed_with(user_->second.secret);
+  }
 
   /// Error: no_permission, with the user, the action and the resource.
   caf::error check(const access_need& need) const;

@@ -12,16 +12,11 @@ namespace cafmq::audit {
 
 namespace {
 
+/// Room for a change of many settings or policies.
+constexpr std::size_t action_bytes_max = std::size_t{16} * 1024;
+
 std::mutex refusals_mutex;
 refusal_limit refusals;
-
-/// Strangers choose parts of what is logged.
-std::string bounded(const std::string& text) {
-  constexpr std::size_t bytes_max = 400;
-  std::string shown{text, 0, bytes_max};
-  if (text.size() > bytes_max) shown.resize(bytes_max + 3, '.');
-  return shown;
-}
 
 std::string address_of(const origin& from) {
   if (from.host.empty()) return "an unknown address";
@@ -51,6 +46,13 @@ void log_with_address(caf::event_based_actor* self, const caf::actor& middleman,
 
 } // namespace
 
+std::string bounded(const std::string& text) {
+  constexpr std::size_t bytes_max = 400;
+  std::string shown{text, 0, bytes_max};
+  if (text.size() > bytes_max) shown.resize(bytes_max + 3, '.');
+  return shown;
+}
+
 pending_change::~pending_change() {
   if (!is_logged_) change(from_, action_, requested);
 }
@@ -62,7 +64,8 @@ void pending_change::finish(const caf::error& failure) {
 
 void change(const origin& from, const std::string& action, const std::string& outcome) {
   log::info("admin-change", "user ", log::as{"user", user_of(from)}, " at ",
-            log::as{"address", address_of(from)}, ": ", log::as{"action", action}, ": ",
+            log::as{"address", address_of(from)}, ": ",
+            log::as{"action", action.substr(0, action_bytes_max)}, ": ",
             log::as{"outcome", bounded(outcome)});
 }
 
@@ -79,13 +82,15 @@ void native_change(caf::actor_system& system, const caf::strong_actor_ptr& sende
     change({native_user, {}}, action, outcome);
 }
 
-void refusal(refusal_limit::time_point now, const origin& from, const caf::error& why) {
+bool may_warn(refusal_limit::time_point now, const std::string& source, const std::string& reason) {
   report_omitted(now);
+  const std::lock_guard lock{refusals_mutex};
+  return refusals.admit(source, bounded(reason));
+}
+
+void refusal(refusal_limit::time_point now, const origin& from, const caf::error& why) {
   const auto reason = bounded(sentence(why));
-  {
-    const std::lock_guard lock{refusals_mutex};
-    if (!refusals.admit(from.host, reason)) return;
-  }
+  if (!may_warn(now, from.host, reason)) return;
   log::warn("access-refused", "refused a request of user ", log::as{"user", user_of(from)}, " at ",
             log::as{"address", address_of(from)}, ": ", log::as{"reason", reason});
 }

@@ -52,6 +52,11 @@ void native_change(caf::actor_system& system, const caf::strong_actor_ptr& sende
 
 /// Limited by one `refusal_limit` for the whole process, like the log itself. Thread-safe.
 void refusal(refusal_limit::time_point now, const origin& from, const caf::error& why);
+/// Whether to log another warning that a client can cause at will. `source` is its kind and the
+/// client's host. The others count as omitted refusals.
+bool may_warn(refusal_limit::time_point now, const std::string& source, const std::string& reason);
+/// The beginning of a text that a client has chosen.
+std::string bounded(const std::string& text);
 /// Logs the number of omitted refusals when their period is over; `refusal` does so, too.
 void report_omitted(refusal_limit::time_point now);
 

@@ -151,12 +151,15 @@ caf::error command_reader::read_json(std::string_view header, command& result) {
   if (parser.iterate(padded.data(), padded.size(), padded.capacity()).get(document)
       || document.get_object().get(members))
     return unreadable("it is not a JSON object");
+  bool has_code = false;
   for (auto member : members) {
     std::string_view name;
     ondemand::value value;
     if (member.unescaped_key().get(name) || member.value().get(value))
       return unreadable("it is not valid JSON");
     if (name == "code") {
+      // Limits are chosen by the first one.
+      if (std::exchange(has_code, true)) return unreadable("it has two codes");
       result.code = number_of(value);
     } else if (name == "opaque") {
       result.opaque = number_of(value);

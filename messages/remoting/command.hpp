@@ -79,6 +79,7 @@ struct answer_slip {
   bool is_repeated = false;    ///< an earlier attempt may have been carried out
   caf::strong_actor_ptr via{}; ///< the tunnel that it came through; null: none
   std::shared_ptr<const std::vector<char>> frame{}; ///< kept where it may have to be forwarded
+  std::shared_ptr<const void> permit{};             ///< as in `client_input`
 };
 
 struct answer {

@@ -52,9 +52,11 @@ caf::expected<std::vector<char>> frame_cutter::take(const std::vector<char>& rec
     ++count_;
   }
   if (whole == rest_.size()) return std::exchange(rest_, {});
-  const auto end = rest_.begin() + static_cast<std::ptrdiff_t>(whole);
-  std::vector<char> frames{rest_.begin(), end};
-  rest_.erase(rest_.begin(), end);
+  if (whole == 0) return std::vector<char>{};
+  // The buffer goes with the frames, so that a connection does not keep a large one.
+  auto frames =
+    std::exchange(rest_, {rest_.begin() + static_cast<std::ptrdiff_t>(whole), rest_.end()});
+  frames.resize(whole);
   return frames;
 }
 

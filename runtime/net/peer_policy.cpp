@@ -9,6 +9,7 @@
 #include "config/config_check.hpp"
 #include "config/tls_settings.hpp"
 #include "messages/address_pattern.hpp"
+#include "messages/codec/big_endian.hpp"
 #include "runtime/net/certificate.hpp"
 
 namespace cafmq {
@@ -46,16 +47,33 @@ peer_address peer_of(int socket) {
   return peer;
 }
 
+peer_address peer_behind(const peer_address& balancer, const proxy_header& header) {
+  peer_address client{balancer.host, balancer.ipv4, balancer.port, false, true};
+  if (!header.source) return client;
+  const auto& source = *header.source;
+  if (is_loopback(source.text()) && !balancer.is_own_machine) return client;
+  client.host = source.text();
+  client.ipv4 =
+    source.is_ipv4() ? load_big_endian<std::uint32_t>(&source.bytes[source.bytes.size() - 4]) : 0;
+  client.port = header.port;
+  return client;
+}
+
 peer_policy::peer_policy(const node_config& config)
     : trusts_network_(config.trusted_network), addresses_(config.trusted_addresses),
-      tls_(config.cluster_tls) {}
+      tls_(config.cluster_tls), balancers_(config.proxy_protocol_addresses) {}
+
+bool peer_policy::is_balancer(const peer_address& peer) const {
+  const auto address = ip_address::parse(peer.host);
+  return address && names_address(balancers_, *address);
+}
 
 std::string peer_policy::refusal_without_certificate(const peer_address& peer) const {
   if (tls_.mode == cluster_tls_mode::required)
     return "it requires TLS (node.clusterTlsMode is REQUIRED). Operators need a certificate: use "
            "--config with the operator.json of cafmq security init. Applications need useTLS and a "
            "user";
-  if (!peer.is_own_machine && !trusts_network_)
+  if (peer.is_forwarded || (!peer.is_own_machine && !trusts_network_))
     return "the address " + peer.host
            + " is not trusted. Nodes and operators need a certificate (cafmq security init), or "
              "node.trustedNetwork and node.trustedAddresses. Applications need a user";
@@ -78,7 +96,7 @@ bool peer_policy::is_node(const std::vector<std::string>& names) const {
 std::string peer_policy::refusal_by_list(const peer_address& peer) const {
   if (peer.is_own_machine || addresses_.empty()) return {};
   const auto address = ip_address::parse(peer.host);
-  if (address && names_address(addresses_, *address)) return {};
+  if (address && !peer.is_forwarded && names_address(addresses_, *address)) return {};
   return "the address " + peer.host + " is not in node.trustedAddresses";
 }
 

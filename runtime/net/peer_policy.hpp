@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/node_config.hpp"
+#include "runtime/net/proxy_header.hpp"
 
 namespace cafmq {
 
@@ -14,9 +15,12 @@ struct peer_address {
   std::uint32_t ipv4 = 0; ///< host order; 0: IPv6
   std::uint16_t port = 0;
   bool is_own_machine = false; ///< loopback, or the address that it dialed
+  bool is_forwarded = false;   ///< it came with a PROXY header, so its address earns no trust
 };
 
 peer_address peer_of(int socket);
+/// The client that a balancer names. Loopback there is the balancer's machine, not this one.
+peer_address peer_behind(const peer_address& balancer, const proxy_header& header);
 
 /// Decides who may control a node: over the native protocol, or with administrative requests that
 /// no user authorizes. Each function returns why the peer is refused; empty: it is admitted.
@@ -31,6 +35,8 @@ public:
   std::string refusal_with_certificate(const peer_address& peer,
                                        const std::vector<std::string>& names) const;
   bool is_node(const std::vector<std::string>& names) const;
+  /// Whether it may send a PROXY header.
+  bool is_balancer(const peer_address& peer) const;
 
 private:
   std::string refusal_by_list(const peer_address& peer) const;
@@ -38,6 +44,7 @@ private:
   bool trusts_network_ = true;
   std::string addresses_;
   cluster_tls_config tls_;
+  std::string balancers_;
 };
 
 } // namespace cafmq

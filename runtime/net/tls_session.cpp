@@ -4,8 +4,10 @@
 #include <array>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <sys/resource.h>
 #include <utility>
 
+#include "runtime/system/resource_limits.hpp"
 
 namespace cafmq {
 
@@ -67,6 +69,13 @@ certificate_ptr shared_certificate(X509* certificate) {
   return {certificate, X509_free};
 }
 
+std::size_t client_memory_of(const node_config& config) {
+  if (config.client_memory_bytes > 0) return static_cast<std::size_t>(config.client_memory_bytes);
+  auto usable = static_cast<rlim_t>(usable_memory_bytes());
+  if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0) usable = std::min(usable, data.rlim_cur);
+  return gateway::memory_budget::default_bytes(static_cast<std::int64_t>(usable));
+}
+
 } // namespace
 
 caf::expected<std::shared_ptr<tls_terms>> tls_terms::make(const node_config& config) {
@@ -74,6 +83,7 @@ caf::expected<std::shared_ptr<tls_terms>> tls_terms::make(const node_config& con
   terms->mode_ = config.tls_server_mode;
   terms->verifies_clients_ = !config.tls_server_trust_cert_path.empty();
   terms->policy_ = peer_policy{config};
+  terms->client_memory_ = std::make_shared<gateway::memory_budget>(client_memory_of(config));
   if (terms->may_encrypt() && (!config.tls_server_cert_path.empty() || terms->verifies_clients_)) {
     // Files that serve both purposes are replaced for both or for none.
     const auto& native = config.cluster_tls;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/gateway/memory_budget.hpp"
 #include "config/node_config.hpp"
 #include "messages/errors.hpp"
 #include "runtime/net/certificate.hpp"
@@ -30,6 +31,8 @@ public:
   bool must_encrypt() const { return mode_ == tls_mode::enforcing || verifies_clients_; }
   bool verifies_clients() const { return verifies_clients_; }
   const peer_policy& policy() const { return policy_; }
+  /// What the clients of all its ports may hold together.
+  const std::shared_ptr<gateway::memory_budget>& client_memory() const { return client_memory_; }
 
   /// For a new connection of an application. Without a configured certificate one is made when the
   /// first client needs it, as Apache's brokers do: it encrypts, and proves nothing. Null when
@@ -47,6 +50,7 @@ private:
   tls_mode mode_ = tls_mode::permissive;
   bool verifies_clients_ = false;
   peer_policy policy_;
+  std::shared_ptr<gateway::memory_budget> client_memory_;
   std::shared_ptr<tls_context> configured_;
   std::shared_ptr<tls_context> cluster_;
   std::once_flag generation_;

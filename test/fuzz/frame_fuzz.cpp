@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "actors/gateway/remoting/request_limits.hpp"
 #include "messages/remoting/codes.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
@@ -18,11 +19,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const auto piece : {std::span{data, cut}, std::span{data + cut, size - cut}}) {
     const auto frames = cutter.take({piece.begin(), piece.end()});
     if (!frames) return 0;
+    if (const auto screened = cafmq::gateway::screen_requests(*frames);
+        screened && !screened->refusal) {
+      std::vector<char> passed;
+      for (const auto& part : screened->admitted)
+        passed.insert(passed.end(), part.frames.begin(), part.frames.end());
+      if (passed != *frames) std::abort();
+    }
     for (std::span<const char> rest{*frames}; !rest.empty();) {
       const auto read = reader.read(rest);
       if (!read) return 0;
       if (read->frame_bytes > rest.size() || read->body.size() > read->frame_bytes) std::abort();
       rest = rest.subspan(read->frame_bytes);
+      if (cafmq::gateway::count_batched(read->body) > read->body.size()) std::abort();
       const auto opaque = read->opaque;
       command_fields fields{read->fields.begin(), read->fields.end()};
       std::vector<char> again;

@@ -43,7 +43,7 @@ void translate(const std::string& bytes) {
   pb::SendMessageRequest request;
   checked_send send;
   if (!is_cheap_to_parse(bytes, true) || !request.ParseFromString(bytes)
-      || !read_send(request, "peer", send).is_ok())
+      || !read_send(request, "peer", send).is_ok() || !unpack(send).is_ok())
     return;
   const auto prepared = prepare(send, {0}, {.cluster = "c", .broker = "b"}, 0);
   if (!prepared) return;

@@ -54,6 +54,8 @@ void call_headers::set(std::string_view name, std::string_view value) {
     date_time = value;
   else if (name == "authorization")
     authorization = value;
+  else if (name == "x-mq-namespace")
+    has_namespace = !value.empty();
 }
 
 std::string hex_digits(std::string_view bytes) {

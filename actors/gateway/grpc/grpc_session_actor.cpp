@@ -19,46 +19,47 @@ constexpr std::string_view method_prefix = "/apache.rocketmq.v2.MessagingService
 constexpr std::string_view telemetry_method = "Telemetry";
 constexpr std::string_view health_check = "/grpc.health.v1.Health/Check";
 constexpr std::string_view health_watch = "/grpc.health.v1.Health/Watch";
-constexpr std::size_t client_id_bytes_max = 255;
 /// They are repeated for each queue of a route.
 constexpr std::size_t endpoints_bytes_max = 2'048;
+constexpr int endpoints_max = 64;
+/// What a call takes in memory, about. Apart from message bodies, a parsed request is many times
+/// its size.
+constexpr std::size_t call_overhead_bytes = 1'024;
+constexpr std::size_t parsed_bytes_factor = 16;
+constexpr std::size_t kept_entry_bytes = 256;
 constexpr std::chrono::milliseconds call_limit = 60s;
 /// Within it the SDKs wait for their settings, although the stream has no such deadline.
 constexpr std::chrono::milliseconds settings_limit = 3s;
 constexpr std::chrono::seconds route_poll_interval = 30s;
 
-void send_soon(pointer self) {
-  if (!std::exchange(self->state.is_output_due, true)) self->send(self, output_due{});
-}
-
-/// The input of open calls stays unsettled, so the connection stops reading when they are many.
-void send_output(pointer self) {
-  auto& session = self->state;
-  session.is_output_due = false;
-  const auto settled =
-    session.unsettled_bytes - std::min(session.unsettled_bytes, session.open_bytes);
-  session.unsettled_bytes -= settled;
-  self->send(session.parts->client, client_output{session.transport.take_output(), settled});
-  if (!session.transport.is_over()) return;
-  if (const auto& problem = session.transport.problem(); !problem.empty())
-    log::warn("client-disconnected", "the gRPC client at ", session.parts->place.host, ":",
-              session.parts->place.port, " is disconnected, because ", problem);
-  self->quit();
-}
-
 // -- routes ---------------------------------------------------------------------------------------
 
+void warn_of_namespace(pointer self, const call& to) {
+  if (self->state.parts->clients->note_namespace())
+    log::warn("grpc-namespace-ignored", "gRPC client ", to.client, " at ",
+              self->state.parts->place.host,
+              " sets a namespace. Namespaces isolate nothing: all clients share the topics and "
+              "groups of the same name. Use distinct names and policies. This is logged once");
+}
+
 verdict check_route_query(const pb::Resource& topic, const pb::Endpoints& endpoints) {
-  if (endpoints.addresses().empty() || endpoints.ByteSizeLong() > endpoints_bytes_max)
+  if (endpoints.addresses().empty() || endpoints.addresses_size() > endpoints_max
+      || endpoints.ByteSizeLong() > endpoints_bytes_max)
     return {pb::ILLEGAL_ACCESS_POINT, "the request must name the client's endpoints, in at most "
-                                        + std::to_string(endpoints_bytes_max) + " bytes"};
+                                        + std::to_string(endpoints_bytes_max) + " bytes and "
+                                        + std::to_string(endpoints_max) + " addresses"};
   return check_topic(topic);
 }
 
 template <class Write>
 void respond_with_route(pointer self, const call& to, const topic_name& topic, Write response_of) {
   self->state.relay->find_route(
-    topic, [=](const topic_route& route) { respond(self, to, response_of(route)); },
+    topic,
+    [=](const topic_route& route) {
+      if (unsent_bytes(self, to.stream) > unsent_bytes_max / 4)
+        return respond(self, to, {pb::TOO_MANY_REQUESTS, "earlier responses are still unread"});
+      respond(self, to, response_of(route));
+    },
     [=](const caf::error& why) { respond(self, to, verdict_of(why)); });
 }
 
@@ -127,38 +128,53 @@ void begin_stopping(pointer self) {
   }
   for (const auto& [key, known] : session.members)
     finish(self, known.telemetry, call_status::unavailable, "the server is stopping");
+  for (const auto& [stream, one] : std::map{session.outgoing})
+    if (one.is_telemetry) finish(self, stream, call_status::unavailable, "the server is stopping");
   end_receives(self);
 }
 
 // -- calls ----------------------------------------------------------------------------------------
 
+/// Each SDK asks for a route first, so the settings need not be searched.
+template <class Request>
+const pb::Resource& topic_in(const Request& request) {
+  if constexpr (requires { request.topic(); }) return request.topic();
+  if constexpr (requires { request.message_queue(); }) return request.message_queue().topic();
+  if constexpr (requires { request.messages(); })
+    if (!request.messages().empty()) return request.messages(0).topic();
+  return pb::Resource::default_instance();
+}
+
 template <class Request, void (*Serve)(pointer, const call&, Request&)>
 void parse_and(pointer self, const call& to, const std::string& bytes) {
   if (!is_cheap_to_parse(bytes, std::is_same_v<Request, pb::SendMessageRequest>))
     return finish(self, to.stream, call_status::resource_exhausted,
-                  "the request has too many bytes besides message bodies");
+                  "the request has too many bytes besides message bodies; the limit is 1 MiB in a "
+                  "send of up to 1024 messages, and 256 KiB in other calls");
   Request request;
   if (!request.ParseFromString(bytes))
     return finish(self, to.stream, call_status::internal, "the request is not valid protobuf");
+  if (!topic_in(request).resource_namespace().empty()) warn_of_namespace(self, to);
   Serve(self, to, request);
 }
 
 struct method {
   std::string_view name;
   void (*serve)(pointer, const call&, const std::string&);
+  bool needs_owner = true; ///< it uses the state of its client
 };
 
 constexpr method methods[] = {
-  {"SendMessage", parse_and<pb::SendMessageRequest, take_send>},
+  {"SendMessage", parse_and<pb::SendMessageRequest, take_send>, false},
   {"AckMessage", parse_and<pb::AckMessageRequest, take_ack>},
   {"ReceiveMessage", parse_and<pb::ReceiveMessageRequest, take_receive>},
   {"ChangeInvisibleDuration", parse_and<pb::ChangeInvisibleDurationRequest, take_change>},
   {"ForwardMessageToDeadLetterQueue",
    parse_and<pb::ForwardMessageToDeadLetterQueueRequest, take_dead_letter>},
-  {"EndTransaction", parse_and<pb::EndTransactionRequest, take_decision>},
-  {"RecallMessage", parse_and<pb::RecallMessageRequest, take_recall>},
-  {"QueryRoute", parse_and<pb::QueryRouteRequest, take_route_query>},
-  {"QueryAssignment", parse_and<pb::QueryAssignmentRequest, take_assignment_query>},
+  {"EndTransaction", parse_and<pb::EndTransactionRequest, take_decision>, false},
+  {"RecallMessage", parse_and<pb::RecallMessageRequest, take_recall>, false},
+  {"QueryRoute", parse_and<pb::QueryRouteRequest, take_route_query>, false},
+  {"QueryAssignment", parse_and<pb::QueryAssignmentRequest, take_assignment_query>, false},
   {telemetry_method, parse_and<pb::TelemetryCommand, take_telemetry>},
   {"Heartbeat", [](pointer self, const call& to, const std::string&) { take_heartbeat(self, to); }},
   {"NotifyClientTermination",
@@ -177,42 +193,18 @@ time_point deadline_of(std::chrono::milliseconds timeout, time_point now) {
   return now + timeout - std::min<std::chrono::milliseconds>(timeout / 10, 100ms);
 }
 
-void serve(pointer self, const call_event& event) {
-  auto& session = self->state;
-  const auto& headers = *event.headers;
-  if (!session.transport.is_open(event.stream) || session.open_calls.contains(event.stream)) return;
-  if (headers.path == health_check || headers.path == health_watch)
-    return take_health_call(self, event);
-  const auto* found = find_method(headers.path);
-  if (found == nullptr)
-    return finish(self, event.stream, call_status::unimplemented,
-                  "method " + headers.path + " is not supported");
-  const bool is_telemetry = found->name == telemetry_method;
-  if (event.is_end && is_telemetry) return finish(self, event.stream);
-  if (event.is_end)
-    return finish(self, event.stream, call_status::internal, "the call has no request");
-  const auto timeout =
-    is_telemetry ? settings_limit : std::min(headers.timeout.value_or(call_limit), call_limit);
-  const call to{event.stream,
-                {headers.client},
-                std::make_shared<const caller>(caller_of(headers)),
-                deadline_of(timeout, self->clock().now())};
-  if (!is_telemetry) session.open_bytes += session.open_calls[event.stream] = event.message.size();
-  if (!session.parts->refusal.empty())
-    return respond(self, to, {pb::UNAUTHORIZED, session.parts->refusal});
-  if (headers.client.empty() || headers.client.size() > client_id_bytes_max)
-    return respond(self, to,
-                   {pb::CLIENT_ID_REQUIRED, "the header x-mq-client-id needs 1 to "
-                                              + std::to_string(client_id_bytes_max) + " bytes"});
-  found->serve(self, to, event.message);
-}
-
 void take_input(pointer self, const client_input& input) {
   auto& session = self->state;
+  if (session.is_closed) return;
   session.unsettled_bytes += input.frames.size();
-  for (const auto& event :
-       session.transport.receive({input.frames.data(), input.frames.size()}, self->clock().now()))
-    serve(self, event);
+  auto events =
+    session.transport.receive({input.frames.data(), input.frames.size()}, self->clock().now());
+  for (const auto stream : session.transport.take_cancelled())
+    cancel(self, stream);
+  if (!count_memory(self)) return;
+  for (auto& event : events)
+    serve(self, std::move(event));
+  if (!count_memory(self)) return;
   if (input.is_stopping) begin_stopping(self);
   session.relay->flush();
   send_soon(self);
@@ -222,14 +214,24 @@ void keep_up(pointer self) {
   if (++self->state.upkeeps % (route_poll_interval / upkeep_interval) == 0)
     self->state.relay->poll_routes();
   forget_silent_members(self);
-  renew_messages(self);
+  auto& session = self->state;
+  session.kept_bytes = 0;
+  for (auto& [key, known] : session.members) {
+    if (!known.connections.empty()) renew_messages(self, key, known); // else at its next heartbeat
+    session.kept_bytes += (known.renewals.size() + known.lite_topics.size()) * kept_entry_bytes;
+  }
+  for (auto& [stream, one] : session.incoming)
+    one.written_bytes = 0;
+  if (count_memory(self)) end_if_unused(self);
   self->delayed_anon_send(self, upkeep_interval, upkeep_due{});
 }
 
 session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
   make_safe(self);
   self->set_down_handler([=](const caf::down_msg& down) {
-    if (down.source == self->state.parts->client.address()) return self->quit();
+    if (down.source == self->state.parts->client.address()) return close_connection(self);
+    if (down.source == self->state.parts->name_server.address()) return end_session(self);
+    if (self->state.owners.erase(down.source) > 0) return take_owner_down(self, down.source);
     self->state.relay->take_down(down.source);
   });
   self->monitor(parts.client);
@@ -238,9 +240,11 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
   client.client_port = parts.place.port;
   client.client_host = parts.place.host;
   client.is_trusted = parts.place.is_trusted;
-  self->state.relay.emplace(
-    self, relay_parts{parts.name_server, std::move(client), parts.last_rules,
-                      [=](const topic_name& topic) { join_again(self, topic); }, parts.transport});
+  self->state.relay.emplace(self,
+                            relay_parts{parts.name_server, std::move(client), parts.last_rules,
+                                        [=](const topic_name& topic) { join_again(self, topic); },
+                                        parts.transport, parts.place.memory});
+  self->state.memory = memory_lease{parts.place.memory};
   self->state.parts.emplace(std::move(parts));
   self->delayed_anon_send(self, upkeep_interval, upkeep_due{});
   return {
@@ -250,6 +254,15 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](relay_due) { self->state.relay->wake(); },
     [=](const topic_route_changed& news) { self->state.relay->take_route(news.route); },
     [=](const check_transactions& check) { pass_check(self, check); },
+    [=](const forwarded_call& what) { take_forwarded(self, what); },
+    [=](const forwarded_output& what) { take_forwarded(self, what); },
+    [=](const forwarded_cancel& what) { take_forwarded(self, what); },
+    [=](const forwarded_half& what) {
+      ensure_producer(self, {0, what.client, what.from, {}}, what.user, what.topic, true);
+    },
+    [=](const forwarder_closed& what) {
+      forget_connection(self, self->current_sender()->id(), what.is_broken);
+    },
     // Members that pop have no queues or offsets, and gRPC has no request and reply. A member is
     // replaced when its client has connected again.
     [](const queue_assignment&) {},
@@ -261,19 +274,50 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
 
 } // namespace
 
-void write_to(pointer self, stream_id stream, const google::protobuf::MessageLite& message) {
-  if (auto* room = self->state.transport.add_message(stream, message.ByteSizeLong()))
-    message.SerializeWithCachedSizesToArray(room);
-  send_soon(self);
-}
+bool is_telemetry(const call_headers& headers) { return headers.path.ends_with(telemetry_method); }
+bool is_receive(const call_headers& headers) { return headers.path.ends_with("/ReceiveMessage"); }
 
-void finish(pointer self, stream_id stream, call_status status, std::string_view reason) {
+void serve(pointer self, call_event event, std::shared_ptr<memory_lease> memory) {
   auto& session = self->state;
-  if (const auto open = session.open_calls.extract(stream); !open.empty())
-    session.open_bytes -= open.mapped();
-  session.receives.erase(stream);
-  session.transport.finish(stream, status, reason);
-  send_soon(self);
+  const auto& headers = *event.headers;
+  const auto stream = event.stream;
+  if (!is_open(self, stream) || session.open_calls.contains(stream)) return;
+  if (headers.path == health_check || headers.path == health_watch)
+    return take_health_call(self, event);
+  const auto* found = find_method(headers.path);
+  if (found == nullptr)
+    return finish(self, stream, call_status::unimplemented,
+                  "method " + headers.path + " is not supported");
+  const bool is_stream = is_telemetry(headers);
+  if (event.is_end && is_stream) return finish(self, stream);
+  if (event.is_end) return finish(self, stream, call_status::internal, "the call has no request");
+  const auto timeout =
+    is_stream ? settings_limit : std::min(headers.timeout.value_or(call_limit), call_limit);
+  call to{stream,
+          {headers.client},
+          std::make_shared<const caller>(caller_of(headers)),
+          deadline_of(timeout, self->clock().now()),
+          std::move(memory)};
+  if (!is_stream && stream > 0)
+    session.open_bytes += session.open_calls[stream] = event.message.size();
+  if (!session.parts->refusal.empty())
+    return respond(self, to, {pb::UNAUTHORIZED, session.parts->refusal});
+  if (headers.client.empty() || headers.client.size() > client_id_bytes_max)
+    return respond(self, to,
+                   {pb::CLIENT_ID_REQUIRED, "the header x-mq-client-id needs 1 to "
+                                              + std::to_string(client_id_bytes_max) + " bytes"});
+  if (headers.has_namespace) warn_of_namespace(self, to);
+  if (!to.memory) {
+    to.memory = std::make_shared<memory_lease>(session.parts->place.memory);
+    const bool grows = found->needs_owner && is_cheap_to_parse(event.message, false);
+    if (!to.memory->resize(call_overhead_bytes + headers.authorization.size()
+                           + headers.date_time.size()
+                           + (grows ? parsed_bytes_factor * event.message.size() : 0)))
+      return; // the connection is being closed
+  }
+  if (!found->needs_owner) return found->serve(self, to, event.message);
+  to.request = std::make_shared<const call_event>(std::move(event));
+  if (!forward_to_owner(self, to)) found->serve(self, to, to.request->message);
 }
 
 void respond(pointer self, const call& to, const google::protobuf::MessageLite& response) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/gateway/caller.hpp"
+#include "actors/gateway/grpc/client_directory.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "actors/support/ports.hpp"
@@ -25,10 +26,12 @@ struct session_parts {
   std::shared_ptr<shared_rules> last_rules = std::make_shared<shared_rules>();
   caf::execution_unit* home = nullptr;
   client_transport transport = client_transport::clear_text;
+  std::shared_ptr<client_directory> clients = std::make_shared<client_directory>();
 };
 
 /// Serves one connection of RocketMQ's gRPC SDKs as a stateless proxy, for all brokers that are
-/// registered at the name server. It is the member of its clients' groups, and ends with `client`.
+/// registered at the name server. It is the member of the groups of the clients that it owns, and
+/// ends when these and `client` have gone.
 client_session spawn_session(caf::actor_system& system, session_parts parts);
 
 /// The methods of MessagingService that a session serves.

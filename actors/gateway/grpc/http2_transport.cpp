@@ -16,6 +16,7 @@ namespace {
 constexpr std::size_t short_message_bytes = 32'000;
 constexpr std::int32_t connection_window_bytes = 8 * 1024 * 1024;
 constexpr std::size_t header_overhead_bytes = 32; // RFC 9113, section 6.5.2
+constexpr std::size_t stream_overhead_bytes = 1'024;
 constexpr std::size_t reason_bytes_max = 1'024;
 
 nghttp2_nv header(std::string_view name, std::string_view value) {
@@ -70,6 +71,7 @@ struct http2_transport::callbacks {
     call->header_bytes += name_size + value_size + header_overhead_bytes;
     if (call->header_bytes <= header_bytes_max)
       call->headers->set(text_of(name, name_size), text_of(value, value_size));
+    of(self).count_received(*call);
     return 0;
   }
 
@@ -210,7 +212,14 @@ void http2_transport::take_data(stream_id id, std::string_view bytes) {
         && (!fill(call->prefix, message_prefix_bytes) || !begin_message(id, *call)))
       return;
     if (fill(call->message, length_in(call->prefix))) end_message(id, *call);
+    count_received(*call);
   }
+}
+
+void http2_transport::count_received(stream& call) {
+  const auto bytes =
+    stream_overhead_bytes + std::min(call.header_bytes, header_bytes_max) + call.message.size();
+  received_bytes_ += bytes - std::exchange(call.received_bytes, bytes);
 }
 
 bool http2_transport::begin_message(stream_id id, const stream& call) {
@@ -257,10 +266,19 @@ void http2_transport::close(stream_id id) {
   if (found.empty()) return;
   const auto& call = found.mapped();
   if (!call.is_finished) ++resets_;
+  if (!call.is_finished || !call.output.empty()) cancelled_.push_back(id);
+  received_bytes_ -= call.received_bytes;
   unsent_bytes_ -= call.output.size() - call.sent_bytes;
   arriving_bytes_ -= call.admitted_bytes;
   std::erase(long_messages_, id);
   admit_long_messages();
+}
+
+void http2_transport::abandon() {
+  problem_ = "its connection is closed";
+  long_messages_.clear();
+  while (!streams_.empty())
+    close(streams_.begin()->first);
 }
 
 // -- output ---------------------------------------------------------------------------------------

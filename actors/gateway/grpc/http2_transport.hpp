@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/gateway/grpc/call_headers.hpp"
@@ -81,6 +82,12 @@ public:
   /// What can be sent now.
   std::vector<char> take_output();
   std::size_t unsent_bytes() const { return unsent_bytes_; }
+  /// What the open calls hold: headers, incomplete messages and unsent responses.
+  std::size_t held_bytes() const { return received_bytes_ + unsent_bytes_; }
+  /// The calls that have ended before their response was sent, since this was last asked.
+  std::vector<stream_id> take_cancelled() { return std::exchange(cancelled_, {}); }
+  /// The connection is gone: it cancels all calls, and is over.
+  void abandon();
   /// Close the connection after `take_output`.
   bool is_over() const;
   /// How the client broke the protocol or a limit, with the client as "it"; else empty.
@@ -92,7 +99,8 @@ private:
   struct stream {
     std::shared_ptr<call_headers> headers = std::make_shared<call_headers>();
     std::size_t header_bytes = 0;
-    std::string prefix; ///< of the message that arrives
+    std::size_t received_bytes = 0; ///< its share of `received_bytes_`
+    std::string prefix;             ///< of the message that arrives
     std::string message;
     std::size_t admitted_bytes = 0; ///< its share of `arriving_bytes_`
     std::string output;
@@ -109,6 +117,7 @@ private:
   bool begin_message(stream_id id, const stream& call);
   void end_message(stream_id id, stream& call);
   void admit_long_messages();
+  void count_received(stream& call);
   void close(stream_id id);
   void respond(stream_id id, stream& call);
   void give_up(std::string problem);
@@ -117,6 +126,8 @@ private:
   std::map<stream_id, stream> streams_;
   std::vector<call_event> events_;
   std::deque<stream_id> long_messages_; ///< that wait for room
+  std::vector<stream_id> cancelled_;
+  std::size_t received_bytes_ = 0;
   std::size_t arriving_bytes_ = 0;
   std::size_t unsent_bytes_ = 0;
   std::uint32_t resets_ = 0;

@@ -157,6 +157,8 @@ const std::string& order_key_of(const pb::SystemProperties& own) {
   return own.message_group().empty() ? own.lite_topic() : own.message_group();
 }
 
+verdict empty_body() { return {pb::MESSAGE_BODY_EMPTY, "the body of a message must not be empty"}; }
+
 verdict add_message(pb::Message& message, std::string_view peer, checked_send& to) {
   const auto& own = message.system_properties();
   if (message.topic().name() != to.topic.value || order_key_of(own) != to.message_group)
@@ -165,15 +167,11 @@ verdict add_message(pb::Message& message, std::string_view peer, checked_send& t
   if (auto found = check_system_properties(own); !found.is_ok()) return found;
   if (auto found = check_user_properties(message); !found.is_ok()) return found;
   auto body = std::move(*message.mutable_body());
-  if (own.body_encoding() == pb::GZIP) {
-    auto plain = gunzip(body, message_bytes_max - std::min(to.bytes, message_bytes_max));
-    if (!plain) return {pb::MESSAGE_CORRUPTED, "the body is not valid gzip, or is too large"};
-    body = std::move(*plain);
-  }
-  if (body.empty()) return {pb::MESSAGE_BODY_EMPTY, "the body of a message must not be empty"};
+  if (body.empty()) return empty_body();
   auto properties = properties_of(message, peer);
   to.bytes += body.size() + properties.size();
-  to.messages.push_back({own.message_id(), std::move(body), std::move(properties)});
+  to.messages.push_back(
+    {own.message_id(), std::move(body), std::move(properties), own.body_encoding() == pb::GZIP});
   return {};
 }
 
@@ -261,6 +259,22 @@ verdict read_send(pb::SendMessageRequest& request, std::string_view peer, checke
     if (type != message_type::normal && type != message_type::fifo && type != message_type::lite)
       return {pb::BAD_REQUEST, "send each message of type " + std::string{name_of(type)}
                                  + " in a request of its own"};
+  }
+  return {};
+}
+
+verdict unpack(checked_send& send) {
+  for (auto& one : send.messages) {
+    if (!std::exchange(one.is_packed, false)) continue;
+    send.bytes -= one.body.size();
+    auto plain = gunzip(one.body, message_bytes_max - std::min(send.bytes, message_bytes_max));
+    if (!plain)
+      return {pb::MESSAGE_CORRUPTED, "the body is not valid gzip, or is too large: the limit is "
+                                       + std::to_string(message_bytes_max)
+                                       + " bytes for all bodies"};
+    if (plain->empty()) return empty_body();
+    one.body = std::move(*plain);
+    send.bytes += one.body.size();
   }
   return {};
 }

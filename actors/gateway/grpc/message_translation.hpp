@@ -21,6 +21,7 @@ struct checked_send {
     std::string id;
     std::string body;
     std::string properties;
+    bool is_packed = false; ///< with gzip
   };
 
   topic_name topic;
@@ -30,9 +31,12 @@ struct checked_send {
   std::size_t bytes = 0; ///< of bodies and properties
 };
 
-/// Moves the bodies from `request` to `result`, without their compression. `peer` is the born host
+/// Moves the bodies from `request` to `result`. `peer` is the born host
 /// of a message that names none.
 verdict read_send(pb::SendMessageRequest& request, std::string_view peer, checked_send& result);
+
+/// Removes the compression of the bodies. Call it only for a sender that is authorized.
+verdict unpack(checked_send& send);
 
 /// As `prepare_send`, for a queue of the broker in `facts`.
 caf::expected<translated_send> prepare(const checked_send& send, queue_id queue,

@@ -42,7 +42,7 @@ void sync_at_brokers(pointer self, const call& to, const shared_sync& change,
 }
 
 void change_lite_topics(pointer self, const call& to, sync_lite_topics change) {
-  const member_key key{to.client, change.group};
+  const auto key = key_of(to, change.group);
   auto* mine = find_member(self, key);
   if (mine == nullptr) return respond(self, to, {pb::BAD_REQUEST, "the client has shut down"});
   const auto difference = mine->lite_topics.apply(change);
@@ -65,18 +65,18 @@ void tell_displaced(pointer self, member& who, const std::vector<std::string>& n
     pb::TelemetryCommand command;
     write(*command.mutable_status(), {});
     command.mutable_notify_unsubscribe_lite_command()->set_lite_topic(name);
-    if (self->state.transport.is_open(who.telemetry)) write_to(self, who.telemetry, command);
+    if (is_open(self, who.telemetry)) write_to(self, who.telemetry, command);
   }
 }
 
 /// `may_repeat`: it pops once more if the broker needed the member's set first.
-void try_lite_pop(pointer self, const relay_attempt& attempt, const pop_messages& wanted,
-                  const on_reply<popped_messages>& done, bool may_repeat) {
-  const member_key key{wanted.client, wanted.group};
+void try_lite_pop(pointer self, const member_key& key, const relay_attempt& attempt,
+                  const pop_messages& wanted, const on_reply<popped_messages>& done,
+                  bool may_repeat) {
   const auto* mine = find_member(self, key);
   if (mine == nullptr) return done({});
   const auto synced = [=](const lite_topics_synced&) {
-    may_repeat ? try_lite_pop(self, attempt, wanted, done, false) : done({});
+    may_repeat ? try_lite_pop(self, key, attempt, wanted, done, false) : done({});
   };
   const auto popped = [=](const popped_lite& result) {
     auto* known = find_member(self, key);
@@ -102,14 +102,22 @@ void take_lite_sync(pointer self, const call& to, pb::SyncLiteSubscriptionReques
   change.client = to.client;
   if (const auto found = read_lite_sync(request, change); !found.is_ok())
     return respond(self, to, found);
-  ensure_member(self, to, change.group, {change.topic}, [=](const caf::error& why) {
-    why ? respond(self, to, verdict_of(why)) : change_lite_topics(self, to, change);
+  const auto wanted = std::make_shared<const sync_lite_topics>(std::move(change));
+  const auto refuse = [=](const caf::error& why) { respond(self, to, verdict_of(why)); };
+  const auto apply = [=](const principal& user) {
+    if (auto* mine = find_member(self, key_of(to, wanted->group))) note_call(self, *mine, to, user);
+    change_lite_topics(self, to, *wanted);
+  };
+  ensure_member(self, to, wanted->group, {wanted->topic}, [=](const caf::error& why) {
+    if (why) return refuse(why);
+    when_permitted(self, to, {wanted->topic},
+                   may_request(query_assignment{wanted->group, wanted->topic}), apply, refuse);
   });
 }
 
-void pop_lite_topics(pointer self, const relay_attempt& attempt, const pop_messages& wanted,
-                     const on_reply<popped_messages>& done) {
-  try_lite_pop(self, attempt, wanted, done, true);
+void pop_lite_topics(pointer self, const member_key& key, const relay_attempt& attempt,
+                     const pop_messages& wanted, const on_reply<popped_messages>& done) {
+  try_lite_pop(self, key, attempt, wanted, done, true);
 }
 
 } // namespace cafmq::gateway::grpc

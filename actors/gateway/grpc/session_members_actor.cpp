@@ -21,7 +21,9 @@ constexpr std::chrono::seconds member_silence_max{120};
 constexpr std::chrono::seconds own_call_limit{4};
 static_assert(own_call_limit < upkeep_interval); // renewals do not pile up
 
-bool is_producer(const member_key& key) { return key.second.value.empty(); }
+/// An SDK's client has one role.
+constexpr std::size_t roles_max = 64;
+constexpr std::size_t open_settings_max = 1'024;
 
 std::size_t bytes_of(const std::map<topic_name, subscription>& topics) {
   auto result = member_overhead_bytes;
@@ -30,53 +32,93 @@ std::size_t bytes_of(const std::map<topic_name, subscription>& topics) {
   return result;
 }
 
-/// Creates the member, or replaces its topics.
-caf::error enter_member(pointer self, const call& to, const member_key& key,
-                        std::map<topic_name, subscription> topics) {
-  auto bytes = bytes_of(topics);
-  for (const auto& [other, known] : self->state.members)
-    if (other != key) bytes += bytes_of(known.topics);
-  if (bytes > member_bytes_max)
-    return make_error(errc::system_busy, "this connection has too many clients and subscriptions");
-  auto& mine = self->state.members[key];
-  mine.topics = std::move(topics);
-  mine.from = to.from;
-  mine.heard = self->clock().now();
-  return {};
-}
-
-std::vector<member_key> roles_of(pointer self, const client_id& client) {
+std::vector<member_key> roles_of(pointer self, const std::string& user, const client_id& client) {
   std::vector<member_key> result;
   const auto& all = self->state.members;
-  for (auto i = all.lower_bound({client, {}}); i != all.end() && i->first.first == client; ++i)
+  for (auto i = all.lower_bound({user, client, {}});
+       i != all.end() && i->first.user == user && i->first.client == client; ++i)
     result.push_back(i->first);
   return result;
 }
+
+void release_unless_member(pointer self, const member_key& key) {
+  if (roles_of(self, key.user, key.client).empty())
+    self->state.parts->clients->release(identity_of(self, key.user, key.client), self->address());
+}
+
+/// Creates the member, or replaces its topics. Pre: this session has claimed the client.
+caf::error enter_member(pointer self, const call& to, const principal& user, const member_key& key,
+                        std::map<topic_name, subscription> topics) {
+  auto& session = self->state;
+  const auto* known = find_member(self, key);
+  const auto bytes = bytes_of(topics) + key.user.size();
+  const auto total = session.member_bytes + bytes - (known == nullptr ? 0 : known->bytes);
+  auto why =
+    check_limit(topics.size(), client_topics_max, "topics, with those that its client has");
+  if (!why && known == nullptr)
+    why = check_limit(roles_of(self, key.user, key.client).size() + 1, roles_max,
+                      "groups, with those that its client has");
+  if (!why && total > member_bytes_max)
+    why = make_error(errc::system_busy, "this connection has too many clients and subscriptions");
+  if (why) {
+    release_unless_member(self, key);
+    return why;
+  }
+  auto& mine = session.members[key];
+  session.member_bytes = total;
+  mine.bytes = bytes;
+  mine.topics = std::move(topics);
+  note_call(self, mine, to, user);
+  return {};
+}
+
+member remove_member(pointer self, const member_key& key) {
+  auto gone = std::move(self->state.members.extract(key).mapped());
+  self->state.member_bytes -= gone.bytes;
+  release_unless_member(self, key);
+  return gone;
+}
+
+join_consumer_group joining_of(const member_key& key,
+                               const std::map<topic_name, subscription>& topics) {
+  join_consumer_group request;
+  request.group = key.group;
+  request.client = key.client;
+  request.sharing.strategy = popping_strategy;
+  for (const auto& one : topics)
+    request.subscriptions.push_back(one.second);
+  return request;
+}
+
+permission_check any_user() { return may_request(join_producer_group{}); }
 
 // -- at the brokers -------------------------------------------------------------------------------
 
 void join_at(pointer self, const member_key& key, const relay_attempt& attempt,
              const on_error& done) {
-  const auto* mine = find_member(self, key);
+  auto* mine = find_member(self, key);
   const auto joined = [=] {
     if (attempt.succeed()) done({});
   };
   if (mine == nullptr) return joined();
-  if (is_producer(key))
-    return attempt.join({producer_group_of(attempt.queue().topic), key.first,
-                         self->state.transport.is_open(mine->telemetry)},
+  if (key.is_producer()) {
+    const auto topic = attempt.queue().topic;
+    // It would use up the checks of others, or replace a producer with the same client id.
+    if (!attempt.port().permits(attempt.who(), decide_transaction{topic})) {
+      if (mine->joined.erase(topic) == 0) return joined();
+      return attempt.port().request(
+        attempt.who(), leave_producer_group{producer_group_of(topic), key.client},
+        [=](const group_left&) { joined(); }, attempt);
+    }
+    mine->joined.insert(topic);
+    return attempt.join({producer_group_of(topic), key.client, is_open(self, mine->telemetry)},
                         on_reply<std::int32_t>{[=](std::int32_t body_bytes_max) {
                           if (auto* known = find_member(self, key))
                             known->body_bytes_max = body_bytes_max;
                           joined();
                         }});
-  join_consumer_group request;
-  request.group = key.second;
-  request.client = key.first;
-  request.sharing.strategy = popping_strategy;
-  for (const auto& one : mine->topics)
-    request.subscriptions.push_back(one.second);
-  attempt.join(request, [=](const group_settings& settings) {
+  }
+  attempt.join(joining_of(key, mine->topics), [=](const group_settings& settings) {
     if (auto* known = find_member(self, key)) known->group = settings;
     joined();
   });
@@ -86,55 +128,23 @@ void leave_at(const member_key& key, const relay_attempt& attempt, const on_erro
   const auto left = [=](const group_left&) {
     if (attempt.succeed()) done({});
   };
-  if (is_producer(key))
+  if (key.is_producer())
     attempt.port().request(
-      attempt.who(), leave_producer_group{producer_group_of(attempt.queue().topic), key.first},
+      attempt.who(), leave_producer_group{producer_group_of(attempt.queue().topic), key.client},
       left, attempt);
   else
-    attempt.port().request(attempt.who(), leave_consumer_group{key.second, key.first}, left,
+    attempt.port().request(attempt.who(), leave_consumer_group{key.group, key.client}, left,
                            attempt);
 }
 
-using broker_step = std::function<void(const relay_attempt&, const on_error& done)>;
-
-/// Runs `step` at each broker of the topics, for a producer once for each topic. A broker that is
-/// down must not hold up the client, so `done` is called at the first success; without one it gets
-/// the first error.
-void at_all_brokers(pointer self, const call& to, const member_key& key,
-                    const std::vector<topic_name>& topics, const broker_step& step,
-                    const on_error& done) {
-  const auto is_done = std::make_shared<bool>(false);
-  const auto finish_once = [=](const caf::error& why) {
-    if (!std::exchange(*is_done, true)) done(why);
-  };
-  const auto visited = std::make_shared<std::set<broker_name>>();
-  const countdown open_topics{topics.size(), finish_once};
-  const auto visit = [=](const topic_route& route) {
-    const countdown open{route.brokers.size(), open_topics};
-    const auto ended = [=](const caf::error& why) {
-      if (!why) finish_once({});
-      open.finish(why);
-    };
-    for (const auto& broker : route.brokers) {
-      if (!is_producer(key) && !visited->insert(broker.broker).second) {
-        open.finish();
-        continue;
-      }
-      auto wanted =
-        request_for(self, to, route.topic,
-                    is_producer(key) ? replica_use::master : replica_use::reader, broker.broker);
-      wanted.run = [=](const relay_attempt& attempt) { step(attempt, ended); };
-      wanted.failed = ended;
-      self->state.relay->submit(std::move(wanted));
-    }
-  };
-  for (const auto& topic : topics)
-    self->state.relay->find_route(topic, visit, open_topics);
+replica_use use_of(const member_key& key) {
+  return key.is_producer() ? replica_use::master : replica_use::reader;
 }
 
-std::vector<topic_name> topics_of(const member& who) {
+std::vector<topic_name> names_in(const std::map<topic_name, subscription>& topics) {
   std::vector<topic_name> result;
-  for (const auto& one : who.topics)
+  result.reserve(topics.size());
+  for (const auto& one : topics)
     result.push_back(one.first);
   return result;
 }
@@ -144,17 +154,72 @@ void join(pointer self, const call& to, const member_key& key,
   const auto step = [=](const relay_attempt& attempt, const on_error& ended) {
     join_at(self, key, attempt, ended);
   };
-  at_all_brokers(self, to, key, topics, step, done);
+  at_all_brokers(self, to, use_of(key), topics, step, done);
 }
 
-void leave(pointer self, const call& to, const member_key& key, const on_error& done) {
-  const auto gone = self->state.members.extract(key);
-  if (gone.empty()) return done({});
-  release_messages(self, key, gone.mapped());
+void leave(pointer self, const call& to, const member_key& key, const member& gone,
+           const on_error& done) {
   const auto step = [=](const relay_attempt& attempt, const on_error& ended) {
     leave_at(key, attempt, ended);
   };
-  at_all_brokers(self, to, key, topics_of(gone.mapped()), step, done);
+  const auto topics =
+    key.is_producer() ? std::vector(gone.joined.begin(), gone.joined.end()) : names_in(gone.topics);
+  at_all_brokers(self, to, use_of(key), topics, step, done);
+}
+
+/// If the session ends with them, the brokers notice that by themselves.
+void forget_members(pointer self, const std::vector<member_key>& keys) {
+  const auto& session = self->state;
+  const bool ends =
+    session.is_closed && session.incoming.empty() && keys.size() == session.members.size();
+  for (const auto& key : keys) {
+    const auto gone = remove_member(self, key);
+    if (ends) continue;
+    release_messages(self, key, gone);
+    leave(self, own_call(self, key, gone), key, gone, [](const caf::error&) {});
+  }
+}
+
+/// Pre: as for `enter_member`.
+void add_topic(pointer self, const call& to, const principal& user, const member_key& key,
+               const subscription& topic, const on_error& done) {
+  std::map<topic_name, subscription> topics;
+  if (const auto* known = find_member(self, key)) topics = known->topics;
+  const bool is_new = topics.insert_or_assign(topic.topic, topic).second;
+  if (const auto why = enter_member(self, to, user, key, std::move(topics))) return done(why);
+  join(self, to, key, {topic.topic}, [=](const caf::error& why) {
+    // A topic that is refused would fail each later heartbeat.
+    if (auto* known = find_member(self, key); known != nullptr && why && is_new)
+      known->topics.erase(topic.topic);
+    done(why);
+  });
+}
+
+/// Runs `step` for each role of the client that passes `check_of`, and responds. While no broker
+/// can be asked, the password that one has last accepted counts.
+void for_each_role(
+  pointer self, const call& to, const std::function<permission_check(const member_key&)>& check_of,
+  const std::function<void(const member_key&, const principal&, const on_error&)>& step) {
+  const auto roles = roles_of(self, to.from->user, to.client);
+  const auto answer = [=](const caf::error& why) { respond(self, to, verdict_of(why)); };
+  if (roles.empty()) // Go's SDK sends a heartbeat before it repeats its settings
+    return when_permitted(
+      self, to, {}, any_user(), [=](const principal&) { answer({}); }, answer);
+  const countdown open{roles.size(), answer};
+  for (const auto& key : roles) {
+    const auto go_on = [=](const principal& user) {
+      find_member(self, key) == nullptr ? open.finish() : step(key, user, open);
+    };
+    const auto failed = [=](const caf::error& why) {
+      const auto* known = find_member(self, key);
+      if (known != nullptr && code_of(why) != errc::no_permission
+          && known->user.has_signed(to.from->is_signed_with))
+        step(key, principal{known->user}, [](const caf::error&) {});
+      open.finish(why);
+    };
+    when_permitted(self, to, names_in(self->state.members.at(key).topics), check_of(key), go_on,
+                   failed);
+  }
 }
 
 // -- settings -------------------------------------------------------------------------------------
@@ -165,16 +230,18 @@ void refuse_settings(pointer self, const call& to, const verdict& why) {
                       : why.code == pb::NOT_IMPLEMENTED   ? call_status::unimplemented
                       : why.code >= pb::TOO_MANY_REQUESTS ? call_status::unavailable
                                                           : call_status::invalid_argument;
-  if (status != call_status::permission_denied && self->state.transport.is_open(to.stream))
+  if (status != call_status::permission_denied && is_open(self, to.stream)
+      && audit::may_warn(self->clock().now(), "settings from " + self->state.parts->place.host,
+                         why.reason))
     log::warn("client-not-joined", "the settings of gRPC client ", to.client,
-              " are refused: ", why.reason);
+              " are refused: ", audit::bounded(why.reason));
   finish(self, to.stream, status, why.reason);
 }
 
 void answer_settings(pointer self, const call& to, const member_key& key, pb::Settings settings) {
   const auto* mine = find_member(self, key);
   if (mine == nullptr) return;
-  if (is_producer(key))
+  if (key.is_producer())
     complete_for_producer(settings, mine->body_bytes_max);
   else
     complete_for_consumer(settings, mine->group.value_or(group_settings{}));
@@ -182,6 +249,43 @@ void answer_settings(pointer self, const call& to, const member_key& key, pb::Se
   write(*answer.mutable_status(), {});
   *answer.mutable_settings() = std::move(settings);
   write_to(self, to.stream, answer);
+}
+
+std::map<topic_name, subscription> topics_in(const pb::Settings& settings) {
+  std::map<topic_name, subscription> topics;
+  for (const auto& topic : settings.publishing().topics())
+    topics[{topic.name()}];
+  for (const auto& one : settings.subscription().subscriptions())
+    topics[{one.topic().name()}] = subscription_of(one.topic(), one.expression());
+  return topics;
+}
+
+void apply_settings(pointer self, const call& to, const principal& user,
+                    const std::shared_ptr<const pb::Settings>& settings, std::uint64_t serial) {
+  if (!is_open(self, to.stream)) return;
+  if (const auto owner = claim_client(self, to)) return forward(self, to, owner);
+  const auto key = key_of(to, {settings->subscription().group().name()});
+  // Later settings may have been authenticated sooner, by another broker.
+  if (const auto* known = find_member(self, key);
+      known == nullptr || known->settings_serial < serial) {
+    auto topics = topics_in(*settings);
+    // A producer may send to more topics than it names.
+    if (known != nullptr && key.is_producer())
+      topics.insert(known->topics.begin(), known->topics.end());
+    if (const auto why = enter_member(self, to, user, key, std::move(topics)))
+      return refuse_settings(self, to, verdict_of(why));
+    auto& mine = self->state.members.at(key);
+    mine.settings_serial = serial;
+    mine.telemetry = to.stream;
+    mine.telemetry_from = to.from;
+    mine.type = settings->client_type();
+  }
+  join(self, to, key, names_in(self->state.members.at(key).topics), [=](const caf::error& why) {
+    // A topic may be created later. The calls that use it say that it is missing.
+    if (why && code_of(why) != errc::topic_not_exist)
+      return refuse_settings(self, to, verdict_of(why));
+    answer_settings(self, to, key, *settings);
+  });
 }
 
 } // namespace
@@ -192,7 +296,7 @@ member* find_member(pointer self, const member_key& key) {
 }
 
 call own_call(pointer self, const member_key& key, const member& who) {
-  return {0, key.first, who.from, self->clock().now() + own_call_limit};
+  return {0, key.client, who.from, self->clock().now() + own_call_limit};
 }
 
 void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command) {
@@ -201,66 +305,122 @@ void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command)
     std::make_shared<const pb::Settings>(std::move(*command.mutable_settings()));
   if (const auto found = check_settings(*settings); !found.is_ok())
     return refuse_settings(self, to, found);
-  const member_key key{to.client, {settings->subscription().group().name()}};
-  std::map<topic_name, subscription> topics;
-  // A producer may send to more topics than it names.
-  if (const auto* known = find_member(self, key); known != nullptr && is_producer(key))
-    topics = known->topics;
-  for (const auto& topic : settings->publishing().topics())
-    topics[{topic.name()}];
-  for (const auto& one : settings->subscription().subscriptions())
-    topics[{one.topic().name()}] = subscription_of(one.topic(), one.expression());
-  if (const auto why = enter_member(self, to, key, std::move(topics)))
-    return refuse_settings(self, to, verdict_of(why));
-  auto& mine = self->state.members.at(key);
-  mine.telemetry = to.stream;
-  mine.type = settings->client_type();
-  join(self, to, key, topics_of(mine), [=](const caf::error& why) {
-    // A topic may be created later. The calls that use it say that it is missing.
-    if (why && code_of(why) != errc::topic_not_exist)
-      return refuse_settings(self, to, verdict_of(why));
-    answer_settings(self, to, key, *settings);
-  });
+  auto& session = self->state;
+  if (session.open_settings == open_settings_max)
+    return refuse_settings(
+      self, to,
+      {pb::TOO_MANY_REQUESTS,
+       "a connection may have " + std::to_string(open_settings_max) + " unanswered settings"});
+  ++session.open_settings;
+  const auto key = key_of(to, {settings->subscription().group().name()});
+  const auto topics = topics_in(*settings);
+  const auto apply = [=, serial = ++session.serial](const principal& user) {
+    --self->state.open_settings;
+    apply_settings(self, to, user, settings, serial);
+  };
+  when_permitted(self, to, names_in(topics),
+                 key.is_producer() ? any_user() : may_request(joining_of(key, topics)), apply,
+                 [=](const caf::error& why) {
+                   --self->state.open_settings;
+                   refuse_settings(self, to, verdict_of(why));
+                 });
+}
+
+void note_call(pointer self, member& who, const call& to, const principal& user) {
+  who.from = to.from;
+  who.user = user;
+  who.heard = self->clock().now();
+  if (const auto connection = connection_of(self, to.stream)) who.connections.insert(connection);
 }
 
 void ensure_member(pointer self, const call& to, const group_name& group, const subscription& topic,
                    const on_error& done) {
-  const member_key key{to.client, group};
-  std::map<topic_name, subscription> topics;
-  if (auto* known = find_member(self, key)) {
-    known->heard = self->clock().now();
-    if (known->topics.contains(topic.topic) && (is_producer(key) || known->group)) return done({});
-    topics = known->topics;
-  }
-  const bool is_new = topics.insert_or_assign(topic.topic, topic).second;
-  if (const auto why = enter_member(self, to, key, std::move(topics))) return done(why);
-  join(self, to, key, {topic.topic}, [=](const caf::error& why) {
-    // A topic that is forbidden would fail each later heartbeat.
-    if (auto* known = find_member(self, key); known != nullptr && why && is_new)
-      known->topics.erase(topic.topic);
-    done(why);
-  });
+  const auto key = key_of(to, group);
+  if (const auto* known = find_member(self, key);
+      known != nullptr && known->group && known->topics.contains(topic.topic))
+    return done({});
+  const auto add = [=](const principal& user) {
+    if (const auto owner = claim_client(self, to)) return forward(self, to, owner);
+    add_topic(self, to, user, key, topic, done);
+  };
+  when_permitted(self, to, {topic.topic}, may_request(query_assignment{group, topic.topic}), add,
+                 done);
 }
 
-/// An unknown client gets OK: Go's SDK sends a heartbeat before it repeats its settings.
-void take_heartbeat(pointer self, const call& to) {
-  const auto roles = roles_of(self, to.client);
-  const countdown open{roles.size(),
-                       [=](const caf::error& why) { respond(self, to, verdict_of(why)); }};
-  for (const auto& key : roles) {
-    auto& mine = self->state.members.at(key);
-    mine.heard = self->clock().now();
-    mine.from = to.from;
-    join(self, to, key, topics_of(mine), open);
+void ensure_producer(pointer self, const call& to, const principal& user, const topic_name& topic,
+                     bool is_half) {
+  const auto key = key_of(to, {});
+  if (auto* known = find_member(self, key); known != nullptr && known->topics.contains(topic))
+    return note_call(self, *known, to, user);
+  if (const auto owner = claim_client(self, to)) {
+    if (is_half) self->send(owner, forwarded_half{to.client, to.from, user, topic});
+    return;
   }
+  add_topic(self, {to.stream, to.client, to.from, self->clock().now() + own_call_limit}, user, key,
+            {topic}, [](const caf::error&) {});
+}
+
+void take_heartbeat(pointer self, const call& to) {
+  const auto check_of = [=](const member_key& key) -> permission_check {
+    return [=](const relay_attempt& attempt) {
+      const auto* known = find_member(self, key);
+      if (known == nullptr || key.is_producer()) return caf::error{};
+      return attempt.port().authorize(attempt.who(), joining_of(key, known->topics));
+    };
+  };
+  for_each_role(self, to, check_of,
+                [=](const member_key& key, const principal& user, const on_error& done) {
+                  auto& mine = self->state.members.at(key);
+                  if (mine.connections.empty()) renew_messages(self, key, mine);
+                  note_call(self, mine, to, user);
+                  if (std::exchange(mine.is_joining, true))
+                    return done({}); // a join can take thousands of requests
+                  join(self, to, key, names_in(mine.topics), [=](const caf::error& why) {
+                    if (auto* known = find_member(self, key)) known->is_joining = false;
+                    done(why);
+                  });
+                });
 }
 
 void take_farewell(pointer self, const call& to) {
-  const auto roles = roles_of(self, to.client);
-  const countdown open{roles.size(),
-                       [=](const caf::error& why) { respond(self, to, verdict_of(why)); }};
-  for (const auto& key : roles)
-    leave(self, to, key, open);
+  const auto check_of = [](const member_key& key) {
+    return key.is_producer() ? any_user()
+                             : may_request(leave_consumer_group{key.group, key.client});
+  };
+  for_each_role(self, to, check_of,
+                [=](const member_key& key, const principal&, const on_error& done) {
+                  auto gone = remove_member(self, key);
+                  gone.from = to.from;
+                  release_messages(self, key, gone);
+                  leave(self, to, key, gone, done);
+                });
+}
+
+/// The link between the client and its balancer may have broken, with the last responses on it.
+void forget_telemetry(member& who) {
+  who.telemetry = 0;
+  std::erase_if(who.renewals, [&](const auto& one) {
+    return one.second.serial > who.receive_serials[{std::get<topic_name>(one.first),
+                                                    std::get<broker_name>(one.first)}];
+  });
+}
+
+/// A message that the client may not have got must not be renewed.
+void forget_connection(pointer self, caf::actor_id connection, bool is_broken) {
+  std::vector<member_key> gone;
+  for (auto& [key, known] : self->state.members) {
+    if (known.connections.erase(connection) == 0) continue;
+    if (is_broken)
+      std::erase_if(known.renewals,
+                    [&](const auto& one) { return one.second.connection == connection; });
+    // A call that is still being authenticated may be this member's.
+    const bool is_needed =
+      !known.renewals.empty()
+      || (!is_broken && (known.lite_topics.size() > 0 || !self->state.incoming.empty()));
+    if (known.connections.empty() && !is_needed) gone.push_back(key);
+  }
+  forget_members(self, gone);
+  end_if_unused(self);
 }
 
 void join_again(pointer self, const topic_name& topic) {
@@ -272,9 +432,10 @@ void join_again(pointer self, const topic_name& topic) {
 void forget_silent_members(pointer self) {
   std::vector<member_key> silent;
   for (const auto& [key, known] : self->state.members)
-    if (self->clock().now() - known.heard > member_silence_max) silent.push_back(key);
-  for (const auto& key : silent)
-    leave(self, own_call(self, key, self->state.members.at(key)), key, [](const caf::error&) {});
+    if (self->clock().now() - known.heard
+        > (known.connections.empty() ? renewed_invisible : member_silence_max))
+      silent.push_back(key);
+  forget_members(self, silent);
 }
 
 } // namespace cafmq::gateway::grpc

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "actors/gateway/grpc/grpc_session_state_actor.hpp"
@@ -58,7 +59,7 @@ void ask_producer(pointer self, stream_id telemetry, const relay_attempt& attemp
     // A remoting producer may use the same name as its group for other topics.
     if (index >= check.halves.size() || producer_group_of(topic) != check.group
         || !attempt.port().permits(attempt.who(), decide_transaction{topic})
-        || self->state.transport.unsent_bytes() > unsent_bytes_max / 4)
+        || unsent_bytes(self, telemetry) > unsent_bytes_max / 4)
       return;
     pb::TelemetryCommand command;
     auto& recover = *command.mutable_recover_orphaned_transaction_command();
@@ -69,6 +70,29 @@ void ask_producer(pointer self, stream_id telemetry, const relay_attempt& attemp
   });
 }
 
+/// False: the attempt has ended.
+bool unpack_if_permitted(pointer self, const call& to, const relay_attempt& attempt,
+                         checked_send& send) {
+  if (std::ranges::none_of(send.messages, &checked_send::one_message::is_packed)) return true;
+  send_batch batch;
+  batch.topic = send.topic;
+  if (const auto why = attempt.port().authorize(attempt.who(), batch)) {
+    attempt(why);
+    return false;
+  }
+  auto& session = self->state;
+  verdict found{pb::TOO_MANY_REQUESTS, "too many bytes are in flight; try again"};
+  if (session.open_bytes <= 2 * message_bytes_max && to.memory->resize(send.bytes))
+    found = unpack(send);
+  if (!found.is_ok()) {
+    if (attempt.succeed()) respond(self, to, found);
+    return false;
+  }
+  to.memory->resize(send.bytes);
+  session.open_bytes += send.bytes - std::exchange(session.open_calls[to.stream], send.bytes);
+  return true;
+}
+
 } // namespace
 
 void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
@@ -77,25 +101,23 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     return respond(self, to, found);
   if (send->born <= 0) // else a transaction would count as too old to be checked
     send->born = self->state.parts->clock();
-  // Bodies may have grown since they arrived.
-  auto& held = self->state.open_calls.at(to.stream);
-  self->state.open_bytes += send->bytes - std::exchange(held, send->bytes);
-  if (self->state.open_bytes > 4 * message_bytes_max)
-    return respond(self, to, {pb::TOO_MANY_REQUESTS, "too many bytes are in flight; try again"});
   auto wanted = request_for(self, to, send->topic, replica_use::master);
   wanted.bytes = send->bytes;
   wanted.choose = [=](const topic_route& route) {
-    return send->message_group.empty() ? queue_in_turn(route, self->state.send_turn++)
+    auto& turn = self->state.send_turn;
+    if (!turn) turn = self->state.parts->clients->next_turn();
+    return send->message_group.empty() ? queue_in_turn(route, (*turn)++)
                                        : queue_of_group(route, send->message_group);
   };
   wanted.run = [=](const relay_attempt& attempt) {
+    if (!unpack_if_permitted(self, to, attempt, *send)) return;
     auto prepared = prepare(*send, attempt.queue().id, attempt.facts(), self->state.parts->clock());
     if (!prepared) return attempt(prepared.error());
     const bool is_half = std::get<send_batch>(prepared->letter).half;
     attempt.send(std::move(*prepared), [=](const send_receipt& receipt, const sent_messages& sent) {
       if (!attempt.succeed()) return;
       respond(self, to, send_response(*send, attempt.queue().broker, receipt, sent, is_half));
-      ensure_member(self, to, {}, {send->topic}, [](const caf::error&) {});
+      ensure_producer(self, to, attempt.who(), send->topic, is_half);
     });
   };
   self->state.relay->submit(std::move(wanted));
@@ -153,16 +175,21 @@ void pass_check(pointer self, const check_transactions& check) {
   auto& session = self->state;
   std::vector<std::pair<const member_key*, topic_name>> producers;
   for (const auto& [key, known] : session.members) {
-    const auto topic = known.topics.lower_bound({check.group.value});
-    if (key.second.value.empty() && session.transport.is_open(known.telemetry)
-        && topic != known.topics.end() && producer_group_of(topic->first) == check.group)
-      producers.emplace_back(&key, topic->first);
+    const auto topic = known.joined.lower_bound({check.group.value});
+    if (is_open(self, known.telemetry) && topic != known.joined.end()
+        && producer_group_of(*topic) == check.group)
+      producers.emplace_back(&key, *topic);
   }
   if (producers.empty()) return;
   const auto& [key, topic] = producers[session.check_turn++ % producers.size()];
   const auto& asked = session.members.at(*key);
   auto wanted =
     request_for(self, own_call(self, *key, asked), topic, replica_use::master, check.broker);
+  wanted.from = asked.telemetry_from; // who reads the stream
+  wanted.failed = [=, telemetry = asked.telemetry](const caf::error& why) {
+    if (code_of(why) == errc::no_permission)
+      finish(self, telemetry, call_status::permission_denied, sentence(why));
+  };
   wanted.run = [=, telemetry = asked.telemetry](const relay_attempt& attempt) {
     if (attempt.succeed()) ask_producer(self, telemetry, attempt, check);
   };

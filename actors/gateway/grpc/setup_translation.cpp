@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/gateway/client_limits.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "messages/lite.hpp"
@@ -68,7 +69,17 @@ std::vector<std::chrono::milliseconds> backoff_of(const group_settings& group) {
 pb::QueryRouteResponse route_response(const topic_route& route, message_type type,
                                       const pb::Endpoints& endpoints) {
   pb::QueryRouteResponse result;
-  write(*result.mutable_status(), {});
+  // Each queue repeats the endpoints, whose objects are larger than their bytes.
+  constexpr std::size_t route_bytes_max = std::size_t{16} * 1024 * 1024, address_bytes = 96;
+  const auto each =
+    endpoints.ByteSizeLong() + address_bytes * static_cast<std::size_t>(endpoints.addresses_size());
+  std::size_t bytes = 0;
+  for (const auto& part : route.queues)
+    bytes += each * static_cast<std::size_t>(std::max({part.read_queues, part.write_queues, 0}));
+  const auto excess =
+    check_limit(bytes, route_bytes_max, "bytes of endpoints over all queues of its topic");
+  write(*result.mutable_status(), verdict_of(excess));
+  if (excess) return result;
   const auto types = accepted_types(type);
   for (const auto& part : route.queues)
     for (std::int32_t id = 0; id < std::max(part.read_queues, part.write_queues); ++id) {
@@ -102,6 +113,10 @@ subscription subscription_of(const pb::Resource& topic, const pb::FilterExpressi
 }
 
 verdict check_settings(const pb::Settings& settings) {
+  const auto topics =
+    settings.publishing().topics_size() + settings.subscription().subscriptions_size();
+  if (const auto why = check_limit(static_cast<std::size_t>(topics), client_topics_max, "topics"))
+    return verdict_of(why);
   for (const auto& topic : settings.publishing().topics())
     if (auto found = check_topic(topic); !found.is_ok()) return found;
   if (settings.has_publishing()) return {};

@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t request_bytes_max = std::size_t{256} * 1024;
 constexpr std::size_t send_bytes_without_bodies_max = std::size_t{1024} * 1024;
+/// Far more than a send may have, so that a usual excess gets RocketMQ's code.
+constexpr std::size_t parsed_messages_max = 16'384;
 
 /// The broker has one code for these; its sentence names the rule.
 pb::Code code_of_illegal(std::string_view reason) {
@@ -148,12 +150,14 @@ std::string valid_text(std::string_view bytes) {
 bool is_cheap_to_parse(std::string_view request, bool is_send) {
   if (request.size() <= request_bytes_max) return true;
   if (!is_send) return false;
+  std::size_t messages = 0;
   auto rest = request.size();
   for_each_field(request, pb::SendMessageRequest::kMessagesFieldNumber, [&](std::string_view one) {
+    ++messages;
     for_each_field(one, pb::Message::kBodyFieldNumber,
                    [&](std::string_view body) { rest -= body.size(); });
   });
-  return rest <= send_bytes_without_bodies_max;
+  return rest <= send_bytes_without_bodies_max && messages <= parsed_messages_max;
 }
 
 } // namespace cafmq::gateway::grpc

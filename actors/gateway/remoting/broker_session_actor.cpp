@@ -9,6 +9,7 @@
 
 #include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/gateway/remoting/request_limits.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "actors/security/keeper_requests.hpp"
@@ -33,6 +34,10 @@ void answer(session_pointer self, const answer_slip& to, const remoting::answer&
     return self->send(caf::actor_cast<client_connection>(to.via), other.take());
   }
   if (self->state.output.answer(to, what, body)) self->send(self, send_output{});
+  // The connection counts it, and holds further requests back, only when it has it.
+  constexpr std::size_t gathered_body_bytes_max = std::size_t{512} * 1024;
+  if (body.size() > gathered_body_bytes_max)
+    self->send(self->state.parts->client, self->state.output.take());
 }
 
 void refuse(session_pointer self, const answer_slip& to, const caf::error& why) {
@@ -73,7 +78,25 @@ namespace {
 
 // -- messages ---------------------------------------------------------------------------------
 
+/// Each message of a batch becomes a record with the topic's name and the broker's properties.
+caf::error check_batch(session_pointer self, const command& request, const principal& who) {
+  const auto code = static_cast<request_code>(request.code);
+  const bool has_long_names =
+    code == request_code::send_message || code == request_code::send_reply;
+  request_fields fields{request};
+  if (!fields.is_true(has_long_names ? "batch" : "m")) return {};
+  send_batch batch;
+  batch.topic.value = fields.text(has_long_names ? "topic" : "b");
+  if (fields.problem()) return fields.problem();
+  if (auto why = self->state.broker.authorize(who, batch)) return why;
+  if (auto why =
+        check_limit(batch.topic.value.size(), retry_topic_name_bytes_max, "bytes in a topic name"))
+    return why;
+  return check_limit(count_batched(request.body), request_entries_max, "messages");
+}
+
 void take_send(session_pointer self, const command& request, const request_context& to) {
+  if (const auto why = check_batch(self, request, to.who)) return refuse(self, to, why);
   auto& parts = self->state.parts;
   auto read = read_send(request, parts->facts, parts->keys, parts->clock());
   const auto first = read && !self->state.doubted.empty()
@@ -308,6 +331,7 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
     broker.log_refusal(claimed().user, who.error());
     return refuse(self, slip, who.error());
   }
+  if (parts.place.memory) parts.place.memory->mark_authenticated();
   request_context to{slip, std::move(*who)};
   if (forward_or_keep(self, request, to)) return;
   // Serving it from the parent's queue would return the messages and offsets of other lite topics.
@@ -347,6 +371,10 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
   self->monitor(parts.client);
   self->state.broker = {self, std::exchange(parts.broker, nullptr), parts.facts,
                         std::move(parts.controllers)};
+  if (parts.access)
+    self->state.broker.follow_users(
+      [users = parts.access->desk](const auto& done, const on_error&) { done(users->rules()); });
+  self->state.memory = memory_lease{parts.place.memory};
   self->state.parts.emplace(std::move(parts));
   return {
     [=](const client_input& input) { take_input(self, input); },

@@ -15,6 +15,7 @@
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/read_ahead.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "actors/gateway/remoting/membership_ledger.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/send_pipeline_actor.hpp"
@@ -118,6 +119,7 @@ struct broker_session_state {
     join_consumer_group joining{};
     bool may_rejoin = false; ///< once between two heartbeats
     remoting::consume_style style{};
+    principal user{}; ///< of the last heartbeat that named the group
   };
 
   std::optional<broker_session_parts> parts; ///< without its broker, which is behind the port
@@ -128,7 +130,9 @@ struct broker_session_state {
   doubted_sends doubted;
   principal user; ///< of the last heartbeat
   std::map<group_name, consumer> consumers;
-  std::set<group_name> producers;
+  std::map<group_name, principal> producers; ///< likewise with their users
+  membership_ledger ledger;
+  memory_lease memory; ///< for `ledger`
   /// Pulls that wait for messages, by the client's number.
   struct held_pull {
     group_name group;
@@ -214,6 +218,8 @@ inline std::chrono::milliseconds suspend_of(const answer_slip& to,
 // Requests for another master.
 /// True: the request is forwarded. Otherwise `to` keeps it, if a refusal may have to forward it.
 bool forward_or_keep(session_pointer self, const command& request, answer_slip& to);
+/// A heartbeat or unregistration was accepted, so a later master must get it, too.
+void forward_membership(session_pointer self, const command& request, const answer_slip& to);
 /// True: the master gets the request, and the client does not get the error.
 bool forward_refused(session_pointer self, const answer_slip& to, const caf::error& why);
 void end_idle_forwarder(session_pointer self);
@@ -244,6 +250,12 @@ void set_request_mode(session_pointer self, const command& request, const reques
 void show_request_modes(session_pointer self, const command& request, const request_context& to);
 
 // What members of groups ask for.
+/// The broker sends checks and replies long after the heartbeat that asked for them.
+const principal& renew(const broker_session_state& session, principal& user);
+/// Counts memberships before they begin. Errors: invalid_parameter, system_busy.
+caf::error count_memberships(session_pointer self, const client_id& client,
+                             const std::vector<group_name>& producers,
+                             const std::vector<join_consumer_group>& consumers);
 void take_heartbeat(session_pointer self, const command& request, const request_context& to);
 void take_farewell(session_pointer self, const command& request, const request_context& to);
 /// The group has lost this member, for example by being deleted.

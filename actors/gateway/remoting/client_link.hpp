@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "actors/gateway/caller.hpp"
+#include "actors/gateway/memory_budget.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -27,6 +29,10 @@ struct client_input {
   std::vector<char> frames;
   std::shared_ptr<const tunnel_origin> tunnel{}; ///< null: they come from a socket
   bool is_stopping = false; ///< the server stops: a gRPC session finishes its calls, and ends
+  /// Of a request with a large response. The connection passes on the next when its last copy is
+  /// gone.
+  std::shared_ptr<const void> permit{};
+  std::chrono::steady_clock::time_point arrived{};
 };
 
 /// Frames for the client.
@@ -47,6 +53,7 @@ struct client_place {
   bool is_trusted = true;
   std::string host{}; ///< the address as text, also IPv6; empty: `address`
   client_transport transport = client_transport::clear_text;
+  std::shared_ptr<memory_account> memory{}; ///< of its connection; null: that is elsewhere
 };
 
 /// Of frames that a proxy or a former master has passed on.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -15,12 +16,18 @@ public:
   /// Ignores all other requests.
   void note(const remoting::command& request) {
     const auto code = static_cast<remoting::request_code>(request.code);
-    if (code == remoting::request_code::heart_beat) {
-      frames_.assign(request.frame.begin(), request.frame.end());
-    } else if (code == remoting::request_code::unregister_client && !frames_.empty()) {
-      frames_.insert(frames_.end(), request.frame.begin(), request.frame.end());
-      if (frames_.size() > bytes_max) frames_.clear(); // until the next heartbeat
-    }
+    if (code == remoting::request_code::heart_beat) note_heartbeat(request.frame);
+    if (code == remoting::request_code::unregister_client) note_farewell(request.frame);
+  }
+
+  void note_heartbeat(std::span<const char> frame) {
+    frames_ = std::vector<char>(frame.begin(), frame.end());
+  }
+
+  void note_farewell(std::span<const char> frame) {
+    if (frames_.empty()) return;
+    frames_.insert(frames_.end(), frame.begin(), frame.end());
+    if (frames_.size() > bytes_max) frames_.clear(); // until the next heartbeat
   }
 
   const std::vector<char>& frames() const { return frames_; }

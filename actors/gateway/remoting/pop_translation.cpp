@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/gateway/broker_properties.hpp"
+#include "actors/gateway/client_limits.hpp"
 #include "actors/gateway/receipt_handle.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "messages/codec/properties.hpp"
@@ -141,7 +142,13 @@ caf::expected<std::vector<settle_popped>> read_settlings(std::string_view body) 
   const auto read = remoting::read_batch_ack(body);
   if (!read) return read.error();
   std::vector<settle_popped> result;
+  std::size_t receipts = 0;
   for (const auto& one : *read) {
+    receipts += one.offsets.size();
+    if (auto why = check_limit(receipts, request_entries_max, "receipts")) return why;
+    if (auto why = check_limit(one.queue.topic.value.size(), retry_topic_name_bytes_max,
+                               "bytes in a topic name"))
+      return why;
     settle_popped letter;
     letter.group = one.group;
     for (const auto offset : one.offsets)

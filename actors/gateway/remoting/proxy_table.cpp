@@ -5,9 +5,11 @@
 
 #include "actors/gateway/proxy_routing.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/codec/digest.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/client_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
+#include "messages/remoting/signature.hpp"
 
 namespace cafmq::gateway {
 
@@ -76,9 +78,12 @@ void proxy_table::take_request(const remoting::command& request, request_route r
 /// A client sends each heartbeat once per broker, and here all brokers have one address.
 bool proxy_table::repeats_heartbeat(const remoting::command& request, time_point now) {
   constexpr std::chrono::seconds one_round{1};
-  if (heartbeat_accepted_ && now - *heartbeat_accepted_ < one_round && request.body == heartbeat_)
+  auto digest = sha256_hex(request.body);
+  if (const auto* signature = request.find(remoting::signature_field))
+    digest += sha256_hex(*signature);
+  if (heartbeat_accepted_ && now - *heartbeat_accepted_ < one_round && digest == heartbeat_)
     return true;
-  heartbeat_ = request.body;
+  heartbeat_ = std::move(digest);
   heartbeat_accepted_.reset();
   return false;
 }
@@ -314,11 +319,24 @@ void proxy_table::take_response(broker_tunnel& link, const remoting::command& re
   if (error == errc::none && one.is_for_one()) return respond(id, response.frame);
   if (response.code == 0) {
     if (one.route.target == request_target::member_list) return take_members(id, response, now);
-    if (one.route.target == request_target::heartbeat) heartbeat_accepted_ = now;
+    if (one.route.target == request_target::heartbeat) {
+      heartbeat_accepted_ = now;
+      accepted_memberships_.note_heartbeat(one.frame);
+      if (memberships_.frames().empty())
+        memberships_ = accepted_memberships_; // a refusal came between
+    }
+    if (one.route.target == request_target::farewell)
+      accepted_memberships_.note_farewell(one.frame);
     return respond(id, response.frame);
   }
   one.refusal.assign(response.frame.begin(), response.frame.end());
-  if (error != errc::is_slave && error != errc::outcome_unknown) return fail_part(id);
+  if (error != errc::is_slave && error != errc::outcome_unknown) {
+    if (one.parts == 1
+        && (one.route.target == request_target::heartbeat
+            || one.route.target == request_target::farewell))
+      memberships_ = client_memberships{accepted_memberships_};
+    return fail_part(id);
+  }
   if (now >= link.overdue_until)
     return error == errc::is_slave ? hold(link, id, now) : doubt(link, id, now);
   link.overdue_until = now + overdue_time;

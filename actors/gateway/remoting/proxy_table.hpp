@@ -60,7 +60,8 @@ public:
   proxy_table() = default;
   /// For a client whose master has just changed.
   explicit proxy_table(client_memberships memberships)
-      : memberships_(std::move(memberships)), follows_failover_(true) {}
+      : memberships_(std::move(memberships)), accepted_memberships_(memberships_),
+        follows_failover_(true) {}
 
   /// `to.is_repeated`: it may have been carried out already. Pre: it is not for a name server.
   void take_request(const remoting::command& request, request_route route,
@@ -148,6 +149,7 @@ private:
   tunnel_id last_tunnel_ = 0;
 
   client_memberships memberships_;
+  client_memberships accepted_memberships_; ///< a refusal restores them
   bool follows_failover_ = false;
   std::string heartbeat_; ///< the body of the last one
   std::optional<time_point> heartbeat_accepted_;

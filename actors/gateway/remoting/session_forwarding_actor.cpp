@@ -49,11 +49,6 @@ bool forward_or_keep(session_pointer self, const command& request, answer_slip& 
     return false;
   if (code == request_code::heart_beat || code == request_code::unregister_client) {
     shared->last_request = self->clock().now();
-    session.memberships.note(request);
-    // Consumers send these to slaves too, so they start no forwarding, and are answered here.
-    if (session.forwarder)
-      pass_to_forwarder(self, {request.frame.begin(), request.frame.end()},
-                        {request.format, request.opaque, true});
     return false;
   }
   if (!std::exchange(session.has_used_broker, true)) shared->last_request = self->clock().now();
@@ -63,6 +58,16 @@ bool forward_or_keep(session_pointer self, const command& request, answer_slip& 
   // A slave would not refuse these two. Sends must wait for their refusal to stay in order.
   if (code != request_code::unlock_queues && code != request_code::query_assignment) return false;
   return forward_to_master(self, to);
+}
+
+/// Consumers send these to slaves too, so they start no forwarding, and are answered here.
+void forward_membership(session_pointer self, const command& request, const answer_slip& to) {
+  auto& session = self->state;
+  if (!session.parts->forwarding || to.via || request.is_from_cafmq) return;
+  session.memberships.note(request);
+  if (session.forwarder)
+    pass_to_forwarder(self, {request.frame.begin(), request.frame.end()},
+                      {request.format, request.opaque, true});
 }
 
 bool forward_refused(session_pointer self, const answer_slip& to, const caf::error& why) {

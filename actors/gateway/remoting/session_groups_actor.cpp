@@ -24,9 +24,6 @@ using remoting::response_code;
 
 namespace {
 
-/// Of each kind, that one client may name in its heartbeats.
-constexpr std::size_t groups_max = 10'000;
-
 /// A group that refuses the client does not fail the request: its pulls are refused for the same
 /// reason.
 template <class Request>
@@ -36,9 +33,12 @@ void tell_group(session_pointer self, const principal& who, const countdown& ope
   self->state.broker.request(
     who, std::move(request), [=](const auto&) { open.finish(); },
     [=](const caf::error& why) {
-      if (cafmq::code_of(why) != errc::is_slave) // usual
+      if (cafmq::code_of(why) != errc::is_slave // usual
+          && audit::may_warn(self->clock().now(),
+                             "join from " + self->state.broker.client_address().text(),
+                             sentence(why)))
         log::warn("client-not-joined", self->state.client, " is not in group ", group, ": ",
-                  sentence(why));
+                  audit::bounded(sentence(why)));
       open.finish();
     });
 }
@@ -60,6 +60,7 @@ void join(session_pointer self, const countdown& heartbeat, join_consumer_group 
   auto& member = session.consumers[wanted.group];
   member.model = wanted.model;
   member.joining = wanted;
+  member.user = session.user;
   member.may_rejoin = true;
   member.filters.clear();
   for (const auto& one : wanted.subscriptions)
@@ -78,36 +79,46 @@ void join(session_pointer self, const countdown& heartbeat, join_consumer_group 
   tell_group(self, session.user, open, std::move(wanted));
 }
 
-/// The broker sends checks and replies long after the heartbeat that asked for them.
-void renew_user(broker_session_state& session) {
-  if (const auto& access = session.parts->access)
-    session.user = session.user.renewed(access->desk->rules());
-}
-
 queue_position position_in(request_fields& fields) {
   return {{{std::string{fields.text("topic")}}, {fields.small_number("queueId")}}, no_offset};
 }
 
 } // namespace
 
+const principal& renew(const broker_session_state& session, principal& user) {
+  if (const auto& access = session.parts->access) user = user.renewed(access->desk->rules());
+  return user;
+}
+
+caf::error count_memberships(session_pointer self, const client_id& client,
+                             const std::vector<group_name>& producers,
+                             const std::vector<join_consumer_group>& consumers) {
+  auto& session = self->state;
+  if (auto why = session.ledger.enter(client, producers, consumers)) return why;
+  if (session.memory.resize(session.ledger.bytes())) return {};
+  return make_error(errc::system_busy,
+                    "the clients of this broker have used up node.clientMemoryBytes");
+}
+
 void take_heartbeat(session_pointer self, const command& request, const request_context& to) {
   auto beat = remoting::read_heartbeat(request.body);
   if (!beat) return refuse(self, to, beat.error());
   auto& session = self->state;
-  if (session.consumers.size() + beat->consumers.size() > groups_max
-      || session.producers.size() + beat->producers.size() > groups_max)
-    return refuse(
-      self, to,
-      make_error(errc::system_busy, "client " + beat->client.value + " is in too many groups"));
+  if (const auto why =
+        check_limit(beat->consumers.size(), membership_ledger::entries_max, "groups"))
+    return refuse(self, to, why);
   std::vector<join_consumer_group> joinings;
   for (auto& consumer : beat->consumers)
     if (!is_permitted(self, to, joinings.emplace_back(joining_of(beat->client, consumer)))) return;
+  if (const auto why = count_memberships(self, beat->client, beat->producers, joinings))
+    return refuse(self, to, why);
+  forward_membership(self, request, to);
   if (session.client != beat->client) session.registered.reset();
   session.client = beat->client;
   session.user = to.who;
   const auto open = answer_after(self, to, beat->producers.size() + joinings.size());
   for (const auto& group : beat->producers) {
-    session.producers.insert(group);
+    session.producers[group] = to.who;
     tell_group(self, to.who, open, join_producer_group{group, session.client, true});
   }
   for (const auto& one : beat->consumers)
@@ -121,8 +132,8 @@ void rejoin(session_pointer self, const group_name& group) {
   auto& session = self->state;
   const auto member = session.consumers.find(group);
   if (member == session.consumers.end() || !std::exchange(member->second.may_rejoin, false)) return;
-  renew_user(session);
-  tell_group(self, session.user, {1, [](const caf::error&) {}}, member->second.joining);
+  tell_group(self, renew(session, member->second.user), {1, [](const caf::error&) {}},
+             member->second.joining);
 }
 
 void take_farewell(session_pointer self, const command& request, const request_context& to) {
@@ -134,11 +145,17 @@ void take_farewell(session_pointer self, const command& request, const request_c
   const group_name producer{std::string{fields.text_or("producerGroup", {})}};
   if (!consumer.value.empty() && !is_permitted(self, to, leave_consumer_group{consumer, client}))
     return;
+  if (const auto why = check_limits(leave_producer_group{producer, client}))
+    return refuse(self, to, why);
+  forward_membership(self, request, to);
   session.groups.erase(consumer);
   session.queues.forget(consumer);
   session.parts->clients->leave_producer_group(session.client, producer);
   const auto consumers = session.consumers.erase(consumer);
   const auto producers = session.producers.erase(producer);
+  if (consumers > 0) session.ledger.leave_consumers(client, consumer);
+  if (producers > 0) session.ledger.leave_producers(client, producer);
+  session.memory.resize(session.ledger.bytes());
   const auto open = answer_after(self, to, consumers + producers);
   if (consumers > 0) tell_group(self, to.who, open, leave_consumer_group{consumer, client});
   if (producers > 0) tell_group(self, to.who, open, leave_producer_group{producer, client});
@@ -214,7 +231,7 @@ void take_move(session_pointer self, const group_moved& news) {
 
 void pass_reply(session_pointer self, const take_reply& reply) {
   auto& session = self->state;
-  renew_user(session);
+  renew(session, session.user);
   const auto found = check_record(reply.record.span());
   if (found.kind != record_kind::valid || !session.user.is_authenticated()) return;
   const auto& message = found.record;
@@ -294,7 +311,9 @@ void take_decision(session_pointer self, const command& request, const request_c
 void pass_check(session_pointer self, const check_transactions& check) {
   auto& session = self->state;
   const auto& facts = session.parts->facts;
-  renew_user(session);
+  const auto producer = session.producers.find(check.group);
+  if (producer == session.producers.end()) return;
+  const auto& user = renew(session, producer->second);
   bool is_due = false;
   auto rest = check.records.view();
   for (const auto half : check.halves) {
@@ -304,8 +323,7 @@ void pass_check(session_pointer self, const check_transactions& check) {
     const auto& message = found.record;
     const auto record = rest.substr(0, static_cast<std::size_t>(found.size));
     rest.remove_prefix(record.size());
-    if (!session.broker.permits(session.user, decide_transaction{{std::string{message.topic}}}))
-      continue;
+    if (!session.broker.permits(user, decide_transaction{{std::string{message.topic}}})) continue;
     const std::string key{find_property(message.properties, property::unique_key)};
     const remoting::command_fields fields{
       {"commitLogOffset", std::to_string(message.position.value)},

@@ -3,6 +3,7 @@
 #include <span>
 
 #include "actors/gateway/remoting/client_link.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "messages/remoting/command.hpp"
 
@@ -16,13 +17,16 @@ bool read_requests(const client_input& input, Settle settle, Serve serve) {
   for (std::span<const char> rest{input.frames}; !rest.empty();) {
     const auto request = reader.read(rest);
     if (!request) {
-      log::warn("client-not-understood", "a client is disconnected: ", sentence(request.error()));
+      if (input.tunnel
+          || audit::may_warn(input.arrived, "unreadable frame", sentence(request.error())))
+        log::warn("client-not-understood", "a client is disconnected: ", sentence(request.error()));
       return false;
     }
     // The sender of a tunnel repeats even a one-way request until it has a response.
     remoting::answer_slip to{request->format, request->opaque,
                              (request->is_oneway() && !input.tunnel) || request->is_answer(),
                              request->frame_bytes + request_overhead};
+    to.permit = input.permit;
     if (input.tunnel) {
       to.is_repeated = input.tunnel->is_repeated;
       to.via = input.tunnel->connection;

@@ -23,6 +23,15 @@ void serve_native(session_pointer self, const command& request, const request_co
   auto message = remoting::decode_native<Request>(request.body);
   if (!message) return failed(message.error());
   const auto& broker = self->state.broker;
+  if constexpr (std::is_same_v<Request, join_consumer_group>) {
+    if (const auto why = broker.authorize(to.who, *message)) return failed(why);
+    if (const auto why = count_memberships(self, message->client, {}, {*message}))
+      return failed(why);
+  } else if constexpr (std::is_same_v<Request, leave_consumer_group>) {
+    if (const auto why = broker.authorize(to.who, *message)) return failed(why);
+    self->state.ledger.leave_consumers(message->client, message->group);
+    self->state.memory.resize(self->state.ledger.bytes());
+  }
   if constexpr (is_for_controller<Request>) {
     const auto address =
       remoting::request_fields{request}.text_or(remoting::native_controller_field, {});

@@ -6,6 +6,7 @@
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/pull_translation.hpp"
+#include "actors/security/message_access.hpp"
 #include "actors/support/request_actor.hpp"
 
 namespace cafmq::gateway {
@@ -69,9 +70,11 @@ void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::
 
 void start_pull(session_pointer self, const pull_messages& letter, const request_context& to) {
   auto& ahead = self->state.ahead;
+  // What one request may read of such a topic says nothing about the next.
+  const bool reads_ahead = !to.who.has_policies() || !mixes_topics(letter.topic);
   const auto clients =
-    self->state.client.value.empty() ? 0 : self->state.parts->clients->all().size();
-  if (const auto here = ahead.find(letter, self->clock().now()))
+    self->state.client.value.empty() || !reads_ahead ? 0 : self->state.parts->clients->all().size();
+  if (const auto here = reads_ahead ? ahead.find(letter, self->clock().now()) : std::nullopt)
     return answer_pull(self, to, *here);
   self->state.broker.request(
     to.who, ahead.widened(letter, clients),
@@ -216,7 +219,10 @@ void leave_unused_queues(session_pointer self, const group_name& group) {
   release_queues letter{group, session.client, {}};
   for (const auto& queue : session.queues.take_unused(group, self->clock().now(), is_waiting))
     letter.queues.push_back({queue, no_offset});
-  if (!letter.queues.empty()) session.broker.notify(session.user, std::move(letter));
+  const auto member = session.consumers.find(group);
+  if (!letter.queues.empty())
+    session.broker.notify(member == session.consumers.end() ? session.user : member->second.user,
+                          std::move(letter));
 }
 
 } // namespace cafmq::gateway

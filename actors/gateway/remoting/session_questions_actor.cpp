@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/security/message_access.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/remoting/signature.hpp"
 
 namespace cafmq::gateway {
 
@@ -51,6 +53,18 @@ void show_own_member(session_pointer self, const client_id& client, const group_
   });
 }
 
+/// Any user can claim a client id.
+bool may_receive(broker_session_state& session, const client_question& question) {
+  const auto group = question.fields.find("consumerGroup");
+  const auto member = group == question.fields.end() ? session.consumers.end()
+                                                     : session.consumers.find({group->second});
+  const auto found = check_record(
+    {reinterpret_cast<const std::uint8_t*>(question.body.data()), question.body.size()});
+  return may_read(
+    renew(session, member == session.consumers.end() ? session.user : member->second.user),
+    found.record);
+}
+
 } // namespace
 
 /// Requests 307 and 309 go to the client as they are; the second brings the message along.
@@ -72,7 +86,8 @@ void ask_other_client(session_pointer self, const command& request, const reques
   const auto session = caf::actor_cast<other_session>(other);
   client_question question{request.code, {}, std::string{request.body}};
   for (const auto& [name, value] : request.fields)
-    question.fields.emplace(name, value);
+    if (name != remoting::signature_field) // the other client could replay it
+      question.fields.emplace(name, value);
   if (is_look) return pass_on(self, to, session, std::move(question));
   const auto place = parse_offset_message_id(fields.text("msgId"));
   if (!place) return refuse(self, to, place.error());
@@ -88,9 +103,10 @@ void enter_directory(session_pointer self, std::int32_t version) {
   const auto& facts = session.parts->facts;
   std::array<std::uint8_t, 4> address;
   store_big_endian(address.data(), facts.client_address);
-  client_registry::entry now{self->address(),
-                             address_text(address) + ":" + std::to_string(facts.client_port),
-                             session.producers, version};
+  client_registry::entry now{
+    self->address(), address_text(address) + ":" + std::to_string(facts.client_port), {}, version};
+  for (const auto& known : session.producers)
+    now.producers.insert(now.producers.end(), known.first);
   for (const auto& [group, member] : session.consumers)
     now.styles[group] = {member.style.type, member.style.from};
   if (!session.registered)
@@ -100,6 +116,11 @@ void enter_directory(session_pointer self, std::int32_t version) {
 
 caf::result<client_reply> ask_client(session_pointer self, const client_question& question) {
   auto& session = self->state;
+  if (static_cast<request_code>(question.code) == request_code::consume_directly
+      && !may_receive(session, question))
+    return make_error(errc::no_permission,
+                      "the user of client " + session.client.value
+                        + " lacks the SUB or GET permission on the topic of this message");
   remoting::command_fields fields;
   for (const auto& [name, value] : question.fields)
     fields.emplace_back(name, value);

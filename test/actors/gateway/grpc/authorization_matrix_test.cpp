@@ -48,10 +48,10 @@ struct cluster_with_users : grpc_cluster {
         .entries = {{"*", may_all}, {needs[i].resource, needs[i].actions, {}, false}}};
   }
 
-  void sign_as(const std::string& user) {
+  void sign_as(const std::string& user, const std::string& secret = "s") {
     client.headers["x-mq-date-time"] = "20240101T000000Z";
     client.headers["authorization"] = "MQv2-HMAC-SHA1 Credential=" + user + ", Signature="
-                                      + gateway::grpc::signature_of("20240101T000000Z", "s");
+                                      + gateway::grpc::signature_of("20240101T000000Z", secret);
   }
 
   access_list rules;
@@ -121,9 +121,11 @@ std::vector<row> rows() {
 
 bool is_refused(cluster_with_users& stage, const std::string& user, const row& what) {
   auto& client = stage.client;
-  stage.sign_as("super"); // being a member must give no permission
-  client.await<pb::StatusResponse>(client.start("Telemetry", consumer_settings()), 1);
+  const auto rules = stage.rules; // being a member must give no permission
+  stage.rules.users[user] = rules.users.at("super");
   stage.sign_as(user);
+  client.await<pb::StatusResponse>(client.start("Telemetry", consumer_settings()), 1);
+  stage.rules = rules;
   const auto id = client.start(what.method, *what.request);
   const auto responses = client.await<pb::StatusResponse>(id, 1);
   if (responses.empty()) return client.http.calls.at(id).status() == 7;
@@ -168,8 +170,66 @@ TEST_CASE("authorization: a gRPC producer is asked only about transactions of it
   stage.sign_as("unprivileged");
   const auto stream = stage.client.start("Telemetry", producer_settings());
   stage.system.advance(std::chrono::seconds{100});
-  REQUIRE(stage.ask<open_transactions>(list_transactions{}).transactions.at(0).checks > 0);
+  CHECK(stage.ask<open_transactions>(list_transactions{}).transactions.at(0).checks == 0);
+  stage.sign_as("super"); // on the same connection, with the same client id
+  CHECK(stage.client
+          .await<pb::TelemetryCommand>(stage.client.start("Telemetry", producer_settings()), 2)
+          .size()
+        == 2);
   CHECK(stage.client.await<pb::TelemetryCommand>(stream, 1).size() == 1);
+}
+
+TEST_CASE("authorization: a gRPC receive that waits gives a revoked user nothing") {
+  for (const bool is_deleted : {true, false}) {
+    cluster_with_users stage{{{"*", may_subscribe}}};
+    stage.sign_as("permitted");
+    const auto waiting = stage.client.start("ReceiveMessage", receive_of());
+    stage.system.advance(std::chrono::milliseconds{300});
+    stage.rules.users.at("permitted").entries.clear();
+    if (is_deleted) stage.rules.users.erase("permitted");
+    stage.sign_as("super");
+    stage.client.send(send_of("x"));
+    CHECK(stage.client.await<pb::StatusResponse>(waiting).at(0).status().code()
+          == pb::UNAUTHORIZED);
+    CHECK(stage.client.receive().at(0).system_properties().delivery_attempt() == 1);
+  }
+}
+
+TEST_CASE("authorization: no refused gRPC call disturbs the client whose id it uses") {
+  cluster_with_users stage{{}};
+  auto& client = stage.client;
+  stage.sign_as("super");
+  client.send(send_of("x"));
+  auto wanted = receive_of();
+  wanted.set_auto_renew(true);
+  wanted.set_attempt_id("first");
+  const auto got = client.receive(wanted).at(0);
+  auto calls = rows();
+  calls.emplace_back("ReceiveMessage", wanted, permissions{});
+  calls.emplace_back("AckMessage", about<pb::AckMessageRequest>(got), permissions{});
+  for (const auto& one : calls) {
+    for (const std::string user : {"super", "unprivileged"}) {
+      stage.sign_as(user, user == "super" ? "guessed" : "s");
+      client.await<pb::StatusResponse>(client.start(one.method, *one.request), 1);
+    }
+    stage.system.advance(std::chrono::seconds{35});
+    stage.sign_as("super");
+    REQUIRE_MESSAGE(client.receive().empty(), one.method);
+  }
+  CHECK(client.ack(got) == pb::OK);
+}
+
+TEST_CASE("authorization: a stranger's gzip body is not unpacked, and its settings are refused") {
+  cluster_with_users stage{{}};
+  auto packed = send_of("not gzip");
+  own_of(packed).set_body_encoding(pb::GZIP);
+  pb::TelemetryCommand without_topics;
+  without_topics.mutable_settings()->mutable_publishing();
+  CHECK(is_refused(stage, "", {"Telemetry", without_topics, {}}));
+  CHECK_FALSE(is_refused(stage, "unprivileged", {"Telemetry", without_topics, {}}));
+  CHECK(stage.client.code_of("SendMessage", packed) == pb::UNAUTHORIZED);
+  stage.sign_as("super");
+  CHECK(stage.client.code_of("SendMessage", packed) == pb::MESSAGE_CORRUPTED);
 }
 
 } // namespace grpc_authorization_matrix_test

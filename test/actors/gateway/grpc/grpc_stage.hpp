@@ -125,14 +125,16 @@ public:
   using request = google::protobuf::MessageLite;
 
   explicit grpc_client(grpc_cluster& cluster, name_server_handle names = {},
-                       std::string refusal = {})
+                       std::string refusal = {},
+                       const std::shared_ptr<gateway::grpc::client_directory>& port = nullptr)
       : system_(cluster.system), session_(cluster.inside("names", [&] {
-          return gateway::grpc::spawn_session(system_.system(),
-                                              {connection.as<gateway::client_connection>(),
-                                               names ? names : cluster.name_server("names"),
-                                               {0x0A000007, 2, false, "10.0.0.7"},
-                                               system_.clock(),
-                                               refusal});
+          gateway::grpc::session_parts parts{connection.as<gateway::client_connection>(),
+                                             names ? names : cluster.name_server("names"),
+                                             {0x0A000007, 2, false, "10.0.0.7"},
+                                             system_.clock(),
+                                             refusal};
+          if (port) parts.clients = port; // else it is at a name server of its own
+          return gateway::grpc::spawn_session(system_.system(), std::move(parts));
         })) {}
 
   std::int32_t start(const std::string& method, const request& message) {

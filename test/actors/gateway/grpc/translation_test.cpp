@@ -28,8 +28,9 @@ pb::Code code_after(const std::function<void(pb::Message&, pb::SystemProperties&
   message.mutable_system_properties()->set_message_id("01");
   message.set_body("body");
   change(message, *message.mutable_system_properties());
-  checked_send unused;
-  return read_send(request, "peer", unused).code;
+  checked_send send;
+  const auto found = read_send(request, "peer", send);
+  return found.is_ok() ? unpack(send).code : found.code;
 }
 
 pb::Message from_record(const draft& content) {

@@ -233,7 +233,8 @@ struct remoting_client {
   test::probe connection = system.spawn_probe();
   gateway::client_session session{};
 
-  reply call(const std::string& user, const row& what) {
+  reply call(const std::string& user, const row& what,
+             const std::function<void()>& meanwhile = {}) {
     auto all = what.fields;
     all.merge(usual_fields());
     remoting::command_fields fields{all.begin(), all.end()};
@@ -247,6 +248,7 @@ struct remoting_client {
                              what.body);
     connection.forget();
     system.send(session, input);
+    if (meanwhile) meanwhile();
     remoting::command_reader reader;
     for (const auto& output : connection.received<gateway::client_output>())
       for (std::span<const char> rest{output.frames}; !rest.empty();) {
@@ -285,7 +287,6 @@ struct broker_with_users : test::virtual_cluster {
     send_delayed("wages", 0, "later", "60", property::delay_seconds);
     std::optional<gateway::access_keeper> access;
     if (rules) {
-      const auto desk = std::make_shared<gateway::access_desk>();
       desk->set(*rules);
       access = {{}, desk};
     }
@@ -299,6 +300,7 @@ struct broker_with_users : test::virtual_cluster {
        .access = access});
   }
 
+  std::shared_ptr<gateway::access_desk> desk = std::make_shared<gateway::access_desk>();
   remoting_client client{system};
 };
 
@@ -402,6 +404,50 @@ TEST_CASE("authorization: a native request reaches neither replication nor unrea
   };
   CHECK(found_by("super") == 1);
   CHECK(found_by("without-0") == 0); // it may read the topic in which the message waits
+}
+
+TEST_CASE("authorization: a pull or pop that waits gives a revoked user nothing") {
+  first_message();
+  pop_messages pop{pay, {"c"}, wages};
+  pop.suspend = std::chrono::seconds{20};
+  const std::vector<row> requests{
+    {11, {}, {{"queueOffset", "1"}, {"sysFlag", "6"}, {"suspendTimeoutMillis", "20000"}}},
+    {200'050, {}, {{"pollTime", "20000"}, {"invisibleTime", "60000"}}},
+    native(pop, {})};
+  for (const auto& waits : requests)
+    for (const std::string change : {"none", "delete", "disable", "password", "policy"}) {
+      INFO(waits.code, " ", change);
+      auto rules = users_for(consuming());
+      broker_with_users stage{rules};
+      const auto pop_now = native(pop_messages{pay, {"other"}, wages}, {});
+      if (waits.code != 11) stage.client.call("super", pop_now);
+      auto& user = rules.users.at("permitted");
+      user.is_enabled = change != "disable";
+      if (change == "password") user.secret = "new";
+      if (change == "policy") user.entries.pop_back();
+      if (change == "delete") rules.users.erase("permitted");
+      const auto got = stage.client.call("permitted", waits, [&] {
+        stage.desk->set(rules);
+        stage.send("wages", 0, "afterwards");
+        stage.system.advance(std::chrono::seconds{1});
+      });
+      CHECK(got.is_refusal() == (change != "none"));
+      CHECK((got.body.find("afterwards") != std::string::npos) == (change == "none"));
+      if (waits.code != 11 && change != "none")
+        CHECK(remoting::decode_native<popped_messages>(stage.client.call("super", pop_now).body)
+                ->deliveries
+              == std::vector{1});
+    }
+}
+
+TEST_CASE("authorization: an id that other topics use, too, is recalled in the user's topic") {
+  first_message();
+  broker_with_users stage{users_for({{"Topic:own", may_publish}})};
+  stage.create_topic("own", 1);
+  stage.send_delayed("own", 0, "later", "60", property::delay_seconds);
+  const auto got = stage.client.call("permitted", native(recall_message{"later"}, {}));
+  REQUIRE_MESSAGE(got.code == 0, got.remark);
+  CHECK(remoting::decode_native<message_recalled>(got.body)->topic.value == "own");
 }
 
 TEST_CASE("audit: refusals and changes are logged with user, address and action") {

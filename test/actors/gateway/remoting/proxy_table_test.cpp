@@ -189,4 +189,16 @@ TEST_CASE("through_proxy: routes name only the proxy, and keep the queues during
   CHECK(gateway::through_proxy(route, "proxy:8080").queues == route.queues);
 }
 
+TEST_CASE_FIXTURE(proxied_client,
+                  "proxy_table: a refused heartbeat does not replace the last one") {
+  set_masters({{"a", "first:1"}});
+  const auto accepted = ask(request_code::heart_beat);
+  respond(1, accepted);
+  pass(2s);
+  for (const auto code : {request_code::heart_beat, request_code::unregister_client})
+    respond(1, ask(code), remoting::native_failure(make_error(errc::no_permission, "no")));
+  set_masters({{"a", "second:1"}});
+  CHECK(sent[2] == opaques{accepted});
+}
+
 } // namespace proxy_table_test
