@@ -1,4 +1,5 @@
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "actors/support/log.hpp"
 #include "messages/codec/shallow_json.hpp"
@@ -63,9 +64,13 @@ std::string change_access(page_ground& ground, const page_request& request) {
   if (const auto content = body.find("body"); content != body.end()) wanted.body = content->dump();
   const auto brokers = value_of(ground.watch.cluster().brokers());
   if (brokers.empty()) throw page_refused(status::refused, "no broker is running");
+  std::optional<admin> as_user;
+  auto& cluster = ground.client.access_key.empty()
+                    ? ground.watch.cluster()
+                    : as_user.emplace(client{ground.client, {.log = [](const log_line&) {}}});
   std::vector<std::string> problems;
   for (const auto& broker : brokers) {
-    const auto done = ground.watch.cluster().access(broker, wanted);
+    const auto done = cluster.access(broker, wanted);
     if (!done || done->code != 0)
       problems.push_back(broker.name.value + " at " + broker.address + ": "
                          + (done ? done->remark : done.sentence()));

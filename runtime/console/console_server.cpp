@@ -13,6 +13,7 @@
 #include "actors/support/log.hpp"
 #include "config/config_check.hpp"
 #include "config/tls_settings.hpp"
+#include "runtime/console/cluster_users.hpp"
 #include "runtime/console/guarded_server.hpp"
 #include "runtime/console/page_files.hpp"
 #include "runtime/console/pages.hpp"
@@ -93,6 +94,13 @@ guarded_server::identity_source identity_of(const settings& values) {
   return [files = *terms] { return files->identity(); }; // renewed certificates apply
 }
 
+/// Who has sent a request.
+struct visitor {
+  role what = role::none;
+  std::optional<cluster_login> login{}; ///< its policies narrow the role
+  std::string problem{};                ///< why the password could not be checked
+};
+
 } // namespace
 
 struct console_server::inside {
@@ -107,7 +115,13 @@ struct console_server::inside {
   void add_routes();
   void serve_file(const Request& request, Response& to);
   void serve(const std::vector<page>& pages, const Request& request, Response& to);
+  bool has_users() const {
+    return values.console.cluster_users || !values.console.users_file.empty();
+  }
   role role_of(const Request& request);
+  visitor identify(const Request& request);
+  /// Nothing: it has answered with a refusal.
+  std::optional<visitor> admit(const Request& request, Response& to);
   /// Answers itself when it refuses.
   bool is_refused(const Request& request, Response& to);
   /// In one line in a few seconds: somebody who guesses must not fill the log.
@@ -122,6 +136,7 @@ struct console_server::inside {
   readiness ready;
   int port = 0;
   user_list users;
+  cluster_users broker_users;
   std::mutex users_mutex;
   std::filesystem::file_time_type users_read{};
   std::atomic<bool> are_users_old{false};
@@ -155,7 +170,7 @@ void console_server::inside::read_users() {
 
 role console_server::inside::role_of(const Request& request) {
   if (values.console.users_file.empty())
-    return why_users_are_needed(values).empty() ? role::operator_ : role::none;
+    return !has_users() && why_users_are_needed(values).empty() ? role::operator_ : role::none;
   try {
     read_users();
     are_users_old = false;
@@ -177,21 +192,53 @@ void console_server::inside::tell_refused(const Request& request) {
             request.remote_addr, ": unknown user or wrong password");
 }
 
-bool console_server::inside::is_refused(const Request& request, Response& to) {
-  const auto& console = values.console;
-  if (is_for_everybody(request)) return false;
-  if (const auto why = why_users_are_needed(values); console.users_file.empty() && !why.empty())
-    return refuse(to, status::forbidden, why + ", so it needs users: set console.usersFile");
-  if (console.users_file.empty() && !is_meant(request))
-    return refuse(to, status::forbidden, "open the console by the name localhost or 127.0.0.1");
-  const auto who = role_of(request);
-  if (who == role::none) {
-    if (request.has_header("Authorization")) tell_refused(request);
+visitor console_server::inside::identify(const Request& request) {
+  const auto by_file = role_of(request);
+  const auto authorization = request.get_header_value("Authorization");
+  if (by_file != role::none || !values.console.cluster_users || authorization.empty())
+    return {by_file};
+  std::shared_lock lock{node_mutex};
+  const auto cluster = watch;
+  lock.unlock();
+  if (!cluster) return {.problem = "the node is starting or stopping, or has no name server"};
+  const auto rules = broker_users.current(cluster->cluster());
+  if (!rules) return {.problem = sentence(rules.error())};
+  auto login = cluster_login::make(*rules, name_in(authorization), password_in(authorization),
+                                   ip_address::parse(request.remote_addr).value_or(ip_address{}));
+  if (!login) return {};
+  const auto what = login->obstacle_to_changes().empty() ? role::operator_ : role::viewer;
+  return {what, std::move(login)};
+}
+
+std::optional<visitor> console_server::inside::admit(const Request& request, Response& to) {
+  auto who = identify(request);
+  if (who.what == role::none) {
+    if (who.problem.empty() && request.has_header("Authorization")) tell_refused(request);
+    // Also with a problem: a browser can then ask for a user of the file.
     to.set_header("WWW-Authenticate", "Basic realm=\"CafMQ\", charset=\"UTF-8\"");
-    return refuse(to, status::unauthorized, "the console needs a user and a password");
+    refuse(to,
+           who.problem.empty() || !values.console.users_file.empty() ? status::unauthorized
+                                                                     : status::unavailable,
+           who.problem.empty() ? "the console needs a user and a password"
+                               : "the password cannot be checked: " + who.problem
+                                   + "; only users of console.usersFile can log in now");
+    return std::nullopt;
   }
+  if (!is_change(request) || who.what == role::operator_) return who;
+  refuse(to, status::forbidden,
+         who.login ? who.login->obstacle_to_changes() : "a viewer has read-only access");
+  return std::nullopt;
+}
+
+bool console_server::inside::is_refused(const Request& request, Response& to) {
+  if (is_for_everybody(request)) return false;
+  if (const auto why = why_users_are_needed(values); !has_users() && !why.empty())
+    return refuse(to, status::forbidden,
+                  why + ", so it needs users: set console.usersFile or console.clusterUsers");
+  if (!has_users() && !is_meant(request))
+    return refuse(to, status::forbidden, "open the console by the name localhost or 127.0.0.1");
+  if (!admit(request, to)) return true;
   if (!is_change(request)) return false;
-  if (who != role::operator_) return refuse(to, status::forbidden, "a viewer has read-only access");
   // Pages of other sites cannot send this header without asking first.
   return !request.has_header("X-CafMQ")
          && refuse(to, status::forbidden, "a change needs the header X-CafMQ");
@@ -222,19 +269,30 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
   }
   std::shared_lock lock{node_mutex};
   const auto cluster = watch; // a page may take longer than the node lives
-  const auto reached = client;
+  auto reached = client;
   lock.unlock();
   if (!cluster) {
     refuse(to, status::unavailable, "the node is starting or stopping, or has no name server");
     return;
   }
+  const auto who = admit(request, to); // again: the body may have taken long to arrive
+  if (!who) return;
+  const auto& login = who->login;
+  if (const auto why = login ? login->check_page(name) : caf::error{}) {
+    refuse(to, status::forbidden, sentence(why));
+    return;
+  }
+  if (login) reached = login->client_for_changes(std::move(reached));
   page_ground ground{*cluster, reached, values};
-  const auto user =
-    values.console.users_file.empty() ? "" : name_in(request.get_header_value("Authorization"));
+  const auto user = has_users() ? name_in(request.get_header_value("Authorization")) : "";
   page_request asked{{},
                      request.body,
                      (user.empty() ? "somebody" : user) + " at " + request.remote_addr,
-                     role_of(request) == role::operator_};
+                     who->what == role::operator_};
+  if (login)
+    asked.may_read = [&reader = *login](const received_message& one) {
+      return reader.may_read(one);
+    };
   for (const auto& [field, value] : request.params)
     asked.fields[field] = value;
   try {

@@ -31,10 +31,16 @@ std::string listed(const received_message& message) {
     .str();
 }
 
-std::string list_of(const std::vector<received_message>& messages) {
+page_refused unreadable_message() {
+  return {status::forbidden,
+          "the user lacks the SUB or GET permission on the topic of this message"};
+}
+
+std::string list_of(const page_request& request, const std::vector<received_message>& messages) {
   std::vector<std::string> rows;
   for (const auto& message : messages)
-    rows.push_back(listed(message));
+    if (request.may_read(message)) rows.push_back(listed(message));
+  if (rows.empty() && !messages.empty()) throw unreadable_message();
   return json_line{}.raw("messages", json_array(rows)).str();
 }
 
@@ -50,21 +56,21 @@ std::string find_messages(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
   const topic_name topic{request.field_or("topic", "")};
   if (const auto id = request.field_or("id", ""); !id.empty())
-    return list_of({value_of(cluster.view_message(id, topic))});
+    return list_of(request, {value_of(cluster.view_message(id, topic))});
   const topic_name within{request.field("topic")};
   const auto begin = time_in(request, "begin", 0), end = time_in(request, "end", INT64_MAX);
   if (const auto key = request.field_or("key", ""); !key.empty())
-    return list_of(value_of(cluster.query_messages(within, key, found_max, begin, end)));
+    return list_of(request, value_of(cluster.query_messages(within, key, found_max, begin, end)));
   const auto count =
     static_cast<int>(std::clamp<std::int64_t>(request.number_or("count", found_max), 1, found_max));
   if (request.fields.contains("queue"))
-    return list_of(
-      value_of(cluster.messages_at({within,
-                                    {request.field_or("broker", "")},
-                                    {static_cast<std::int32_t>(request.number_or("queue", 0))}},
-                                   request.number_or("offset", 0), count)));
+    return list_of(request, value_of(cluster.messages_at(
+                              {within,
+                               {request.field_or("broker", "")},
+                               {static_cast<std::int32_t>(request.number_or("queue", 0))}},
+                              request.number_or("offset", 0), count)));
   if (begin != 0 || end != INT64_MAX)
-    return list_of(value_of(cluster.messages_between(within, begin, end, found_max)));
+    return list_of(request, value_of(cluster.messages_between(within, begin, end, found_max)));
   std::vector<received_message> newest;
   for (const auto& one : value_of(cluster.describe_topic(within)).queues) {
     constexpr std::int64_t of_each = 20;
@@ -75,12 +81,13 @@ std::string find_messages(page_ground& ground, const page_request& request) {
   }
   std::ranges::stable_sort(newest, std::greater{}, &received_message::store_timestamp);
   if (std::ssize(newest) > found_max) newest.resize(found_max);
-  return list_of(newest);
+  return list_of(request, newest);
 }
 
 std::string show_message(page_ground& ground, const page_request& request) {
   const auto life =
     value_of(ground.watch.cluster().life_of(request.field("id"), {request.field_or("topic", "")}));
+  if (!request.may_read(life.message)) throw unreadable_message();
   std::vector<std::string> moments, groups;
   for (const auto& [at, who, what] : moments_of(life))
     moments.push_back(json_line{}.number("at", at).text("who", who).text("what", what).str());
@@ -100,8 +107,8 @@ std::string show_message(page_ground& ground, const page_request& request) {
 std::string show_dead_letters(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
   if (const auto group = request.field_or("group", ""); !group.empty())
-    return list_of(
-      value_of(cluster.dead_letters({group}, found_max, request.field_or("resent", "") == "true")));
+    return list_of(request, value_of(cluster.dead_letters(
+                              {group}, found_max, request.field_or("resent", "") == "true")));
   std::vector<std::string> rows;
   const auto found = value_of(cluster.dead_letter_counts());
   for (const auto& count : found.groups)

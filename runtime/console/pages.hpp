@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <stdexcept>
 #include <string>
@@ -30,6 +31,7 @@ struct page_request {
   std::string body;
   std::string who;         ///< asks: "anna at 10.0.0.7"
   bool may_change = false; ///< that is an operator
+  std::function<bool(const received_message&)> may_read = [](const auto&) { return true; };
 
   /// Throws page_refused when the field is missing.
   const std::string& field(const std::string& name) const;
@@ -41,7 +43,7 @@ struct page_request {
 /// What pages are made of.
 struct page_ground {
   cluster_watch& watch;
-  const client_config& client; ///< how the cluster is reached
+  const client_config& client; ///< how changes reach the cluster
   const settings& own;         ///< of the node that serves them
 };
 

@@ -79,6 +79,19 @@ std::string name_in(std::string_view authorization) {
   return plain.substr(0, std::min(plain.find(':'), plain.size()));
 }
 
+std::string password_in(std::string_view authorization) {
+  if (!authorization.starts_with(scheme)) return {};
+  const auto plain = decode_base64(authorization.substr(scheme.size()));
+  const auto colon = plain.find(':');
+  return colon == std::string::npos ? std::string{} : plain.substr(colon + 1);
+}
+
+bool user_list::has_other_password(const std::string& name, const std::string& password) {
+  std::lock_guard lock{mutex_};
+  const auto found = users_.find(name);
+  return found != users_.end() && !matches(password, found->second.hash);
+}
+
 role user_list::role_of(const std::string& authorization) {
   if (!authorization.starts_with(scheme)) return role::none;
   user wanted;

@@ -25,6 +25,9 @@ public:
   /// `authorization` is that header of a request, with the scheme Basic.
   role role_of(const std::string& authorization);
 
+  /// Whether the file has this user with another password.
+  bool has_other_password(const std::string& name, const std::string& password);
+
 private:
   struct user {
     role what = role::none;
@@ -42,6 +45,7 @@ private:
 
 /// The user that such a header names, whether there is one or not; empty: none.
 std::string name_in(std::string_view authorization);
+std::string password_in(std::string_view authorization);
 
 /// Base64 (RFC 4648); empty where it is none.
 std::string decode_base64(std::string_view text);

@@ -54,12 +54,15 @@ void add_timers(admin& cluster, wall_time_ms now, std::vector<waiting_message>& 
       const auto due = time_of(message.property("TIMER_OUT_MS"));
       const auto recalls = message.property("TIMER_DEL_UNIQKEY"); // topic+id
       if (!recalls.empty())
-        recalled.emplace(recalls.substr(recalls.find('+') + 1));
+        recalled.emplace(recalls);
       else if (due > now)
         found.push_back({std::move(message), due, true});
     }
   for (auto& one : found)
-    if (!recalled.contains(std::string{one.message.msg_id()})) to.push_back(std::move(one));
+    if (const auto id = one.message.msg_id();
+        !recalled.contains(id)
+        && !recalled.contains(std::string{one.message.property("REAL_TOPIC")} + "+" + id))
+      to.push_back(std::move(one));
 }
 
 /// How long the levels of a broker are; the usual ones when it does not say.
@@ -116,6 +119,7 @@ std::string show_delayed(page_ground& ground, const page_request& request) {
   std::vector<waiting_message> found;
   add_timers(ground.watch.cluster(), now, found);
   add_levels(ground, request.field_or("retries", "") == "true", now, found);
+  std::erase_if(found, [&](const waiting_message& one) { return !request.may_read(one.message); });
   std::ranges::stable_sort(found, {}, &waiting_message::due);
   if (found.size() > listed_max) found.resize(listed_max);
   std::int64_t total = 0;

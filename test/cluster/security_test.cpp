@@ -120,8 +120,8 @@ TEST_CASE_FIXTURE(deployment,
   CHECK(cafmq::is_for_host(*certificate("nodes/broker.pem"), "10.0.0.7"));
   CHECK_FALSE(cafmq::is_for_host(*certificate("nodes/broker.pem"), "names.example.com"));
   CHECK(read("security/admin")["client"]["secretKey"] == "chosen");
-  CHECK(read("names")["console"]["usersFile"] == "/etc/cafmq/security/console-users");
-  CHECK(text_of(file("console-users")).starts_with("root:operator:$6$"));
+  CHECK(read("names")["console"] == json{{"clusterUsers", true}});
+  CHECK_FALSE(fs::exists(file("console-users")));
   auto second = read("broker");
   second["broker"]["brokerIP1"] = "10.0.0.8";
   write("second", second);

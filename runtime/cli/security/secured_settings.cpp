@@ -55,6 +55,8 @@ std::vector<std::string> hosts_of_node(const settings& node, const std::vector<s
   if (node.has("console")) hosts.insert(node.console.bind_address);
   if (const auto& server = node.name_server; node.has("namesrv")) {
     hosts.insert(server.bind_address);
+    if (const auto proxy = parse_address(server.proxy_advertised_address))
+      hosts.insert(proxy->host);
     for (const auto& other : all)
       for (const auto* addresses :
            {&other.broker.namesrv_addr, &other.console.namesrv_addr, &other.client.namesrv_addr})
@@ -113,8 +115,12 @@ std::string secured_text(const std::string& text, const settings& values,
     if (values.broker.init_authentication_user.empty())
       broker["initAuthenticationUser"] = choice.admin;
   }
-  if (values.has("console") && values.console.users_file.empty() && !choice.console_users.empty())
-    file["console"]["usersFile"] = choice.console_users;
+  if (values.has("console") && !values.console.cluster_users) {
+    if (choice.secures_applications)
+      file["console"].emplace("clusterUsers", true);
+    else if (values.console.users_file.empty() && !choice.console_users.empty())
+      file["console"]["usersFile"] = choice.console_users;
+  }
   return file == before ? text : file.dump(2) + "\n";
 }
 

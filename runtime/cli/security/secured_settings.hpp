@@ -32,7 +32,7 @@ struct security_choice {
   cluster_tls_mode mode = cluster_tls_mode::required;
   bool secures_applications = true; ///< they need TLS and a user
   std::string admin;                ///< name:password
-  std::string console_users{};      ///< for consoles that have no users file; empty: none
+  std::string console_users{};      ///< for consoles while brokers have no users; empty: none
 };
 
 /// The configuration file `text`, which was read as `values`, with the security settings added. It

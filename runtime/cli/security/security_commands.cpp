@@ -119,7 +119,12 @@ void write_client_files(security_folder& folder, const std::vector<settings>& al
   admin.access_key = choice.admin.substr(0, colon);
   admin.secret_key = choice.admin.substr(colon + 1);
   folder.store_admin_password(admin.secret_key);
-  folder.ensure_console_users(admin.access_key, admin.secret_key);
+  const auto reads_file = [&](const settings& one) {
+    return one.console.users_file == choice.console_users;
+  };
+  if (!choice.console_users.empty()
+      && (!choice.secures_applications || std::ranges::any_of(all, reads_file)))
+    folder.ensure_console_users(admin.access_key, admin.secret_key);
   folder.write(folder.path() + "/admin.json", client_text(admin), security_folder::secrecy::secret);
 }
 
@@ -146,6 +151,13 @@ std::string advice_after_init(const security_folder& folder, const security_choi
          + "To operate the cluster:  export CAFMQ_CONFIG=" + folder.path() + "/operator.json";
 }
 
+std::string wrong_host(const std::string& host) {
+  return is_ip_address(host)
+             || (is_address(host + ":1") && !host.starts_with('[') && !host.starts_with('.'))
+           ? ""
+           : "'" + host + "' is not a DNS name or an IP address";
+}
+
 /// Checks everything before it writes anything, and changes the nodes' files last.
 exit_code init_security(const security_options& options) {
   auto nodes = read_deployment(options);
@@ -169,21 +181,17 @@ exit_code init_security(const security_options& options) {
   folder.create();
   for (const auto& node : nodes)
     folder.ensure_node(node.name, hosts_for(node.values));
-  for (const auto& name : options.extra_nodes)
-    folder.ensure_node(name, hosts_for({}));
+  for (const auto& name : options.extra_nodes) {
+    auto hosts = hosts_for({});
+    if (wrong_host(name).empty()) hosts.push_back(name);
+    folder.ensure_node(name, hosts);
+  }
   folder.ensure_operator();
   write_client_files(folder, all, choice);
   using enum security_folder::secrecy;
   for (const auto& node : nodes)
     folder.write(node.path, node.text, node.values.has("broker") ? secret : readable);
   return print_written(options, folder, advice_after_init(folder, choice));
-}
-
-std::string wrong_host(const std::string& host) {
-  return is_ip_address(host)
-             || (is_address(host + ":1") && !host.starts_with('[') && !host.starts_with('.'))
-           ? ""
-           : "'" + host + "' is not a DNS name or an IP address";
 }
 
 std::string wrong_node_name(const std::string& name) {
@@ -219,7 +227,9 @@ void add_init_options(CLI::App& init, security_options& options) {
     ->type_name("HOST")
     ->check(wrong_host)
     ->allow_extra_args(false);
-  init.add_option("--node", options.extra_nodes, "Also certify a node that has no file in FOLDER")
+  init
+    .add_option("--node", options.extra_nodes,
+                "Also certify a node that has no file in FOLDER, under this host name")
     ->type_name("NAME")
     ->check(wrong_node_name)
     ->allow_extra_args(false);

@@ -1,9 +1,13 @@
 #include "runtime/cli/security/security_review.hpp"
 
 #include <algorithm>
+#include <filesystem>
+#include <iterator>
 
 #include "config/config_check.hpp"
 #include "config/tls_settings.hpp"
+#include "runtime/cli/security/console_review.hpp"
+#include "runtime/cli/security/secured_settings.hpp"
 #include "runtime/net/dial.hpp"
 
 namespace cafmq::program {
@@ -66,10 +70,21 @@ std::vector<symptom> review_security(const settings& values) {
                 serves_network || is_exposed("controller", values.controller.bind_address), found);
   if (serves_network) review_application_tls(values.node, found);
   if (values.has("broker")) review_users(values, exposes_broker, found);
+  if (values.has("console") && !values.console.users_file.empty()) {
+    auto cluster = client_of_node(values);
+    cluster.namesrv_addr =
+      values.console.namesrv_addr.empty() ? name_servers_of({values}) : values.console.namesrv_addr;
+    if (!cluster.namesrv_addr.empty())
+      std::ranges::copy(review_console_users(values.console.users_file, cluster),
+                        std::back_inserter(found));
+  }
   return found;
 }
 
 std::vector<symptom> review_connection(const client_config& client) {
+  if (!client.tls_cert_path.empty()) // cafmq security init keeps both in one folder
+    return review_console_users(
+      std::filesystem::path{client.tls_cert_path}.replace_filename("console-users"), client);
   const bool is_local = std::ranges::all_of(client.namesrv_addr, [](const auto& address) {
     const auto parsed = parse_address(address);
     return parsed && is_loopback(parsed->host);
