@@ -181,14 +181,16 @@ void act(pointer self) {
   }
 }
 
-void pass_to_name_server(pointer self, const remoting::command& request) {
+void pass_to_name_server(pointer self, const remoting::command& request,
+                         const remoting::answer_slip& to) {
   auto& session = self->state;
   const auto& parts = session.parts;
   if (!session.routes)
     session.routes = spawn_name_server_session(
       self->system(), {parts.client, caf::actor_cast<name_server_handle>(parts.directory),
                        parts.home, parts.place, session.address});
-  self->send(session.routes, client_input{{request.frame.begin(), request.frame.end()}});
+  self->send(session.routes,
+             client_input{{request.frame.begin(), request.frame.end()}, {}, false, to.permit});
   session.table.expect_brokers();
 }
 
@@ -236,7 +238,8 @@ void take_input(pointer self, const client_input& input) {
       auto route = route_of(request);
       if (is_unaddressed_key_query(self->state, request, route))
         return take_key_query(self, request, to);
-      if (route.target == request_target::name_server) return pass_to_name_server(self, request);
+      if (route.target == request_target::name_server)
+        return pass_to_name_server(self, request, to);
       table.take_request(request, std::move(route), to, now);
     });
   act(self);
