@@ -1,7 +1,6 @@
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 namespace cafmq {
@@ -41,9 +40,10 @@ std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {
   return std::chrono::milliseconds{std::max<wall_time_ms>(0, due_time(first.record, now) - now)};
 }
 
-/// The progress passes a message that is far from due only if a drain has moved it.
 bool waiting_level::was_delivered(const record_view& record, wall_time_ms due) const {
-  return record.offset < known_ && std::abs(due - began_) > looked_back_for;
+  // Unless the clock was set back, only a drain passes a message that is far from due.
+  const bool was_moved = record.store_timestamp <= began_ && due > began_ + looked_back_for;
+  return record.offset < known_ && (due < began_ - looked_back_for || was_moved);
 }
 
 std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t bytes_max,
