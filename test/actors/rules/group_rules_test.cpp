@@ -41,8 +41,10 @@ TEST_CASE("group_rules: a configuration changes only what it names") {
   CHECK(bound->consume_orderly);
   CHECK(bound->attributes.at(lite_parent_attribute) == "t");
   CHECK(changed_settings(*bound, update_of({{"g"}}))->consume_orderly);
+  auto twice_changed = before;
+  twice_changed.revision = 2;
   CHECK(*changed_settings(*bound, update_of({{"g"}, -1, -1, 0, {{lite_parent_attribute, ""}}}))
-        == before);
+        == twice_changed);
 }
 
 TEST_CASE("group_rules: what the broker could not obey is refused") {

@@ -13,6 +13,7 @@ using texts = std::vector<std::string>;
 /// "audit" is kept for 90 days, "metrics" for an hour, and other topics for the broker's 72 hours.
 struct expiry_stage : retention_stage {
   topic_retentions retentions{{{"audit"}, std::chrono::days{90}}, {{"metrics"}, 1h}};
+  log_expiry logged; ///< as a master logs it
 
   /// At least two rounds: segments go early by the starts that the former round has found.
   void pass(wall_time_ms span) {
@@ -21,13 +22,14 @@ struct expiry_stage : retention_stage {
     for (int round = 0; round < 2 || store->cleaned().has_more || store->cleaned().segments > 0;
          ++round) {
       REQUIRE(store->clean(now, 4, consumer_positions{groups, retentions}));
+      if (store->cleaned().has_expired) logged = {store->begin(), now};
       const auto& alerts = store->cleaned().dropped;
       dropped.insert(dropped.end(), alerts.begin(), alerts.end());
     }
   }
   void reopen() {
     open();
-    store->find_starts(consumer_positions{groups, retentions}, now);
+    store->find_starts(consumer_positions{groups, retentions, logged}, now);
   }
   void put_numbered(std::string_view topic, int from, int to) {
     for (const auto& body : numbered(from, to))
