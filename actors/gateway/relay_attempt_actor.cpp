@@ -9,6 +9,32 @@
 
 namespace cafmq::gateway {
 
+namespace {
+
+constexpr std::int32_t key_lookup_max = 64;
+
+/// The waiting messages with one id, in its topic and in others.
+struct key_uses {
+  int own = 0;
+  int others = 0;
+  bool is_complete = false; ///< the lookup has left none out
+
+  bool is_unambiguous() const { return own > 0 && others == 0 && is_complete; }
+};
+
+key_uses uses_of(const found_messages& found, const std::string& unique_key,
+                 const topic_name& topic) {
+  key_uses uses{.is_complete = found.count < key_lookup_max};
+  for_each_record(found.records.span(), [&](const record_view& record) {
+    const auto name = own_topic_of(record.properties);
+    if (!name.empty() && find_property(record.properties, property::unique_key) == unique_key)
+      ++(name == topic.value ? uses.own : uses.others);
+  });
+  return uses;
+}
+
+} // namespace
+
 relay_attempt::state::~state() { link->unanswered_bytes -= bytes; }
 
 const broker_port& relay_attempt::port() const { return state_->link->port; }
@@ -31,18 +57,11 @@ void relay_attempt::send(
 /// `topic`.
 void relay_attempt::confirm_topic(std::string_view waiting_topic, const std::string& unique_key,
                                   const topic_name& topic, const on_reply<bool>& done) const {
-  constexpr std::int32_t same_hash_max = 64;
   const auto confirm = [=](const found_messages& found) {
-    int own = 0, others = 0;
-    for_each_record(found.records.span(), [&](const record_view& record) {
-      const auto name = own_topic_of(record.properties);
-      if (!name.empty() && find_property(record.properties, property::unique_key) == unique_key)
-        ++(name == topic.value ? own : others);
-    });
-    done(own > 0 && others == 0 && found.count < same_hash_max);
+    done(uses_of(found, unique_key, topic).is_unambiguous());
   };
   port().request(principal::unrestricted(),
-                 query_messages{{std::string{waiting_topic}}, unique_key, same_hash_max}, confirm,
+                 query_messages{{std::string{waiting_topic}}, unique_key, key_lookup_max}, confirm,
                  *this);
 }
 
@@ -98,16 +117,20 @@ void relay_attempt::recall(const recall_message& wanted,
                            const on_reply<message_recalled>& done) const {
   if (const auto why = port().authorize(who(), wanted)) return (*this)(why);
   if (state_->link->is_local) return port().request(who(), wanted, done, *this);
-  const auto try_earlier_release = [=, attempt = *this](const caf::error& why) {
-    if (sentence(why).find(recall_scope_separator) == std::string::npos) return attempt(why);
-    attempt.confirm_topic(timer_topic, wanted.unique_key, wanted.topic, [=](bool is_own) {
-      if (is_own) return attempt.port().request(attempt.who(), wanted, done, attempt);
-      attempt(make_error(errc::message_not_found, "no message of topic " + wanted.topic.value
-                                                    + " is scheduled under the id "
-                                                    + wanted.unique_key));
-    });
+  const auto recall_found = [=, attempt = *this](const found_messages& found) {
+    const auto uses = uses_of(found, wanted.unique_key, wanted.topic);
+    if (uses.own == 0 && uses.is_complete)
+      return attempt(make_error(errc::message_not_found, "no message of topic " + wanted.topic.value
+                                                           + " is scheduled under the id "
+                                                           + wanted.unique_key));
+    // The key alone is what brokers of all releases understand.
+    attempt.port().request(principal::unrestricted(),
+                           uses.is_unambiguous() ? wanted : with_scope_in_key(wanted), done,
+                           attempt);
   };
-  port().request(principal::unrestricted(), with_scope_in_key(wanted), done, try_earlier_release);
+  port().request(principal::unrestricted(),
+                 query_messages{{std::string{timer_topic}}, wanted.unique_key, key_lookup_max},
+                 recall_found, *this);
 }
 
 void relay_attempt::join(const join_consumer_group& member,
