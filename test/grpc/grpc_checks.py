@@ -196,6 +196,40 @@ def enforced_tls() -> str:
     return result
 
 
+def verified_tls() -> str:
+    """With verification on, the SDKs accept what `security init` generates, under its authority only. Java's cannot verify."""
+    with Cluster() as cluster:
+        for keys in ("own", "other"):
+            call(PROGRAM, "security", "init", cluster.folder / keys, "--node", "cafmq")
+        files = {"tlsServerCertPath": "own/security/nodes/cafmq.pem", "tlsServerKeyPath": "own/security/nodes/cafmq.key"}
+        cluster.start("node", {"node": {"tlsServerMode": "ENFORCING", **files}, "namesrv": {"listenPort": 0},
+                               "broker": {"listenPort": free_port()}})
+        cluster.cafmq("topic", "create", "orders")
+        cluster.endpoint = cluster.endpoint.replace("127.0.0.1", "localhost")
+        result = ""
+        for prepare in (go, node, python):
+            accepted = [can_send(["env", "VERIFY_TLS=1", f"SSL_CERT_FILE={file}", f"GRPC_DEFAULT_SSL_ROOTS_FILE_PATH={file}", *prepare()],
+                                 cluster) for file in (cluster.folder / keys / "security/authority.pem" for keys in ("own", "other"))]
+            result += verdict(prepare.__name__, accepted == [True, False], accepted)
+        return result
+
+
+def behind_nginx() -> str:
+    """Java's features through grpc_pass, which opens a connection for each call."""
+    with cluster_with_users(is_split=True) as cluster:
+        call(PROGRAM, "security", "init", cluster.folder / "keys", "--node", "nginx")
+        port = free_port()
+        paths = "".join(f"{kind}_temp_path temp; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (cluster.folder / "nginx.conf").write_text(f"""daemon off; master_process off; pid nginx.pid; events {{}}
+            http {{ access_log off; {paths} client_max_body_size 0; client_body_timeout 1h; grpc_read_timeout 1h;
+              ssl_certificate keys/security/nodes/nginx.pem; ssl_certificate_key keys/security/nodes/nginx.key;
+              server {{ listen 127.0.0.1:{port} ssl http2; location / {{ grpc_pass {cluster.endpoint}; }} }} }}""")
+        cluster.nodes["nginx"] = subprocess.Popen([shutil.which("nginx") or "/usr/sbin/nginx", "-p", cluster.folder, "-e", "nginx.log",
+                                                   "-c", "nginx.conf"], text=True)
+        wait_until((cluster.folder / "nginx.pid").exists, "nginx")
+        return call(*java(), "features", f"127.0.0.1:{port}", *USER)
+
+
 class Traffic:
     """An SDK in its mode "failover": it sends and consumes all the time."""
 

@@ -4,6 +4,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"os"
 	"strings"
@@ -265,7 +266,18 @@ var features = map[string]func(){
 	},
 }
 
+// The SDK passes no options to its connections, so their constructor is replaced.
+func verifyServers() {
+	plain := sdk.NewRpcClient
+	sdk.NewRpcClient = func(target string, _ ...sdk.RpcClientOption) (sdk.RpcClient, error) {
+		return plain(target, sdk.WithRpcClientConnOption(sdk.WithTLSConfig(&tls.Config{})))
+	}
+}
+
 func main() {
+	if os.Getenv("VERIFY_TLS") != "" {
+		verifyServers()
+	}
 	checker := &sdk.TransactionChecker{Check: func(*sdk.MessageView) sdk.TransactionResolution { return sdk.COMMIT }}
 	topics := []string{"orders"}
 	if os.Args[1] == "features" {

@@ -8,6 +8,7 @@ const {
 
 const [mode, endpoints, accessKey, accessSecret] = process.argv.slice(2);
 const config = { endpoints, namespace: '', sessionCredentials: { accessKey, accessSecret } };
+if (process.env.VERIFY_TLS) config.sslEnabled = true;
 const COMMIT = 1;
 const SQL = 2;
 const producer = new Producer({ ...config, topic: mode === 'features' ? 'transaction' : 'orders', checker: { check: async () => COMMIT } });

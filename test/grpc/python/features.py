@@ -247,7 +247,8 @@ FEATURES: dict[str, dict[str, Callable[[Any], None]]] = {
 
 
 def main() -> None:
-    producer = started(sdk.Producer(CONFIG, ["transaction" if sys.argv[1] == "features" else "orders"], Committer()))
+    producer = started(sdk.Producer(CONFIG, ["transaction" if sys.argv[1] == "features" else "orders"], Committer(),
+                                    tls_enable="VERIFY_TLS" in os.environ))
     if sys.argv[1] == "failover":
         failover(producer)
     with concurrent.futures.ThreadPoolExecutor(16) as threads:

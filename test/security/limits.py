@@ -1,0 +1,274 @@
+#!/usr/bin/python3
+"""Sends each operation with each field at and beyond its limit to a secured node of 512 MiB: limits.py [PROGRAM]
+
+Operations and fields are read from the sources, so new ones are covered. A permitted client sends all the while."""
+
+import base64
+import contextlib
+import gzip
+import json
+import re
+import struct
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import secured_cluster as wire
+from secured_cluster import BROKER, NAMES, OK, PROXY, ROOT, SCHEMA, Cluster, Grpc, Json, Remoting, expect
+
+KIB, MIB = 1 << 10, 1 << 20
+MEMORY_MAX = 512 * MIB
+SECONDS_MAX = 10  # of any response
+LOG_BYTES_PER_SECOND_MAX = 4 * KIB
+USERS = ("", "nobody", "tenant")
+
+
+def found_in(files: str, pattern: str) -> list[str]:
+    found = sorted({one for file in ROOT.glob(files) for one in re.findall(pattern, file.read_text(), re.S)})
+    expect(found, f"{files} has no {pattern}")
+    return found
+
+
+CODES = [int(code.replace("'", "")) for table in found_in("messages/remoting/*.hpp", r"enum class (?:request|name_server)_code .*?\};")
+         for code in re.findall(r"= ([\d']+),", table)]
+NAME_FIELDS = re.findall(r'"(\w+)"', found_in("actors/gateway/remoting/request_limits.cpp", r"name_fields\[\] = \{.*?\}")[0])
+NUMBER_FIELDS = [*found_in("actors/gateway/remoting/*.cpp", r'fields\.\w*number\w*\("(\w+)"'), *"efgh", "bornTimestamp", "flag"]
+TEXT_FIELDS = sorted({*found_in("actors/gateway/remoting/*.cpp", r'fields\.text\w*\("(\w+)"'), "i", "properties"} - {*NAME_FIELDS})
+FIELDS = (dict.fromkeys({*NAME_FIELDS} - {"AccessKey"}, "scratch") | dict.fromkeys(TEXT_FIELDS, "") | dict.fromkeys(NUMBER_FIELDS, "0")
+          | {"bname": "broker-a", "brokerName": "broker-a", "maxMsgNums": "1", "invisibleTime": "1"})
+MESSAGE_CODES = {10, 11, 103, 310, 320, 324, 325, 361, 30002}  # their bodies may fill a frame
+SUBSCRIPTION = {"topic": "scratch", "subString": "*"}
+LOCKS = {"consumerGroup": "scratch", "clientId": "c", "mqSet": [{"topic": "scratch", "brokerName": "broker-a"}]}
+BODIES: dict[int, Json] = {
+    34: {"clientID": "c", "producerDataSet": [{"groupName": "p"}],
+         "consumerDataSet": [{"groupName": "scratch", "subscriptionDataSet": [SUBSCRIPTION]}]},
+    41: LOCKS, 42: LOCKS, 46: {"subscriptionData": SUBSCRIPTION}, 18: {"topicConfigList": [{"topicName": "t"}]},
+    200: {"groupName": "g"}, 225: {"groupConfigList": [{"groupName": "g"}]}, 401: {"consumerGroup": "g", "topic": "t", "mode": "POP"},
+    400: {"consumerGroup": "scratch", "clientId": "c", "topic": "scratch", "strategyName": "AVG"},
+    200151: {"acks": [{"c": "scratch", "t": "scratch", "b": "AQ=="}]}}
+
+SCRATCH = {"name": "scratch"}
+MESSAGE = {"topic": SCRATCH, "body": "x", "system_properties": {"message_id": "1"}}
+HANDLE = "0 0 1 0 0 0 0 broker-a"
+GRPC_FIELDS: Json = {
+    "topic": SCRATCH, "group": SCRATCH, "endpoints": {"addresses": {"host": "h"}}, "messages": MESSAGE, "resolution": 1,
+    "transaction_id": "0 broker-a", "message_queue": {"topic": SCRATCH}, "batch_size": 1, "invisible_duration": {"seconds": 1},
+    "long_polling_timeout": {}, "receipt_handle": HANDLE, "entries": {"receipt_handle": HANDLE}, "lite_topic_set": "l",
+    "settings": {"subscription": {"group": SCRATCH, "subscriptions": {"topic": SCRATCH}}}}
+METHODS = [*found_in("actors/gateway/grpc/grpc_session_actor.cpp", r'\n  \{"(\w+)",'), "Telemetry"]
+
+
+class Checks:
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.requests, self.slowest = cluster, 0, 0.0
+
+    def ask(self, client: Remoting | Grpc, *request: Any, limit: object = None) -> Json:
+        """Each request gets a response in time, each refusal has a reason, and with `limit` it names that."""
+        began = time.monotonic()
+        got = client.call(*request)
+        self.requests += 1
+        self.slowest = max(self.slowest, time.monotonic() - began)
+        about = (request[0], got["code"], got["remark"][:300])
+        expect(self.slowest < SECONDS_MAX, ("too slow", about))
+        expect(got["code"] in (0, OK) or got["remark"], ("no reason", about))
+        expect(limit is None or (got["code"] not in (0, OK) and str(limit) in got["remark"]), (f"not refused for {limit}", about))
+        return got
+
+    def remoting(self, port: int = BROKER, user: str = "tenant") -> Remoting:
+        return Remoting(self.cluster.connect(port), user)
+
+    def grpc(self, user: str = "tenant") -> Grpc:
+        return Grpc(self.cluster.connect(NAMES), user)
+
+    def header_fields(self) -> None:
+        for port, user in ((BROKER, "tenant"), (NAMES, ""), (PROXY, "nobody")):
+            client = self.remoting(port, user)
+            for code in CODES:
+                for name in NAME_FIELDS:
+                    expect("limit is 1024" not in self.ask(client, code, FIELDS | {name: "n" * KIB}, b"{}")["remark"], (code, name))
+                    self.ask(client, code, FIELDS | {name: "n" * (KIB + 1)}, limit=f"field {name}; the limit is 1024")
+                self.ask(client, code, FIELDS | dict.fromkeys(TEXT_FIELDS, "t" * ((MIB - 4 * KIB) // len(TEXT_FIELDS))), b"{}")
+                for name in {*NUMBER_FIELDS} - {"pollTime"} if port == BROKER else ():
+                    for number in (-1 << 31, (1 << 31) - 1, (1 << 63) - 1):
+                        self.ask(client, code, FIELDS | {name: str(number)}, b"{}")
+            with contextlib.suppress(OSError):
+                expect(False, client.call(105, {"other": "x" * MIB}))
+        self.cluster.await_log("bytes in its header; the limit is 1048576")
+
+    def bodies(self) -> None:
+        client = self.remoting()
+        for code in CODES:
+            size = 16 * MIB - 4 * KIB if code in MESSAGE_CODES else 256 * KIB if code == 200151 else 4 * MIB
+            expect("bytes in its body" not in self.ask(client, code, FIELDS, b"x" * size)["remark"], code)
+            if code not in MESSAGE_CODES:
+                self.ask(client, code, FIELDS, b"x" * (size + 1), limit=size)
+        for code, body in BODIES.items():
+            for grown in grown_json(body, 250 * KIB if code == 200151 else 4000 * KIB):
+                self.ask(self.remoting(), code, FIELDS, json.dumps(grown, separators=(",", ":")).encode())
+            self.ask(client, code, FIELDS, b"[]," * 65_537, limit=65_536)
+            self.ask(client, code, FIELDS, b"," * 262_144, limit=262_144)
+
+    def native_requests(self) -> None:
+        """A length at each of the first positions: as long as a body allows, and far longer."""
+        client = self.remoting()
+        for kind in re.findall(r"\w+", found_in("actors/gateway/remoting/native_operations.hpp", r"operation_list<(pop.*?)>")[0]):
+            for before in range(6):
+                for length in (256 * KIB, (1 << 32) - 1):
+                    got = self.ask(client, 30001, {"type": f"cafmq::{kind}"}, bytes(before) + wire.varint(length) + bytes(260 * KIB))
+                    expect(got["code"] != 0, kind)
+
+    def products(self) -> None:
+        def heartbeat(client: str = "c", groups: int = 0, topics: int = 0, tag: str = "*") -> tuple[int, Json, bytes]:
+            subscriptions = [{"topic": f"scratch{i}", "subString": tag} for i in range(topics)]
+            return 34, {}, json.dumps({"clientID": client, "producerDataSet": [{"groupName": f"p{i}"} for i in range(groups)],
+                                       "consumerDataSet": [{"groupName": "scratch", "subscriptionDataSet": subscriptions}]}).encode()
+
+        def acks(count: int) -> tuple[int, Json, bytes]:
+            bits = base64.b64encode(((1 << count) - 1).to_bytes(count // 8 + 1, "little")).decode()
+            return 200151, {}, json.dumps({"acks": [{"c": "scratch", "t": "scratch", "b": bits}]}).encode()
+
+        cases: list[tuple[Callable[[], Remoting | Grpc], int, Callable[[int], tuple[Any, ...]]]] = [
+            (self.remoting, 255, lambda n: heartbeat("c" * n)),
+            (self.remoting, 10_000, lambda n: heartbeat("c" * 255, groups=n - 1)),
+            (self.remoting, 4_096, lambda n: heartbeat(topics=n)),
+            (self.remoting, 65_536, lambda n: heartbeat(topics=32, tag="t" * n)),
+            (self.remoting, 131_072, acks),
+            (self.remoting, 131_072, lambda n: (320, FIELDS | {"m": "true"}, struct.pack(">I12xIcH", 23, 1, b"x", 0) * n)),
+            (self.grpc, 1_024, lambda n: ("SendMessage", {"messages": [MESSAGE] * n})),
+            (self.grpc, 64, lambda n: ("QueryRoute", {"topic": SCRATCH, "endpoints": {"addresses": [{}] * n}})),
+            (self.grpc, 4_096, lambda n: ("Telemetry", {"settings": {"publishing": {"topics": [{"name": f"t{i}"} for i in range(n)]}}}))]
+        for connect, limit, request in cases:
+            got = self.ask(connect(), *request(limit))
+            expect(f"limit is {limit}" not in got["remark"] and (connect == self.remoting or got["code"] == OK), got)
+            self.ask(connect(), *request(limit + 1), limit=limit)
+
+    def grpc_fields(self) -> None:
+        for method in METHODS:
+            kind, clients = wire.request_type(method), [self.grpc(user) for user in USERS]
+            usual = {name: GRPC_FIELDS[name] for name in SCHEMA[kind] if name in GRPC_FIELDS}
+            limit = MIB if method == "SendMessage" else 256 * KIB
+            for size in (limit - KIB, limit + KIB):
+                for path, request in grown_protobuf(kind, usual, size):
+                    is_beyond = len(request) > limit and kind != "Status" and path != "messages.body"
+                    for client, user in zip(clients, USERS, strict=True):
+                        got = self.ask(client, method, request, limit="the limit is" if is_beyond else None)
+                        expect(user or got["code"] not in (0, OK), (method, path, got))
+            self.ask(clients[0], method, bytes(16 * MIB + 1), limit=16 * MIB)
+            for name, most in (("x-mq-client-id", 255), ("authorization", 16 * KIB)):
+                clients[0].headers[name] = "x" * (most + 1)
+                self.ask(clients[0], method, usual, limit=most)
+
+    def flood(self, port: int, data: bytes, count: int) -> None:
+        """Many connections send the same, and read nothing."""
+        with contextlib.ExitStack() as stack:
+            for connection in [stack.enter_context(self.cluster.connect(port)) for _ in range(count)]:
+                with contextlib.suppress(OSError):  # the node may close it
+                    connection.sendall(data)
+            self.ask(self.remoting(), 30, FIELDS)
+            time.sleep(2)
+
+    def incomplete_requests(self) -> None:
+        for port in (BROKER, NAMES, PROXY):
+            self.flood(port, wire.remoting_frame("", 310, {}, bytes(15 * MIB))[:-1], 40)
+        self.cluster.await_log("node.clientMemoryBytes")
+        for client in [self.grpc("") for _ in range(40)]:
+            with contextlib.suppress(OSError):
+                client.start("SendMessage", bytes(15 * MIB), missing=1)
+                client.flush()
+
+    def small_requests_for_much_work(self) -> None:
+        packed = MESSAGE | {"body": gzip.compress(bytes(15 * MIB)), "system_properties": {"message_id": "1", "body_encoding": 2}}
+        for user in USERS:
+            clients = [self.grpc(user) for _ in range(16)]
+            for client in clients:
+                for _ in range(4):
+                    client.start("SendMessage", wire.encode("SendMessageRequest", {"messages": packed}))
+                for _ in range(100):
+                    client.start("Telemetry", wire.encode("TelemetryCommand", {"settings": {"client_type": 1}}))
+            for client in clients:
+                client.flush()
+            time.sleep(2)
+        sent = self.ask(self.remoting(), 310, wire.send_fields("scratch"), bytes(4 * MIB - KIB))["extFields"]
+        large = FIELDS | {"offset": str(int(sent["msgId"][16:], 16)), "queueOffset": sent["queueOffset"], "sysFlag": "4"}
+        for code in (11, 33):
+            self.flood(BROKER, b"".join(wire.remoting_frame("tenant", code, large, opaque=i) for i in range(300)), 2)
+
+
+def grown_json(value: Any, size: int) -> Iterator[Any]:
+    """`value` with one text or list as large as a body allows."""
+    if isinstance(value, dict):
+        yield from (value | {name: one} for name in value for one in grown_json(value[name], size))
+    elif isinstance(value, list):
+        yield [{}] * 65_000
+        yield value * min(size // len(json.dumps(value)), 20_000)
+        yield from ([one] for one in grown_json(value[0], size))
+    else:
+        yield "x" * size
+
+
+def grown_protobuf(kind: str, usual: Json, size: int) -> Iterator[tuple[str, bytes]]:
+    """`usual` with one field of about `size` bytes, or with an extreme number."""
+    for name, (inner, _, is_repeated) in SCHEMA[kind].items():
+        if name == "long_polling_timeout" or (kind == "TelemetryCommand" and name != "settings"):
+            continue  # the response would wait, or there is none
+        rest = wire.encode(kind, {other: value for other, value in usual.items() if other != name})
+        if is_repeated:
+            yield name, rest + wire.encode(kind, {name: b""}) * (size // 2)
+        if inner in SCHEMA:
+            for path, value in grown_protobuf(inner, usual.get(name, {}), size):
+                yield f"{name}.{path}", rest + wire.encode(kind, {name: value})
+        else:
+            for extreme in (b"x" * size,) if inner == "bytes" else (-1 << 63, (1 << 31) - 1, (1 << 63) - 1):
+                yield name, rest + wire.encode(kind, {name: extreme})
+
+
+def send_until(checks: Checks, done: threading.Event) -> None:
+    remoting, grpc = checks.remoting(user="shop"), checks.grpc("shop")
+    grpc.headers["grpc-timeout"] = f"{SECONDS_MAX}S"
+    while not done.wait(0.1):
+        for got in (checks.ask(remoting, 310, wire.send_fields("orders"), bytes(100 * KIB)),
+                    checks.ask(grpc, "SendMessage", {"messages": MESSAGE | {"topic": {"name": "orders"}}})):
+            expect(got["code"] in (0, OK), got)
+
+
+def main() -> None:
+    # Thread stacks count towards the cap, so their number must not depend on the machine.
+    settings = {"node": {"ioThreads": 2, "schedulerThreads": 2}, "namesrv": {"proxyListenPort": PROXY},
+                "broker": {"brokerName": "broker-a"}, "store": wire.STORE}
+    with Cluster({"node": settings}) as cluster, ThreadPoolExecutor() as pool:
+        node = cluster.start("node", "prlimit", f"--data={MEMORY_MAX}", "--core=0")
+        for topic in ("orders", "scratch"):
+            cluster.cafmq(f"topic create {topic}")
+        cluster.add_user("nobody")
+        cluster.add_user("shop", "Topic:orders Pub")
+        cluster.add_user("tenant", "Topic:scratch* Pub,Sub", "Group:scratch* Sub")
+        checks, permitted, done = Checks(cluster), Checks(cluster), threading.Event()
+        sender = pool.submit(send_until, permitted, done)
+        try:
+            for step in (checks.header_fields, checks.bodies, checks.native_requests, checks.products, checks.grpc_fields,
+                         checks.incomplete_requests, checks.small_requests_for_much_work):
+                began, before = time.monotonic(), cluster.log.stat().st_size
+                step()
+                seconds, logged = time.monotonic() - began, cluster.log.stat().st_size - before
+                expect(node.poll() is None, "the node has exited")
+                peak = int(re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{node.pid}/status").read_text())[0]) * KIB
+                print(f"{step.__name__}: {seconds:.0f} s, {logged // KIB} KiB of log, peak {peak // MIB} MiB", flush=True)
+                expect(peak < MEMORY_MAX and logged < (seconds + 10) * LOG_BYTES_PER_SECOND_MAX, "too much memory or log")
+            done.set()
+            sender.result()
+            expect("bad_alloc" not in cluster.log.read_text(errors="replace"), "an allocation has failed")
+        except (AssertionError, OSError):
+            print(*(line[:300] for line in cluster.log.read_text(errors="replace").splitlines()[-15:]), sep="\n", file=sys.stderr)
+            raise
+        finally:
+            done.set()
+        print(f"{checks.requests} requests, the slowest {checks.slowest:.1f} s; "
+              f"{permitted.requests} permitted sends, the slowest {permitted.slowest:.1f} s")
+
+
+if __name__ == "__main__":
+    sys.exit(wire.run_isolated(main))
