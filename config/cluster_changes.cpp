@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "config/settings_overlay.hpp"
 #include "messages/codec/shallow_json.hpp"
@@ -43,7 +44,9 @@ cluster_changes read_cluster_changes(std::string_view text) {
 cluster_changes merge_cluster_changes(cluster_changes& known, const cluster_changes& others) {
   cluster_changes later;
   for (const auto& [key, one] : others)
-    if (const auto own = known.find(key); own == known.end() || own->second < one)
+    if (const auto own = known.find(key);
+        own == known.end()
+        || std::tie(own->second.time, own->second.value) < std::tie(one.time, one.value))
       known[key] = later[key] = one;
   return later;
 }

@@ -17,7 +17,7 @@ struct cluster_change {
   wall_time_ms time = 0;            ///< the latest one wins
   std::optional<std::string> value; ///< nullopt: back to the default
 
-  auto operator<=>(const cluster_change&) const = default;
+  bool operator==(const cluster_change&) const = default;
 };
 /// By setting, or by field of a topic.
 using cluster_changes = std::map<std::string, cluster_change>;
