@@ -234,9 +234,10 @@ void record_watch::around_recall(const std::string& message, const std::function
     if (owner == message) ++copies[timer.first];
     if (owner.empty() && !before.contains(timer)) recalls_.emplace(timer, message);
   }
-  // A drain leaves the record of a moved timer behind.
-  if (std::ranges::any_of(copies, [](const auto& one) { return one.second > 1; })
-      || (copies.size() > 1 && !has_step(story_, {deed::drain})))
+  // A drain leaves the record of a moved timer behind, and a second drain may bring it back.
+  const auto drains = std::ranges::count(story_.steps, deed::drain, &step::what);
+  if ((drains < 2 && std::ranges::any_of(copies, [](const auto& one) { return one.second > 1; }))
+      || (copies.size() > 1 && drains == 0))
     add({.what = audit_entry::kind::stored_twice, .message = message});
 }
 
