@@ -67,8 +67,8 @@ void add_retention(field_builder<config>& f) {
   f.number("deadLetterReservedTime", &config::dead_letter_reserved_time, "h", 0, 876'000,
            "Dead letters are kept this long, or for fileReservedTime if that is longer.");
   f.number("backupAgeMax", &config::backup_age_max, "h", 0, 876'000,
-           "Once this store has been backed up, a last backup older than this is reported as a "
-           "problem. 0 turns this off.");
+           "Once this store has been backed up, a last backup older than this is reported as "
+           "overdue. 0 turns this off.");
   constexpr std::int64_t time_max = std::int64_t{1} << 50;
   f.number(
     "restoredAt", &config::restored_at_ms, "ms", 0, time_max,

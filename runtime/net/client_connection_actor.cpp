@@ -95,6 +95,7 @@ public:
 
   using connection_actor::enqueue;
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) override {
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): that of a broker would choose the main loop
     caf::scheduled_actor::enqueue(std::move(what), &home_);
   }
 

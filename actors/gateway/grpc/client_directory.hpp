@@ -19,7 +19,7 @@ struct client_identity {
   client_transport transport = client_transport::clear_text;
   bool is_trusted = false;
 
-  auto operator<=>(const client_identity&) const = default;
+  auto operator<=>(const client_identity&) const = default; // NOLINT(modernize-use-nullptr)
 };
 
 /// Which session of a port owns the state of each authenticated client. Thread-safe.

@@ -93,7 +93,7 @@ struct member_key {
   group_name group;
 
   bool is_producer() const { return group.value.empty(); }
-  auto operator<=>(const member_key&) const = default;
+  auto operator<=>(const member_key&) const = default; // NOLINT(modernize-use-nullptr)
 };
 
 inline member_key key_of(const call& to, const group_name& group) {

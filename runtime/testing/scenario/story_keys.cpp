@@ -37,8 +37,8 @@ bool is_setting(std::string_view key) {
     // Scenarios have no second port, authentication or TLS.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
     "authenticationEnabled", "authorizationEnabled", "secretKey", "useTLS", "tlsTrustCertPath",
-    "tlsCertPath", "tlsKeyPath", "tlsServerName", "tlsNodeNames", "tlsIfOffered",
-    "usersFile"}; // of the console
+    "tlsCertPath", "tlsKeyPath", "tlsServerName", "tlsNodeNames", "tlsIfOffered", "usersFile",
+    "clusterUsers"}; // of the console
   return std::find(std::begin(chosen), std::end(chosen), key) == std::end(chosen);
 }
 

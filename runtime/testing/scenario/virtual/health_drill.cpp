@@ -102,7 +102,7 @@ private:
     const auto status = ask<broker_status>(cluster_.broker(process), get_broker_status{});
     if (!status)
       return to.brokers.push_back(
-        {broker, failure{code_of(status.error()), sentence(status.error())}});
+        {broker, failure{code_of(status.error()), cafmq::sentence(status.error())}});
     to.brokers.push_back({broker, *status});
     if (const auto shown = ask<broker_settings>(cluster_.broker(process), get_settings{}))
       to.settings[broker.address] = *shown;
