@@ -234,7 +234,7 @@ metadata_role_changed take_role(pointer self, metadata_role role) {
 caf::result<log_description> describe(pointer self, const describe_log& request) {
   auto& state = self->state;
   if (request.follower == 0) return description_of(state.parts);
-  state.copies.revisions.forget_member(request.follower);
+  forget_member(self, request.follower);
   if (state.role == metadata_role::leading) return admit_follower(self);
   // The log source lets slaves in a moment before the broker leads.
   if (state.early_followers.size() >= early_followers_max) refuse_early_followers(self);

@@ -191,6 +191,15 @@ void await_member(pointer self, std::int64_t member,
   }
 }
 
+void forget_member(pointer self, std::int64_t member) {
+  auto& copies = self->state.copies;
+  // Serving the last request of its former process would register it again.
+  if (const auto last = copies.waiting.extract(member); !last.empty())
+    last.mapped().promise.deliver(
+      make_error(errc::service_not_available, "the replica has restarted"));
+  copies.revisions.forget_member(member);
+}
+
 void tell_waiting(pointer self) {
   auto& copies = self->state.copies;
   copies.is_news_due = false;

@@ -26,6 +26,8 @@ caf::result<metadata_copy> copy(pointer self, const copy_metadata& request);
 /// Responds when the member has all metadata, if it copies it this way.
 void await_member(pointer self, std::int64_t member,
                   caf::typed_response_promise<copy_complete> promise);
+/// The member was upgraded, and takes its metadata from the log.
+void forget_member(pointer self, std::int64_t member);
 void tell_waiting(pointer self);
 void end_wait(pointer self, const end_waiting& reminder);
 void give_up_slaves(pointer self, const end_topic_wait& reminder);

@@ -175,6 +175,18 @@ TEST_CASE_FIXTURE(copying,
   }
 }
 
+TEST_CASE_FIXTURE(
+  copying, "metadata_store: a switchover does not wait for an upgraded slave's former process") {
+  copy_all();
+  const auto last = ask();
+  REQUIRE_FALSE(last.done());
+  system.request<log_description>(caf::actor_cast<metadata_log_handle>(master.store),
+                                  describe_log{1});
+  master.commit("g", 17);
+  system.advance(1s);
+  CHECK(system.request<copy_complete>(master.store, await_copy{1}).succeeded());
+}
+
 TEST_CASE_FIXTURE(copying, "metadata_store: a hand-over waits until the successor has everything") {
   const await_copy successor{1};
   CHECK(system.ask<copy_complete>(master.store, successor)); // it reads the log instead
