@@ -63,7 +63,7 @@ void queue_consumer::enter(queue_state next) {
 void queue_consumer::start(queue_place committed, committed_offset knowledge, time_point now,
                            consumer_effects& out) {
   confirmed_ = linked_;
-  if (context_.shares_queues()) commits_.told(committed.offset);
+  if (context_.shares_queues()) commits_.told(inherited_ = committed.offset);
   begin(committed, knowledge, now, out);
 }
 
@@ -142,6 +142,7 @@ void queue_consumer::answer(std::int64_t ticket, const committed_offsets& commit
   if (!committed.positions.empty())
     told = {committed.positions.front().offset, committed.positions.front().history};
   bool is_news = commits_.told(told.offset);
+  if (is_news && context_.shares_queues()) inherited_ = told.offset;
   // What we know of already may be from before a seek of ours, and our own progress may not have
   // been committed; what another member committed may be beyond it.
   if (!located_ || (is_news && told.offset > own_position()))
@@ -162,9 +163,11 @@ bool queue_consumer::is_made_again(const queue_place& committed) const {
 /// D27: the broker's log has a group's offset behind the retries that it depends on. So only
 /// retries beyond that offset can have been lost with a former master.
 void queue_consumer::doubt_retries(queue_offset committed) {
-  if (!returned_ || returned_->second < committed || planted(bug::trust_carried_offsets)) return;
-  if (const auto from = std::max(committed, returned_->first); from < own_position())
-    repeat_from_ = from;
+  if (planted(bug::trust_carried_offsets)) return;
+  auto from = own_position();
+  if (returned_ && returned_->second >= committed) from = std::max(committed, returned_->first);
+  if (committed != no_offset && committed < inherited_) from = inherited_ = committed;
+  if (from < own_position()) repeat_from_ = from;
 }
 
 void queue_consumer::assigned(queue_place committed, time_point now, consumer_effects& out) {
@@ -172,6 +175,7 @@ void queue_consumer::assigned(queue_place committed, time_point now, consumer_ef
   if (repeat_from_ && state_ == running)
     restart({*repeat_from_, history_}, unfinished::repeat, now, out);
   bool is_news = context_.shares_queues() && commits_.told(committed.offset);
+  if (is_news) inherited_ = committed.offset;
   if (state_ == leaving || state_ == returning) {
     start_ = committed;
     if (state_ == leaving) enter(returning);
@@ -299,6 +303,7 @@ void queue_consumer::settle(time_point now, consumer_effects& out) {
     messages_ = process_queue{};
     commits_ = {};
     returned_.reset();
+    inherited_ = at.offset;
     repeat_from_.reset();
   } else if (located_ && own_position() >= at.offset) {
     at = {own_position(), history_};
