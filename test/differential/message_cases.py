@@ -43,8 +43,8 @@ def batch(p):
     body = encode_batch([(b"one", {"UNIQ_KEY": "k1", "TAGS": "a"}), (b"two", {"UNIQ_KEY": "k2", "own": "x"})])
     for label, change in p.variations("batch", **SEND_CHOICES | {"batch": [False]}, topic=["no good"]):
         topic = p.topic()
-        if p.call(label, 320, short(p.send_fields(topic) | {"batch": True} | change), body).code == 0:
-            p.await_end(topic, 1)
+        if (sent := p.call(label, 320, short(p.send_fields(topic) | {"batch": True} | change), body)).code == 0:
+            p.await_end(topic, len(sent.fields["msgId"].split(",")))
             p.call(f"{label} then pull", PULL, p.pull_fields(topic))
 
 
