@@ -37,6 +37,15 @@ TEST_CASE("T1, T3: delayed messages are consumed when their level's time is over
     CHECK(one.queue == message_queue{{"orders"}, {"broker-a"}, {1}});
 }
 
+TEST_CASE("delays: equal timers that a new master has accepted are all delivered") {
+  consuming_stage s;
+  s.consume("m1", group("billing"), orders());
+  for (int i = 0; i < 3; ++i)
+    s.send_delayed("orders", 1, "same", "5", property::delay_seconds);
+  s.pass(10s);
+  CHECK(s.bodies().count("same") == 3);
+}
+
 using way_to_end = void (virtual_cluster::*)(const std::string&);
 
 /// Whether each of 300 messages comes once, though the broker ends again and again: some were

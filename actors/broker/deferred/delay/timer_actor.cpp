@@ -219,8 +219,10 @@ void take_found(timer_pointer self, const pulled_messages& found, std::size_t en
     // What is due may have been delivered here, which the target cannot know.
     if (const auto due = timer_code(record.properties); state.is_moving && due > now)
       state.found.add_moving(as_timer(record, due));
-    else
-      state.found.add(std::move(*message), timer.may_be_there, record.position);
+    else // no former master has delivered a timer that this one has accepted
+      state.found.add(std::move(*message),
+                      timer.may_be_there && record.offset < state.parts.former_end,
+                      record.position);
   });
   while (state.at < end && state.due[state.at].offset < found.next)
     ++state.at;
