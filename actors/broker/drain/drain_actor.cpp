@@ -89,7 +89,9 @@ caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
   };
   if (!self->state.target) return later("the drain target is not available");
   auto promise = self->make_response_promise<send_receipt>();
+  const auto open = self->state.moves.insert(self->state.moves.end(), promise);
   move_to_target(self, std::move(timers), [=](const caf::error& why) mutable {
+    self->state.moves.erase(open);
     if (!why) {
       promise.deliver(send_receipt{});
       return;
@@ -108,6 +110,11 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
   state.host = std::move(host);
   state.connector = std::move(connector);
   state.status = {.phase = drain_phase::preparing, .target = {config.drain_to}};
+  self->set_exit_handler([=](const caf::exit_msg& exit) {
+    for (auto& one : self->state.moves) // else no timer of this broker would ever be delivered
+      one.deliver(make_error(errc::service_not_available, "the drain has ended"));
+    self->quit(exit.reason);
+  });
   self->send(self, next_round{});
   return {
     [=](adopt_messages& timers) { return pass_on(self, timers); },

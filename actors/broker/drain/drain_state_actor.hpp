@@ -3,6 +3,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -37,6 +38,7 @@ struct drain_state {
   broker_handle target;            ///< null: not found yet, or it does not store safely
   std::string target_name;         ///< `drain_to`, or the broker that this is drained into
   bool target_knows_moves = false; ///< else a repeated move is stored twice
+  std::list<caf::typed_response_promise<send_receipt>> moves; ///< of timers, in flight
   link_cache links;
   cluster_info cluster;
   cluster_readers readers;
