@@ -267,9 +267,14 @@ struct query_messages {
 };
 CAFMQ_INSPECT(query_messages, topic, key, count_max, begin, end)
 
+/// A key query adds no older message to a result of this size, so such a result may be incomplete.
+/// With a last message of 4 MiB it fits a remoting frame.
+inline constexpr std::size_t key_query_bytes_max = std::size_t{11} * 1024 * 1024;
+
 struct found_messages {
   std::int32_t count = 0;
   byte_block records;
+  std::shared_ptr<void> charge{}; ///< as in `pulled_messages`
 };
 CAFMQ_INSPECT(found_messages, count, records)
 

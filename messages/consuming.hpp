@@ -72,6 +72,8 @@ struct pulled_messages {
   /// The member of the broker name that the next pull had better go to: 0 the master, above 0 the
   /// slave of that id, which reads old messages from its own disk.
   std::int64_t suggested_member = 0;
+  /// Stays in the process. Other reads may wait until its last copy is gone, so do not keep it.
+  std::shared_ptr<void> charge{};
 };
 CAFMQ_INSPECT(pulled_messages, status, next, min, max, count, records, history, damaged,
               suggested_member)

@@ -78,6 +78,7 @@ struct popped_messages {
   std::int32_t count = 0;
   byte_block records;                   ///< whole ones, as in `pulled_messages`
   std::vector<std::int32_t> deliveries; ///< of each message, with this one
+  std::shared_ptr<void> charge{};       ///< as in `pulled_messages`
 };
 CAFMQ_INSPECT(popped_messages, queue, history, since, count, records, deliveries)
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,7 @@ CAFMQ_INSPECT(tunnel_input, frames, is_repeated, client)
 /// Whole frames for the client.
 struct tunnel_output {
   std::vector<char> frames;
+  std::shared_ptr<void> charge{}; ///< stays in the process: the frames count while it lives
 };
 CAFMQ_INSPECT(tunnel_output, frames)
 

@@ -38,8 +38,9 @@ struct client_input {
 /// Frames for the client.
 struct client_output {
   std::vector<char> frames;
-  std::size_t settled_bytes = 0; ///< of requests that are answered, or need no answer
-  bool is_last = false;          ///< the connection is closed behind them
+  std::size_t settled_bytes = 0;  ///< of requests that are answered, or need no answer
+  bool is_last = false;           ///< the connection is closed behind them
+  std::shared_ptr<void> charge{}; ///< counts large frames until the connection does
 };
 
 using client_connection = typed_handle<void(client_output)>;
