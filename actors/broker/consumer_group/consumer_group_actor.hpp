@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "actors/broker/log_past.hpp"
+#include "actors/broker/read_budget.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles.hpp"
@@ -37,6 +38,7 @@ struct consumer_group_parts {
   std::optional<wall_time_ms> lossy_takeover{};
   /// Whether the log still holds an earlier topic of this name; null: nobody knows.
   std::function<bool(const topic_name&)> was_deleted{};
+  read_budgets reads{};
 };
 
 /// Starts a consumer group: it watches its members, shares this broker's queues among them, and

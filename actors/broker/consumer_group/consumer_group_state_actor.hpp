@@ -104,6 +104,7 @@ struct popped_state {
   bool is_save_due = false;
   bool has_successor = false; ///< with controllers: the next master may be unable to log its pops
   std::chrono::milliseconds retention{0}; ///< fileReservedTime
+  std::shared_ptr<void> read_ahead;       ///< its charge, also for lite queues
 };
 
 /// The lite topics of a lite group, and the pops that wait for their messages.

@@ -8,6 +8,7 @@
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/consumer_group/pop_memory_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_rules.hpp"
@@ -122,6 +123,7 @@ void start_read(pointer self, const local_queue& queue, open_queue& of, reading 
         else
           reader_of(*mine, kind).rests_until = began + read_pause;
         serve(self);
+        if (found.count > 0) limit_read_ahead(self->state);
       },
       [=](const caf::error& why) {
         if (end_read() != nullptr) refuse_waiting(self, why);
@@ -184,7 +186,8 @@ void serve_queue(pointer self, const local_queue& queue, open_queue& of) {
     auto messages = of.content.give(offered.by_member.at(one.wanted.client), one.wanted, now);
     if (messages.count == 0) return false;
     note_progress(self);
-    one.promise.deliver(popped_lite{std::move(messages)});
+    one.promise.deliver(
+      popped_lite{self->state.parts.reads.responses.charged(std::move(messages))});
     return true;
   });
 }

@@ -5,6 +5,7 @@
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
+#include "actors/broker/consumer_group/pop_memory_actor.hpp"
 #include "actors/broker/consumer_group/pop_selection_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/broker/metadata_messages.hpp"
@@ -152,6 +153,7 @@ void read(pointer self, const local_queue& queue, const pull_messages& pull, Use
         // Messages that nobody needs any more, or that do not match the filter, are passed.
         if (of->content.committed() != before) note_change(self, *of);
         serve(self, queue.topic);
+        if (found.count > 0) limit_read_ahead(self->state);
       },
       [=](const caf::error& why) {
         auto* of = find();
@@ -482,6 +484,7 @@ void keep_popped_queues(pointer self) {
   if (!unused.empty()) commit_pops(self);
   for (const auto& queue : unused)
     close_popped(self, queue);
+  limit_read_ahead(state);
 }
 
 void close_popped(pointer self, const local_queue& queue) {

@@ -76,6 +76,12 @@ public:
   std::optional<range> next_read(reading kind, const names& offered);
   /// False: it has brought no progress.
   bool take(reading kind, const range& asked, const pulled_messages& found);
+  std::size_t cached_bytes() const { return cached_bytes_; }
+  /// The messages are fetched again when they are needed.
+  void drop_cache() {
+    cache_.clear();
+    cached_bytes_ = 0;
+  }
   queue_offset scanned() const { return next_; }
   /// The scan waits for a backlog to end.
   bool is_full() const { return is_blocked_ && !has_room_for(1); }

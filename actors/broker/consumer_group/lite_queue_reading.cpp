@@ -85,11 +85,8 @@ bool lite_queue::take(reading kind, const range& asked, const pulled_messages& f
 }
 
 void lite_queue::cache(const pulled_messages& found) {
+  if (cached_bytes_ + found.records.size() > lite_cache_bytes_max) drop_cache();
   cached_bytes_ += found.records.size();
-  if (cached_bytes_ > lite_cache_bytes_max) {
-    cache_.clear();
-    cached_bytes_ = found.records.size();
-  }
   auto rest = found.records.span();
   for_each_record(found.records.span(), [&](const record_view& record) {
     const auto size = static_cast<std::size_t>(record.size);

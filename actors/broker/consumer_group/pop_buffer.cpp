@@ -69,6 +69,7 @@ std::map<std::uint32_t, queue_offset> pop_buffer::as_backlogs() const {
 
 void pop_buffer::reset(const std::map<std::uint32_t, queue_offset>& backlogs) {
   messages_.clear();
+  bytes_ = 0;
   backlogs_.clear();
   for (const auto& [order, from] : backlogs)
     backlogs_.emplace(order, backlog{from});
@@ -76,22 +77,30 @@ void pop_buffer::reset(const std::map<std::uint32_t, queue_offset>& backlogs) {
 
 void pop_buffer::add(queue_offset offset, pulled_record record) {
   if (backlog_of(record) != nullptr) return;
+  bytes_ += record.size;
   messages_.push_back({offset, backlogs_.empty() ? std::move(record) : in_own_block(record)});
 }
 
 void pop_buffer::make_room(const blocked_check& is_blocked) {
-  if (!is_full()) return;
+  if (messages_.size() >= capacity) drop_blocked(is_blocked, capacity / 2);
+  for (auto count = messages_.size(); bytes_ >= bytes_max && count > 0;)
+    drop_blocked(is_blocked, count /= 2);
+}
+
+void pop_buffer::drop_blocked(const blocked_check& is_blocked, std::size_t count) {
   std::map<std::uint32_t, std::size_t> seen; // messages of each blocked group
   for (const auto& one : messages_)
     if (is_blocked(one.record.order())) seen.try_emplace(one.record.order());
   if (seen.empty()) return;
-  const auto share = capacity / 2 / seen.size();
+  const auto share = count / seen.size();
   for (auto& one : std::exchange(messages_, {})) {
     const auto group = seen.find(one.record.order());
-    if (group == seen.end() || ++group->second <= share)
+    if (group == seen.end() || ++group->second <= share) {
       messages_.push_back(std::move(one));
-    else if (group->second == share + 1)
-      backlogs_[group->first] = {one.offset, share};
+      continue;
+    }
+    bytes_ -= one.record.size;
+    if (group->second == share + 1) backlogs_[group->first] = {one.offset, share};
   }
 }
 
@@ -115,6 +124,7 @@ void pop_buffer::refill(const byte_block& records, queue_offset from, queue_offs
     auto* rest = served.contains(record.order()) ? backlog_of(record) : nullptr;
     if (rest == nullptr || offset < rest->from || offset >= end) return;
     messages_.push_back({offset, in_own_block(record)});
+    bytes_ += record.size;
     ++rest->buffered;
   });
   std::ranges::inplace_merge(messages_, messages_.begin() + former, {}, &message::offset);

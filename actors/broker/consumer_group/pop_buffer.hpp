@@ -36,8 +36,9 @@ void for_each_pulled(const byte_block& records,
 /// of the first one is kept as its *backlog*. They are read again when the group needs them.
 class pop_buffer {
 public:
-  /// Nothing is read while it holds this many.
+  /// Nothing is read while it holds this many messages or bytes.
   static constexpr std::size_t capacity = 2'048;
+  static constexpr std::size_t bytes_max = std::size_t{8} * 1024 * 1024;
 
   struct message {
     queue_offset offset;
@@ -49,7 +50,8 @@ public:
 
   /// Ascending. The backlog of a message group follows its messages here.
   const std::deque<message>& messages() const { return messages_; }
-  bool is_full() const { return messages_.size() >= capacity; }
+  bool is_full() const { return messages_.size() >= capacity || bytes_ >= bytes_max; }
+  std::size_t bytes() const { return bytes_; }
   std::size_t backlog_count() const { return backlogs_.size(); }
   /// The lowest offset that is not delivered, also in a backlog.
   std::optional<queue_offset> first() const;
@@ -70,6 +72,7 @@ public:
       if (chosen == choice::stop) break;
       if (chosen == choice::take) {
         if (auto* rest = backlog_of(next->record)) --rest->buffered;
+        bytes_ -= next->record.size;
         continue;
       }
       if (kept != next) *kept = std::move(*next);
@@ -80,6 +83,8 @@ public:
 
   /// If it is full, leaves the blocked message groups equal shares of half the capacity.
   void make_room(const blocked_check& is_blocked);
+  /// Leaves them equal shares of `count` messages.
+  void drop_blocked(const blocked_check& is_blocked, std::size_t count);
   /// Where to read for the message groups that wait for nothing else.
   std::optional<queue_offset> needed_backlog(const blocked_check& is_blocked) const;
   /// `records` are all messages from `from` up to `to`. `end`: the first that `add` has not seen.
@@ -94,6 +99,7 @@ private:
   backlog* backlog_of(const pulled_record& record);
 
   std::deque<message> messages_;
+  std::size_t bytes_ = 0; ///< of their records
   std::map<std::uint32_t, backlog> backlogs_;
 };
 

@@ -56,7 +56,7 @@ pop_attempt give_from(pointer self, popped_state::waiting_pop& one, const open_q
     if (messages.count > 0) {
       messages.queue = *queue;
       note_pop(self, *of, messages);
-      one.promise.deliver(std::move(messages));
+      one.promise.deliver(self->state.parts.reads.responses.charged(std::move(messages)));
       return pop_attempt::answered;
     }
     if (wanted.is_by_priority && may_have_more(self->state, *queue, *of, one.number))

@@ -50,6 +50,11 @@ public:
   bool has_run(std::int32_t count_max, bool is_at_end) const;
   /// What was read and not given out is read again, by other rules or much later.
   void drop_unused();
+  /// The same only for message groups that are blocked.
+  void drop_blocked() {
+    if (!orders_.empty()) unused_.drop_blocked(is_blocked(), 0);
+  }
+  std::size_t unused_bytes() const { return unused_.bytes(); }
 
   // -- giving -------------------------------------------------------------------------------------
 

@@ -1,0 +1,32 @@
+#include "actors/broker/consumer_group/pop_memory_actor.hpp"
+
+namespace cafmq::consumers {
+
+namespace {
+
+void count_read_ahead(consumer_group_state& state) {
+  std::size_t bytes = 0;
+  for (const auto& [queue, of] : state.pops.queues)
+    bytes += of.content.unused_bytes();
+  for (const auto& [queue, of] : state.lite.queues)
+    bytes += of.content.cached_bytes();
+  state.pops.read_ahead = state.parts.reads.read_ahead.charge(bytes);
+}
+
+} // namespace
+
+void limit_read_ahead(consumer_group_state& state) {
+  count_read_ahead(state);
+  if (!state.pops.read_ahead || !state.parts.reads.read_ahead.is_exhausted()) return;
+  for (auto& [queue, of] : state.pops.queues)
+    // A read that waits for news would keep the queue from reading earlier messages again.
+    if (state.pops.waiting.contains(queue.topic) || of.reads == popped_state::reading::news)
+      of.content.drop_blocked();
+    else
+      of.content.drop_unused();
+  for (auto& [queue, of] : state.lite.queues)
+    of.content.drop_cache();
+  count_read_ahead(state);
+}
+
+} // namespace cafmq::consumers
