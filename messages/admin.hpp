@@ -208,6 +208,7 @@ struct group_queue {
   std::int64_t lag() const { return max - first_waiting(); }
   /// The oldest message that no member has got yet; `max` when there is none.
   queue_offset first_ready() const { return std::clamp(given, first_waiting(), max); }
+  bool is_locked = false; ///< by an orderly consumer
 };
 CAFMQ_INSPECT(group_queue, queue, owner, committed, max, min, waiting_since, unmoved_ms)
 

@@ -48,6 +48,7 @@ struct pull_messages {
   message_filter filter;
   bool broadcasting = false; ///< as `message_model` of the member
   queue_history history{};   ///< the life of the queue that `from` belongs to
+  bool is_for_pops = false;  ///< stays in the process
 };
 CAFMQ_INSPECT(pull_messages, group, client, topic, queue, from, count_max, bytes_max, suspend,
               filter, broadcasting, history)

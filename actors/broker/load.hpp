@@ -50,7 +50,8 @@ struct broker_counters {
   queue_counts read_queues;
   duration_meter sends; ///< from taking a batch until it was acknowledged
   report_board<log_report> log;
-  report_board<std::string> disagreement; ///< with other brokers, a sentence; empty: none
+  report_board<std::string> disagreement;   ///< with other brokers, a sentence; empty: none
+  report_board<std::string> layout_problem; ///< of a FIFO topic, likewise
   /// When the earliest undelivered timer is due; 0: there is none, or the broker does not lead.
   std::atomic<wall_time_ms> next_timer{0};
   /// With controllers: their last response named this replica as in sync, so it can be elected.

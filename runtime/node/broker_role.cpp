@@ -296,9 +296,8 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                       forwarding,
                                       home_at_sockets(system)});
   inside.clients = make_client_port(system, terms.tls, sessions);
-  const auto opened =
-    publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link},
-            {capability::metadata_log, capability::definitions});
+  const auto opened = publish(system, broker, config.bind_address, inside.port,
+                              {inside.clients.take, terms.link}, broker_capabilities);
   if (!opened) return opened.error();
   constexpr int distance = 2;
   if (config.vip_listen_port != 0 && config.vip_listen_port + distance == inside.port)
