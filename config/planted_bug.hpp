@@ -23,6 +23,9 @@ enum class bug : std::uint8_t {
   confirm_unreplicated,    ///< a retry is confirmed although it is on too few replicas
   trust_carried_offsets,   ///< a consumer goes on past retries that the new master lacks
   skip_logged_metadata,    ///< a slave does not apply the metadata in its log
+  overtake_failed_message, ///< a message that waits for its retry does not block its message group
+  finish_unreceived,       ///< a repeated gRPC receive acknowledges what its lost response held
+  skip_renewal,            ///< the proxy does not renew the messages of a gRPC push consumer
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

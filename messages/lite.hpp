@@ -75,6 +75,7 @@ struct pop_lite : pop_messages {
   std::uint64_t revision = 0;
 
   std::chrono::milliseconds expiration{0}; ///< of idle lite topics; the broker fills it in
+  std::int32_t retry_queues = 0;           ///< of the group's retry topic here; likewise
 };
 CAFMQ_INSPECT(pop_lite, group, client, topic, count_max, bytes_max, invisible, suspend, filter,
               attempt, revision)
