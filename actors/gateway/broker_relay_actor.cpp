@@ -170,6 +170,7 @@ void broker_relay::find_link(const broker_route& broker, const std::string& addr
     if (found.brokers.empty()) return static_cast<void>(links_.erase(address));
     session_->monitor(found.brokers.front());
     links_[address] = std::make_shared<relay_link>(session_, address, found.brokers.front(), facts);
+    links_[address]->port.set_capabilities(found.capabilities);
     // Whoever waits for the users holds an attempt, and so the link.
     links_[address]->port.follow_users(
       [this, weak = std::weak_ptr{links_[address]}](const auto& done, const on_error& failed) {
