@@ -60,9 +60,15 @@ private:
   /// The broker names that have received it. A drain has moved a copy that was still waiting.
   std::set<std::string_view> receivers_of(const message_fate& message) const {
     std::set<std::string_view> brokers{message.stored_on.begin(), message.stored_on.end()};
+    const auto is_drained = [&](const std::string& broker) {
+      return std::ranges::any_of(seen_.of.steps, [&](const step& one) {
+        return one.what == deed::drain && one.who.front() == broker;
+      });
+    };
     std::set<std::string_view> asked;
     for (const auto* one : message.audit)
-      if (one->what == audit_entry::kind::sent_to && message.waits())
+      if (one->what == audit_entry::kind::sent_to && message.waits()
+          && (brokers.contains(one->place.broker) || is_drained(one->place.broker)))
         asked.insert(one->place.broker);
     return asked.size() > brokers.size() ? asked : brokers;
   }

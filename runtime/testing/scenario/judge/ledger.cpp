@@ -296,8 +296,12 @@ private:
   }
 
   /// A consumer has joined at its start, unless it is ended in that moment or no name server has
-  /// routes. Then it has with its first queue, and when the routes are back at the latest.
+  /// routes. Then it has with its first queue, and when the routes are back at the latest. One that
+  /// may pop takes no queue.
   story_time joined_at(const event& start) const {
+    if (std::get<member_role>(clients_.at(start.who)->does).pops > 0s
+        || has_step(story_, {deed::switch_mode}))
+      return start.at;
     const auto after =
       std::span{run_.events}.subspan(static_cast<std::size_t>(&start - run_.events.data()) + 1);
     const auto next = std::ranges::find_if(after, [&](const event& one) {
