@@ -27,6 +27,14 @@ bool missing_brokers::remove(const broker_name& broker, std::int64_t broker_id) 
   return was_missing;
 }
 
+void missing_brokers::remove_returned(const broker_key& who) {
+  if (const auto named = names_.find(who.broker); named != names_.end())
+    std::erase_if(named->second.members, [&](const auto& one) {
+      return one.first != 0 && one.second.address == who.address; // a master needs a successor
+    });
+  remove(who.broker, who.broker_id);
+}
+
 void missing_brokers::expire(time_point now) {
   for (auto named = names_.begin(); named != names_.end();) {
     auto& members = named->second.members;

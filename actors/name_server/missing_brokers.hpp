@@ -28,6 +28,8 @@ public:
   /// It is back, or another one has its place, or nobody waits for it any more. A master takes the
   /// queues of its name along. False: it was not missing.
   bool remove(const broker_name& broker, std::int64_t broker_id);
+  /// The same for a replica that has registered, perhaps with another id than it had.
+  void remove_returned(const broker_key& who);
 
   /// Forgets those whose time is over.
   void expire(time_point now);

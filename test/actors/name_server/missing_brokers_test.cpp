@@ -46,6 +46,16 @@ TEST_CASE("missing_brokers: one that is back is not missing, nor are its queues"
   CHECK_FALSE(missing.remove({"a"}, 0));
 }
 
+TEST_CASE("missing_brokers: a slave may return with another id, but a master needs a successor") {
+  missing_brokers missing{72h};
+  missing.add(member("a", 2), {}, start);
+  missing.remove_returned(member("a", 0));
+  CHECK(missing.all(start).empty());
+  missing.add(member("a", 0), {}, start);
+  missing.remove_returned(member("a", 2));
+  CHECK(missing.all(start).size() == 1);
+}
+
 TEST_CASE("missing_brokers: queues come back with the master, not with a slave") {
   missing_brokers missing{72h};
   missing.add(member("a"), {}, start);
