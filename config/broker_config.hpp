@@ -132,6 +132,8 @@ struct broker_config {
   std::chrono::milliseconds cluster_sync_interval{10'000};
   /// What was set for the whole cluster, as `write_cluster_changes` has it.
   std::string cluster_settings{};
+  /// Broker names, separated by commas, for which FIFO topics wait no longer.
+  std::string retired_brokers{};
 
   /// Fetches that a slave keeps open. With more than one, the master sends new records without
   /// waiting for the acknowledgement of earlier ones.

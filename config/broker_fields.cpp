@@ -77,6 +77,10 @@ void add_draining(field_builder<broker_config>& f) {
   f.number("drainGracePeriod", &config::drain_grace_period, "ms", 0, day_ms,
            "How long a draining broker still accepts sends after it has left the write routes. It "
            "must exceed the route poll interval of RocketMQ's clients.");
+  f.text(
+    "retiredBrokers", &config::retired_brokers,
+    "Broker names, separated by commas, that were removed without a complete drain. While they "
+    "are not registered, their message groups go to other brokers.");
 }
 
 void add_cluster_sync(field_builder<broker_config>& f) {

@@ -32,6 +32,7 @@ constexpr std::string_view live_keys[] = {
   "broker.haMaxTimeSlaveNotCatchup",
   "broker.drainTo",
   "broker.drainGracePeriod",
+  "broker.retiredBrokers",
   "broker.topicMessageQuota",
   "broker.topicByteQuota",
   "broker.userMessageQuota",

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/capabilities.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -17,6 +18,7 @@ struct find_responsible_brokers {
 
 struct responsible_brokers {
   std::vector<broker_handle> brokers;
+  capability_set capabilities{}; ///< only for `find_registered_broker`
 };
 
 /// A proxy asks its name server for the live broker that is registered at this address. It then

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 
 namespace cafmq {
 
@@ -11,19 +12,26 @@ enum class capability : std::uint8_t {
   replica_registration, ///< a name server: `register_replica`
   elections,            ///< a controller: `describe_election`
   definitions,          ///< a broker: `get_definitions`. It also tells the moves of a drain apart
+  topic_recall,         ///< a broker: `recall_in_topic`
+  queue_layouts,        ///< a broker: `send_ordered` and `get_layout`
 };
+
+/// What a broker of this release has. The numbers of capabilities are on the wire.
+inline constexpr auto broker_capabilities = {capability::metadata_log, capability::definitions,
+                                             capability::topic_recall, capability::queue_layouts};
 
 class capability_set {
 public:
   static capability_set all() { return capability_set{UINT32_MAX}; }
 
   capability_set() = default;
+  explicit capability_set(std::uint32_t bits) : bits_(bits) {}
 
   bool has(capability one) const { return (bits_ & bit_of(one)) != 0; }
   void add(capability one) { bits_ |= bit_of(one); }
+  std::uint32_t bits() const { return bits_; }
 
 private:
-  explicit capability_set(std::uint32_t bits) : bits_(bits) {}
   static std::uint32_t bit_of(capability one) { return 1U << static_cast<unsigned>(one); }
 
   std::uint32_t bits_ = 0;

@@ -84,6 +84,10 @@ struct topic_view {
   std::map<broker_name, std::map<std::int64_t, broker_handle>> slaves{};
   std::uint8_t problem = 0; ///< an errc: no_name_server, topic_not_exist; 0: none
   std::string problem_sentence;
+
+  // These stay in the process.
+  std::vector<queue_route> route{}; ///< the write queues, also of brokers without a master
+  std::map<broker_name, capability_set> capabilities{}; ///< of `brokers`
 };
 CAFMQ_INSPECT(topic_view, topic, write_queues, read_queues, brokers, addresses, readers, slaves,
               problem, problem_sentence)

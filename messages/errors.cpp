@@ -10,6 +10,7 @@ namespace {
 
 /// Clients match it, so it never changes.
 constexpr const char* quota_mark = "rate quota exceeded: ";
+constexpr const char* layout_mark = "the queue layout is changing: ";
 
 } // namespace
 
@@ -63,6 +64,14 @@ caf::error make_quota_error(const std::string& context) {
 
 bool is_quota_error(const caf::error& x) {
   return code_of(x) == errc::system_busy && sentence(x).starts_with(quota_mark);
+}
+
+caf::error make_layout_error(const std::string& context) {
+  return make_error(errc::service_not_available, layout_mark + context);
+}
+
+bool is_layout_error(const caf::error& x) {
+  return code_of(x) == errc::service_not_available && sentence(x).starts_with(layout_mark);
 }
 
 errc code_of(const caf::error& x) {

@@ -24,6 +24,10 @@ caf::error make_error(errc code, std::string context);
 caf::error make_quota_error(const std::string& context);
 bool is_quota_error(const caf::error& x);
 
+/// service_not_available, for a send whose queue must be chosen again from a current route.
+caf::error make_layout_error(const std::string& context);
+bool is_layout_error(const caf::error& x);
+
 /// Our code inside `x`; `none` for success, `request_timeout` and `system_error` for CAF's own
 /// errors.
 errc code_of(const caf::error& x);

@@ -13,6 +13,7 @@
 #include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
+#include "messages/ordering.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
 #include "messages/storing.hpp"
@@ -60,6 +61,12 @@ using metadata_log_handle = typed_handle<log_description(describe_log)>;
 
 /// A broker with `capability::definitions`.
 using definitions_handle = typed_handle<broker_definitions(get_definitions)>;
+
+/// A broker with `capability::topic_recall`.
+using topic_recall_handle = typed_handle<message_recalled(recall_in_topic)>;
+
+/// A broker with `capability::queue_layouts`.
+using ordering_handle = typed_handle<send_receipt(send_ordered), layout_report(get_layout)>;
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;

@@ -112,6 +112,7 @@
   X(get_follow_state)                                                                              \
   X(get_group_config)                                                                              \
   X(get_group_summary)                                                                             \
+  X(get_layout)                                                                                    \
   X(get_log_extent)                                                                                \
   X(get_offset_for_time)                                                                           \
   X(get_queue_bounds)                                                                              \
@@ -141,6 +142,7 @@
   X(join_consumer_group)                                                                           \
   X(join_producer_group)                                                                           \
   X(keep_duty)                                                                                     \
+  X(layout_report)                                                                                 \
   X(lead_log)                                                                                      \
   X(leave_consumer_group)                                                                          \
   X(leave_producer_group)                                                                          \
@@ -192,6 +194,7 @@
   X(queue_sought)                                                                                  \
   X(queues_assigned)                                                                               \
   X(queues_removed)                                                                                \
+  X(recall_in_topic)                                                                               \
   X(recall_message)                                                                                \
   X(receive_messages)                                                                              \
   X(received_batch)                                                                                \
@@ -224,6 +227,7 @@
   X(send_message_oneway)                                                                           \
   X(send_messages)                                                                                 \
   X(send_oneway)                                                                                   \
+  X(send_ordered)                                                                                  \
   X(send_receipt)                                                                                  \
   X(send_request)                                                                                  \
   X(sent_message)                                                                                  \

@@ -48,9 +48,10 @@ struct register_replica {
   bool has_only_changes = false; ///< `replica.topics` has those that have changed `since`
   data_version since{};
   std::vector<topic_name> removed{};
+  std::uint32_t capabilities = 0; ///< for proxies, which use the connection that it has opened
 };
 CAFMQ_INSPECT(register_replica, replica, log_id, has_messages, is_forced, has_only_changes, since,
-              removed)
+              removed, capabilities)
 
 /// A new master asks the leading controller how it was elected. Response: `election_description`.
 /// Error: is_slave.

@@ -28,6 +28,8 @@ inline constexpr const char* whole_cluster_attribute = "cafmq.wholeCluster";
 /// An attribute of topics that were created broker by broker, as RocketMQ's tools do it. Such a
 /// topic belongs to the whole cluster if all masters of that time have it.
 inline constexpr const char* inferred_scope_attribute = "cafmq.inferredScope";
+/// Of a FIFO topic: the broker's `layout_record`. Only the broker changes it.
+inline constexpr const char* layout_attribute = "cafmq.layout";
 
 /// `%RETRY%` topics: each has the messages that its group could not do, and gets again.
 bool is_retry_topic(const topic_name& topic);

@@ -107,6 +107,14 @@ struct broker_definitions {
 CAFMQ_INSPECT(broker_definitions, version, is_master, topics, groups, settings, cluster_settings,
               is_new, last_deletion)
 
+/// Carries all of a `recall_message` to another process. Response: `message_recalled`.
+struct recall_in_topic {
+  std::string unique_key;
+  topic_name topic;
+  wall_time_ms due = 0;
+};
+CAFMQ_INSPECT(recall_in_topic, unique_key, topic, due)
+
 struct controller_member {
   std::int64_t id = 0;
   std::string address;

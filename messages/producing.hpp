@@ -51,6 +51,8 @@ struct send_batch {
   /// A gateway batches only sends that agree in this.
   delay_class delay = not_delayed;
   std::string half_user{}; ///< see messages/send_user.hpp
+  /// The fingerprint of the queues among which a message group has chosen `queue`; 0: none has.
+  std::int64_t layout = 0;
 };
 CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
               any_type)

@@ -16,6 +16,7 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/request_actor.hpp"
+#include "actors/support/send_request_actor.hpp"
 #include "messages/client.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/gateway_requests.hpp"
@@ -58,6 +59,10 @@ public:
 
   /// With it, a pull or pop is authorized again when its messages arrive.
   void follow_users(rules_source source) { current_rules_ = std::move(source); }
+
+  /// Of a broker that may be in another process.
+  void set_capabilities(capability_set known) { capabilities_ = known; }
+  bool has(capability one) const { return capabilities_.has(one); }
 
   const ip_address& client_address() const { return client_address_; }
 
@@ -237,7 +242,14 @@ private:
 
   template <class Request>
   pending_response<reply_to<broker_handle, Request>> forward(Request message) const {
-    return make_request(session_, broker_, caf::infinite, std::move(message));
+    if constexpr (std::is_same_v<Request, recall_message>)
+      if (has(capability::topic_recall))
+        return make_request(session_, caf::actor_cast<topic_recall_handle>(broker_), caf::infinite,
+                            recall_in_topic{message.unique_key, message.topic, message.due});
+    if constexpr (std::is_same_v<Request, send_batch>)
+      return request_send(session_, broker_, capabilities_, std::move(message));
+    else
+      return make_request(session_, broker_, caf::infinite, std::move(message));
   }
 
   template <class Request>
@@ -272,6 +284,7 @@ private:
 
   caf::scheduled_actor* session_ = nullptr;
   broker_handle broker_;
+  capability_set capabilities_;
   std::string cluster_;
   broker_name name_;
   ip_address client_address_;

@@ -83,7 +83,7 @@ private:
   static bool go_together(const send_batch& one, const send_batch& other) {
     return one.queue == other.queue && one.wait_store == other.wait_store
            && one.topic == other.topic && one.producer_group == other.producer_group
-           && one.delay == other.delay;
+           && one.delay == other.delay && one.layout == other.layout;
   }
 
   std::vector<run> runs_;

@@ -90,8 +90,9 @@ topic_route through_proxy(topic_route route, const std::string& address) {
            && broker->addresses.contains(0);
   };
   if (std::ranges::any_of(route.queues, takes_sends))
-    for (auto& part : route.queues)
-      if (!takes_sends(part)) part.perm &= ~permission::write;
+    for (auto& part : route.queues) // a FIFO topic's route also has the queues of absent brokers
+      if (!takes_sends(part) && find_broker(route, part.broker) != nullptr)
+        part.perm &= ~permission::write;
   for (auto& broker : route.brokers) {
     broker.addresses = {{0, address}};
     broker.acting = 0;

@@ -2,7 +2,6 @@
 
 #include "actors/gateway/relay_link_actor.hpp"
 #include "actors/rules/name_rules.hpp"
-#include "actors/rules/scoped_recall.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
@@ -24,7 +23,8 @@ struct key_uses {
 
 key_uses uses_of(const found_messages& found, const std::string& unique_key,
                  const topic_name& topic) {
-  key_uses uses{.is_complete = found.count < key_lookup_max};
+  key_uses uses{.is_complete =
+                  found.count < key_lookup_max && found.records.size() < key_query_bytes_max};
   for_each_record(found.records.span(), [&](const record_view& record) {
     const auto name = own_topic_of(record.properties);
     if (!name.empty() && find_property(record.properties, property::unique_key) == unique_key)
@@ -116,21 +116,14 @@ void relay_attempt::end_transaction(const topic_name& topic, const group_name& g
 void relay_attempt::recall(const recall_message& wanted,
                            const on_reply<message_recalled>& done) const {
   if (const auto why = port().authorize(who(), wanted)) return (*this)(why);
-  if (state_->link->is_local) return port().request(who(), wanted, done, *this);
-  const auto recall_found = [=, attempt = *this](const found_messages& found) {
-    const auto uses = uses_of(found, wanted.unique_key, wanted.topic);
-    if (uses.own == 0 && uses.is_complete)
-      return attempt(make_error(errc::message_not_found, "no message of topic " + wanted.topic.value
-                                                           + " is scheduled under the id "
-                                                           + wanted.unique_key));
-    // The key alone is what brokers of all releases understand.
-    attempt.port().request(principal::unrestricted(),
-                           uses.is_unambiguous() ? wanted : with_scope_in_key(wanted), done,
-                           attempt);
-  };
-  port().request(principal::unrestricted(),
-                 query_messages{{std::string{timer_topic}}, wanted.unique_key, key_lookup_max},
-                 recall_found, *this);
+  if (state_->link->is_local || port().has(capability::topic_recall))
+    return port().request(who(), wanted, done, *this);
+  confirm_topic(timer_topic, wanted.unique_key, wanted.topic, [=, attempt = *this](bool is_own) {
+    if (is_own) return attempt.port().request(principal::unrestricted(), wanted, done, attempt);
+    attempt(make_error(errc::message_not_found, "the id " + wanted.unique_key
+                                                  + " names no scheduled message of topic "
+                                                  + wanted.topic.value + " alone"));
+  });
 }
 
 void relay_attempt::join(const join_consumer_group& member,

@@ -59,6 +59,7 @@ struct name_server_state {
   known_logs logs;
   route_subscriptions subscriptions;
   std::map<broker_key, caf::actor_addr> registrants;
+  std::map<caf::actor_addr, capability_set> capabilities; ///< of registrants
   std::map<caf::actor_addr, route_subscriptions::subscriber> tickets;
   std::map<route_subscriptions::subscriber, route_listener_handle> subscribers;
   route_subscriptions::subscriber next_ticket = 1;
@@ -78,7 +79,9 @@ bool is_known(const name_server_state& state, const caf::actor_addr& who) {
 
 /// Ends the monitoring of somebody nothing is kept of any more.
 void release(pointer self, const caf::actor_addr& who) {
-  if (!is_known(self->state, who)) self->demonitor(who);
+  if (is_known(self->state, who)) return;
+  self->demonitor(who);
+  self->state.capabilities.erase(who);
 }
 
 std::optional<std::string> order_config_of(const name_server_state& state,
@@ -131,7 +134,8 @@ void forget_member(pointer self, const broker_key& member) {
   release(self, address);
 }
 
-void note_registrant(pointer self, const register_broker& broker, const caf::actor_addr& sender) {
+void note_registrant(pointer self, const register_broker& broker, const caf::actor_addr& sender,
+                     capability_set capabilities = {}) {
   auto& state = self->state;
   auto known = state.registrants.find(key_of(broker));
   if (known == state.registrants.end() || known->second != sender) {
@@ -150,11 +154,12 @@ void note_registrant(pointer self, const register_broker& broker, const caf::act
       former.push_back(member);
   for (const auto& member : former)
     forget_member(self, member);
+  state.capabilities[sender] = capabilities;
 }
 
 broker_registered add_broker(pointer self, const register_broker& broker,
-                             const caf::actor_addr& sender) {
-  note_registrant(self, broker, sender);
+                             const caf::actor_addr& sender, capability_set capabilities = {}) {
+  note_registrant(self, broker, sender, capabilities);
   auto added = self->state.routes.add(broker, self->clock().now());
   publish(self, added.changed);
   return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
@@ -177,10 +182,11 @@ caf::strong_actor_ptr registrant_of(const name_server_state& state, const regist
 }
 
 /// Two brokers want one name. The first keeps it while it lives, so it is asked something small.
-caf::result<broker_registered> settle_dispute(pointer self, const register_broker& broker) {
+caf::result<broker_registered> settle_dispute(pointer self, const register_broker& broker,
+                                              capability_set capabilities = {}) {
   auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
   auto holder = registrant_of(self->state, broker);
-  if (!holder || holder->address() == sender) return add_broker(self, broker, sender);
+  if (!holder || holder->address() == sender) return add_broker(self, broker, sender, capabilities);
   if (self->state.routes.is_apache(broker.broker)) // its connection is open
     return refuse_second(broker, self->state.routes.holder_of(broker), sign_of_life::answered);
   auto promise = self->make_response_promise<broker_registered>();
@@ -188,7 +194,7 @@ caf::result<broker_registered> settle_dispute(pointer self, const register_broke
     const auto& routes = self->state.routes;
     // Much may have happened since the question.
     if (routes.examine(broker) == broker_claim::undisputed || routes.may_succeed(broker, sign))
-      promise.deliver(add_broker(self, broker, sender));
+      promise.deliver(add_broker(self, broker, sender, capabilities));
     else
       promise.deliver(refuse_second(broker, routes.holder_of(broker), sign));
   };
@@ -220,8 +226,10 @@ caf::result<broker_registered> take_replica(pointer self, const register_replica
   const bool is_disputed = state.routes.examine(broker) == broker_claim::disputed;
   if (request.has_only_changes && (is_disputed || !state.routes.can_add_changes(request)))
     return make_error(errc::topic_not_exist, "the registration must list all topics");
-  if (is_disputed) return settle_dispute(self, broker);
-  note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  const capability_set capabilities{request.capabilities};
+  if (is_disputed) return settle_dispute(self, broker, capabilities);
+  note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()),
+                  capabilities);
   state.logs.add(request, self->clock().now());
   auto added = state.routes.add(request, self->clock().now());
   publish(self, added.changed);
@@ -360,7 +368,7 @@ responsible_brokers find_registered(const name_server_state& state, const std::s
   for (const auto& [member, registrant] : state.registrants)
     if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(registrant);
         handle && member.address == address && !state.routes.is_apache(member.broker))
-      return {{caf::actor_cast<broker_handle>(handle)}};
+      return {{caf::actor_cast<broker_handle>(handle)}, state.capabilities.at(registrant)};
   return {};
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/rules/queue_layout.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/names.hpp"
 
@@ -117,8 +118,8 @@ route_table::registration route_table::add_member(const register_broker& broker,
   }
   if (auto master = addresses.find(0); master != addresses.end())
     result.master_address = master->second;
-  missing_.remove(broker.broker, broker.broker_id);
-  stopped_slaves_.remove(broker.broker, broker.broker_id);
+  missing_.remove_returned(key_of(broker));
+  stopped_slaves_.remove_returned(key_of(broker));
   if (broker.is_new && broker.broker_id == 0) result.cluster_topics = topics_for(broker);
   sort_unique(result.changed);
   return result;
@@ -242,7 +243,28 @@ std::optional<topic_route> route_table::find(const topic_name& topic) const {
     if (!named.may_write) result.queues.back().perm &= ~permission::write;
     result.brokers.push_back(named.route);
   }
+  keep_layout(result);
   return result;
+}
+
+/// A layout follows the registered queues only while all its brokers can take part.
+void route_table::keep_layout(topic_route& route) const {
+  queue_layout layout;
+  for (const auto& one : route.brokers)
+    if (const auto& known = brokers_.at(one.broker).layouts; known.contains(route.topic))
+      merge_layout(layout, known.at(route.topic));
+  if (layout.empty()) return;
+  for (const auto& one : route.brokers) {
+    if (is_apache(one.broker)) return;
+    layout.try_emplace(one.broker);
+  }
+  const auto takes_part = [&](const auto& one) {
+    const auto named = brokers_.find(one.first);
+    return one.second.is_retired
+           || (named != brokers_.end() && named->second.may_write
+               && named->second.route.addresses.contains(0));
+  };
+  if (!std::ranges::all_of(layout, takes_part)) apply_layout(route.queues, layout);
 }
 
 std::vector<topic_name> route_table::admit_writers(const broker_name& broker, bool may_write) {
@@ -326,6 +348,11 @@ void route_table::put_topic(named_broker& named, const topic_config& topic,
     named.cluster_topics.insert_or_assign(topic.topic, topic);
   else
     named.cluster_topics.erase(topic.topic);
+  if (auto layout = layout_record_of(topic, {}).layout; layout.empty()) {
+    if (named.layouts.erase(topic.topic) > 0) changed.push_back(topic.topic);
+  } else if (std::exchange(named.layouts[topic.topic], layout) != layout) {
+    changed.push_back(topic.topic);
+  }
   named.store_created = std::min(named.store_created, topic.created);
   const queue_route queues{named.route.broker, topic.read_queues, topic.write_queues, topic.perm};
   if (std::exchange(topics_[topic.topic][queues.broker], queues) != queues)
@@ -335,6 +362,7 @@ void route_table::put_topic(named_broker& named, const topic_config& topic,
 void route_table::replace_topics(const register_broker& broker, std::vector<topic_name>& changed) {
   auto& named = brokers_.at(broker.broker);
   named.cluster_topics.clear();
+  named.layouts.clear();
   named.is_edited = false;
   named.store_created = broker.version.timestamp;
   std::set<topic_name> now;
@@ -354,6 +382,7 @@ void route_table::change_topics(const register_replica& replica, std::vector<top
   for (const auto& topic : replica.replica.topics)
     put_topic(named, topic, changed);
   for (const auto& topic : replica.removed) {
+    named.layouts.erase(topic);
     named.cluster_topics.erase(topic);
     const auto served = topics_.find(topic);
     if (served == topics_.end() || served->second.erase(replica.replica.broker) == 0) continue;

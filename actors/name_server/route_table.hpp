@@ -13,6 +13,7 @@
 #include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/name_server_local.hpp"
+#include "messages/ordering.hpp"
 
 namespace cafmq {
 
@@ -160,6 +161,7 @@ private:
     /// Of Apache's members that have asked for their own, by broker id.
     std::map<std::int64_t, std::chrono::milliseconds> timeouts{};
     std::map<topic_name, queue_route> registered{}; ///< by Apache's broker, as it said last
+    std::map<topic_name, queue_layout> layouts{};   ///< of its FIFO topics
   };
 
   static void forget_member(named_broker& named, std::int64_t broker_id);
@@ -170,6 +172,7 @@ private:
   void put_topic(named_broker& named, const topic_config& topic, std::vector<topic_name>& changed);
   registration add_member(const register_broker& broker, const register_replica* changes,
                           time_point now);
+  void keep_layout(topic_route& route) const;
   void merge_topics(const register_broker& broker, std::vector<topic_name>& changed);
   std::chrono::milliseconds timeout_of(const broker_key& member) const;
   void remove_topics(const broker_name& broker, std::vector<topic_name>& changed);

@@ -1,6 +1,8 @@
 #include "actors/rules/drain_rules.hpp"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include "actors/rules/definition_rules.hpp"
 
@@ -25,10 +27,56 @@ std::string drain_target_fault(const broker_status& target, const broker_setting
   return {};
 }
 
+std::optional<std::string> drain_to_cancel(const std::map<std::string, broker_settings>& cycle) {
+  const auto is_open = [](const auto& one) {
+    return is_permitted_by(one.second, permission::write);
+  };
+  if (std::ranges::all_of(cycle, is_open)) return std::nullopt;
+  const auto rank = [&](const auto& one) {
+    const auto restored = setting_in(one.second, "store.restoredAt").value_or("0");
+    return std::tuple{is_open(one), restored.size(), restored};
+  };
+  return std::ranges::max_element(cycle, {}, rank)->first;
+}
+
+void broadcast_progress::follow(const std::vector<group_summary>& groups) {
+  auto former = std::exchange(readers_, {});
+  for (const auto& group : groups)
+    for (const auto& one : group.subscriptions)
+      for (const std::pair key{one.topic, group.group}; const auto& client : group.clients)
+        readers_[key].try_emplace(client, std::move(former[key][client]));
+}
+
+void broadcast_progress::note(const pull_messages& pull) {
+  const auto group = readers_.find({pull.topic, pull.group});
+  if (group == readers_.end()) return;
+  if (const auto member = group->second.find(pull.client); member != group->second.end())
+    member->second[pull.queue] = std::max(pull.from, queue_offset{});
+}
+
+void broadcast_progress::add_unread(
+  std::vector<unread_count>& to,
+  const std::function<std::vector<queue_offset>(const topic_name&)>& ends_of) const {
+  for (const auto& [key, members] : readers_) {
+    const auto ends = ends_of(key.first);
+    std::int64_t most = 0;
+    for (const auto& [client, offsets] : members) {
+      std::int64_t unread = 0;
+      for (queue_id id; const auto end : ends) {
+        unread += end - std::min(end, offsets.contains(id) ? offsets.at(id) : queue_offset{});
+        ++id.value;
+      }
+      most = std::max(most, unread);
+    }
+    if (most > 0) to.push_back({key.first, key.second, most});
+  }
+}
+
 void cluster_readers::add(const group_list& of_broker) {
   for (const auto& group : of_broker.groups) {
     if (!group.consumers) continue;
     if (group.members > 0) online.insert(group.group);
+    if (group.model == message_model::broadcasting) broadcasting.push_back(group);
     for (const auto& one : group.subscriptions)
       if (group.model == message_model::broadcasting) broadcast.insert(one.topic);
     for (const auto& one : group.topics)

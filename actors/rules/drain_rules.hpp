@@ -1,6 +1,8 @@
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -8,6 +10,7 @@
 
 #include "config/broker_config.hpp"
 #include "messages/admin.hpp"
+#include "messages/consuming.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq {
@@ -16,11 +19,32 @@ namespace cafmq {
 std::string drain_target_fault(const broker_status& target, const broker_settings& settings,
                                bool is_source_on_disk);
 
+/// Brokers that are drained into each other wait forever, for example after a restore has brought
+/// back a cancelled drain. If one is closed, its timers wait too, so this one cancels its drain.
+std::optional<std::string> drain_to_cancel(const std::map<std::string, broker_settings>& cycle);
+
+/// How far the running members of broadcasting groups have pulled.
+class broadcast_progress {
+public:
+  /// Forgets all other members.
+  void follow(const std::vector<group_summary>& groups);
+  void note(const pull_messages& pull);
+  /// Counts for the slowest member of each group. `ends_of` gives a topic's offsets by queue id.
+  void add_unread(std::vector<unread_count>& to,
+                  const std::function<std::vector<queue_offset>(const topic_name&)>& ends_of) const;
+
+private:
+  using offsets_by_member = std::map<client_id, std::map<queue_id, queue_offset>>;
+
+  std::map<std::pair<topic_name, group_name>, offsets_by_member> readers_;
+};
+
 /// Which groups consume which topics, on any broker of a cluster.
 struct cluster_readers {
   std::map<topic_name, std::set<group_name>> groups;
   std::set<group_name> online;
-  std::set<topic_name> broadcast; ///< their consumers keep the offsets themselves
+  std::set<topic_name> broadcast;          ///< their consumers keep the offsets themselves
+  std::vector<group_summary> broadcasting; ///< as each broker lists them
 
   void add(const group_list& of_broker);
 };

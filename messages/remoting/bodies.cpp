@@ -268,6 +268,7 @@ json data_version() { return {{"counter", 1}, {"stateVersion", 0}, {"timestamp",
 json topic_data(const topic_config& topic) {
   auto attributes = topic.attributes;
   attributes.erase(inferred_scope_attribute); // the tool that made the topic has not set it
+  attributes.erase(layout_attribute);
   return {{"attributes", attributes},
           {"order", topic.order},
           {"perm", topic.perm},

@@ -17,6 +17,8 @@ namespace cafmq::remoting {
 
 /// In a send: as `send_batch::repeated`. Other brokers ignore it.
 inline constexpr std::string_view repeated_field = "repeated";
+/// Likewise `send_batch::layout`.
+inline constexpr std::string_view layout_field = "layout";
 
 inline constexpr std::string_view native_type_field = "type";
 /// The broker passes the request on to its controller at this address.

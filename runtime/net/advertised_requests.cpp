@@ -13,6 +13,8 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
     case capability::metadata_log: return system.message_types<metadata_log_handle>();
     case capability::replica_registration: return system.message_types<replica_registry_handle>();
     case capability::definitions: return system.message_types<definitions_handle>();
+    case capability::topic_recall: return system.message_types<topic_recall_handle>();
+    case capability::queue_layouts: return system.message_types<ordering_handle>();
     case capability::elections: break;
   }
   return system.message_types<election_handle>();
@@ -21,8 +23,9 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
 capability_set capabilities_in(const caf::actor_system& system,
                                const std::set<std::string>& requests) {
   capability_set result;
-  for (const auto one : {capability::metadata_log, capability::replica_registration,
-                         capability::elections, capability::definitions})
+  for (const auto one :
+       {capability::metadata_log, capability::replica_registration, capability::elections,
+        capability::definitions, capability::topic_recall, capability::queue_layouts})
     if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
   return result;
 }

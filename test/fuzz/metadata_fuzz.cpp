@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 
+#include "messages/codec/layout_json.hpp"
 #include "messages/codec/lenient_json.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
@@ -38,5 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto back = decode_metadata_change(encode_metadata_change(*change));
     if (!back || back->size() != change->size()) std::abort();
   }
+  const auto layout = decode_layout_record(text);
+  if (decode_layout_record(encode_layout_record(layout)) != layout) std::abort();
   return 0;
 }

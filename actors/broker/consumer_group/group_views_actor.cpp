@@ -95,6 +95,7 @@ void add_queues(const consumer_group_state& state, group_description& group) {
     const auto bounds = bounds_for_group(state, queue);
     group.queues.push_back({queue, state.owners.owner_of(queue).client,
                             state.offsets.find(queue).offset, bounds.max, bounds.min});
+    group.queues.back().is_locked = state.owners.is_locked(queue);
     // What former members had got is ready again.
     if (state.parts.given && !group.members.empty())
       group.queues.back().given = state.parts.given(queue);

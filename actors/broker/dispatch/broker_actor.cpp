@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
@@ -43,6 +44,7 @@ void take_tick(pointer self) {
   tend_transactions(self);
   tend_drain(self);
   tend_settings(self);
+  tend_layouts(self);
   self->delayed_send(self, tick_interval(self->state.config), tick{});
 }
 
@@ -92,6 +94,7 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   self->monitor(broker.parts.metadata_store);
   self->set_down_handler([=](caf::down_msg& down) { take_down(self, down); });
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
+  begin_ordering(self);
   begin_duty(self);
   self->send(self, tick{});
 }
@@ -112,6 +115,10 @@ caf::result<group_list> take_list(pointer self, const list_groups& request) {
 caf::result<group_deleted> take_group_deletion(pointer self, const delete_group& request) {
   audit::native_change(self->system(), self->current_sender(), change_text(request));
   return remove_group(self, request);
+}
+
+caf::result<message_recalled> take_topic_recall(pointer self, const recall_in_topic& request) {
+  return take_recall(self, {request.unique_key, request.topic, request.due});
 }
 
 /// What other members of this name ask of the log.
@@ -206,7 +213,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
   make_safe(self);
   begin(self, config, parts);
   return broker_handlers(
-    self, // with those for replication
+    self, // with those for other nodes
     [=](const follow_log& request) { return serve_copy<followed_log>(self, request); },
     [=](const copy_log& request) { return serve_copy<log_piece>(self, request); },
     [=](const get_records& request) { return serve_copy<log_piece>(self, request); },
@@ -221,6 +228,13 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](const follow_metadata_log& request) { return take_copy(self, request); },
     [=](const retention_applied& done) { self->send(history_of(self->state), done); },
     [=](const get_definitions& request) { return definitions_of(self->state, request); },
+    while_serving(self, service::writing, take_topic_recall),
+    while_serving(self, service::groups, report_layout),
+    [=](send_ordered& request) {
+      request.batch.layout = request.layout;
+      return take_send(self, request.batch);
+    },
+    [=](const ordering_reminder& due) { take_reminder(self, due); },
     [=](const describe_election&) { return own_election(self->state); },
     [=](const describe_log& request) -> caf::result<log_description> {
       return self->delegate(history_of(self->state), request);

@@ -12,7 +12,6 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/delay_rules.hpp"
 #include "actors/broker/timer_messages.hpp"
-#include "actors/rules/scoped_recall.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -175,8 +174,7 @@ void recall_by_name(pointer self, const recall_message& wish,
 } // namespace
 
 /// The recall is a record behind the message, so it lasts as long.
-caf::result<message_recalled> take_recall(pointer self, const recall_message& request) {
-  const auto wish = with_scope_from_key(request);
+caf::result<message_recalled> take_recall(pointer self, const recall_message& wish) {
   constexpr wall_time_ms too_late = 1'000;
   constexpr std::int32_t found_max = 64;
   if (may_have_moved_timers(self->state))

@@ -4,10 +4,12 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/rules/drain_rules.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -22,6 +24,7 @@ struct drain_desk {
   drain_handle actor; ///< null: this broker is not being drained
   drain_status status;
   bool began_here = false; ///< this master has led since before the drain
+  broadcast_progress broadcasts;
 };
 
 namespace {
@@ -74,12 +77,31 @@ void take_progress_of_drain(pointer self, drain_progressed& news) {
   auto& desk = *broker.drain;
   if (!desk.actor || self->current_sender() != desk.actor.address()) return;
   const auto before = std::exchange(desk.status, std::move(news.status));
+  desk.broadcasts.follow(news.broadcasting);
+  if (desk.status.phase == drain_phase::closed)
+    desk.broadcasts.add_unread(desk.status.unread, [&](const topic_name& name) {
+      const auto* topic = open_topic(broker, name);
+      std::vector<queue_offset> ends;
+      for (queue_id id; topic != nullptr && id.value < topic->read_queues; ++id.value)
+        ends.push_back(broker.parts.stored_end({name, id}));
+      return ends;
+    });
   broker.parts.counters->moves_timers = desk.status.phase == drain_phase::closed;
   if (desk.status.phase != before.phase) announce_topics(self);
 }
 
-bool has_left_write_routes(const state& broker) {
-  return broker.drain->status.phase >= drain_phase::withdrawing;
+std::int32_t routed_permission(const state& broker) {
+  const bool has_left = broker.drain->status.phase >= drain_phase::withdrawing;
+  return broker.config.broker_permission & (has_left ? permission::read : permission::read_write);
+}
+
+bool is_drained_of(const state& broker, const topic_name& topic) {
+  const auto& status = broker.drain->status;
+  return status.is_settled && std::ranges::count(status.unread, topic, &unread_count::topic) == 0;
+}
+
+void note_pull_for_drain(const state& broker, const pull_messages& pull) {
+  if (broker.drain->actor) broker.drain->broadcasts.note(pull);
 }
 
 bool may_have_moved_timers(const state& broker) {
@@ -91,6 +113,7 @@ bool may_have_moved_timers(const state& broker) {
 caf::result<drain_status> report_drain(pointer self, const get_drain_status&) {
   auto result = self->state.drain->status;
   result.accepts_sends = is_open_for_sends(self->state);
+  result.is_settled &= are_layouts_settled(self->state);
   return result;
 }
 

@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_replies_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -17,6 +18,7 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/broker/dispatch/send_quotas.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
@@ -55,8 +57,10 @@ caf::error take_room(const state& broker, send_batch& batch) {
 }
 
 /// What needs no topic to be refused.
-caf::error check_door(const state& broker, const send_batch& batch) {
+caf::error check_door(pointer self, const send_batch& batch) {
+  const auto& broker = self->state;
   if (auto refused = check_duty(broker, service::writing)) return refused;
+  if (auto refused = check_layout(self, batch)) return refused;
   auto refusal = refused_because(broker);
   if (refusal.empty()) return check_send(broker.config, batch);
   return make_error(
@@ -173,7 +177,7 @@ caf::error hold(pointer self, send_batch& batch, std::optional<send_promise> pro
 void take_held(pointer self, send_batch& batch, send_promise promise) {
   auto& broker = self->state;
   auto go_on = answer_with(self, promise);
-  auto refused = check_door(broker, batch);
+  auto refused = check_door(self, batch);
   const auto* topic = refused ? nullptr : open_topic(broker, batch.topic);
   if (topic != nullptr) return go_on(batch, admit(self, *topic, batch));
   if (!refused) refused = create_and_send(self, batch, go_on);
@@ -203,7 +207,7 @@ caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
     if (auto refused = hold(self, batch, waiting)) waiting.deliver(refused);
     return waiting;
   }
-  if (auto refused = check_door(broker, batch)) return refused;
+  if (auto refused = check_door(self, batch)) return refused;
   if (const auto* topic = open_topic(broker, batch.topic)) {
     auto queue = admit(self, *topic, batch);
     if (!queue) return queue.error();
@@ -223,7 +227,7 @@ void take_oneway(pointer self, send_oneway& oneway) {
   auto& batch = oneway.batch;
   batch.charge.reset();
   const auto is_held = is_holding(broker);
-  auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(broker, batch);
+  auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(self, batch);
   if (!refused && !is_held) {
     if (const auto* topic = open_topic(broker, batch.topic)) {
       auto queue = admit(self, *topic, batch);
@@ -272,6 +276,7 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   if (auto refused = check_pull_topic(broker.config, topic, pull)) return refused;
   if (settings == nullptr && !is_tools_group(pull.group) && !check_duty(broker, service::groups))
     remember_group(self, pull.group);
+  note_pull_for_drain(broker, pull);
   // What a pull brings is in memory as a whole, here and at the client.
   pull.count_max = std::min(pull.count_max, pull_count_limit);
   pull.bytes_max = std::min(pull.bytes_max, pull_bytes_limit);
@@ -285,10 +290,10 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   const std::int64_t slow = own == nullptr ? 1 : own->slow_replica;
   const bool has_group_replicas = usual != 0 || slow != 1;
   const bool is_following = duty_of(broker) == broker_duty::following;
-  if (!has_group_replicas && !is_following) return self->delegate(*queue, std::move(pull));
+  if (!has_group_replicas && !is_following && !may_meet_barrier(broker, pull))
+    return self->delegate(*queue, std::move(pull));
   auto promise = self->make_response_promise<pulled_messages>();
-  const auto from = pull.from;
-  make_request(self, *queue, caf::infinite, std::move(pull))
+  make_request(self, *queue, caf::infinite, pull)
     .then(
       [=](pulled_messages& found) mutable {
         if (has_group_replicas) found.suggested_member = found.suggested_member == 0 ? usual : slow;
@@ -296,10 +301,10 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
         // these bounds would repeat or skip messages, so it is sent to the master.
         if (is_following && found.status == pull_status::offset_illegal) {
           found.status = pull_status::no_new_message;
-          found.next = from;
+          found.next = pull.from;
           found.suggested_member = 0;
         }
-        promise.deliver(std::move(found));
+        deliver_in_order(self, pull, std::move(found), promise);
       },
       [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
   return promise;
@@ -311,6 +316,19 @@ caf::result<queue_bounds> ask_bounds(pointer self, const get_queue_bounds& query
 
 caf::result<found_offset> ask_offset(pointer self, const search_offset& query) {
   return ask_queue<found_offset>(self, query);
+}
+
+void flush_queues(pointer self, const topic_name& topic, const std::function<void()>& then) {
+  const auto queues = self->state.queues->actors[topic];
+  const countdown open{queues.size(), [=](const caf::error&) { then(); }};
+  for (queue_id id; const auto& queue : queues) {
+    if (queue)
+      make_request(self, queue, caf::infinite, get_queue_bounds{topic, id})
+        .then([=](const queue_bounds&) { open.finish(); }, open);
+    else
+      open.finish();
+    ++id.value;
+  }
 }
 
 void release_sends(pointer self) {

@@ -31,4 +31,7 @@ void end_all_queues(pointer self);
 /// False when the dead actor was not a queue.
 bool bury_queue(pointer self, const caf::actor_addr& who);
 
+/// Calls `then` when the queues have passed all earlier sends on to the log.
+void flush_queues(pointer self, const topic_name& topic, const std::function<void()>& then);
+
 } // namespace cafmq::front_door

@@ -8,6 +8,7 @@
 
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_permission.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/registration_table.hpp"
@@ -175,9 +176,7 @@ bool has_messages(const state& broker) {
 /// With the topics that this name server lacks.
 register_replica registration(const state& broker, const route_desk::link& to) {
   const auto& topics = topics_of(broker);
-  const auto allowed =
-    broker.config.broker_permission
-    & (has_left_write_routes(broker) ? permission::read : permission::read_write);
+  const auto allowed = routed_permission(broker);
   auto version = topics.version(); // a name server reads the topics only if it differs
   version.timestamp += permission::read_write - allowed;
   register_replica result{{{broker.config.broker_cluster_name},
@@ -195,6 +194,10 @@ register_replica registration(const state& broker, const route_desk::link& to) {
                           is_forced_master(broker),
                           to.told.has_value(),
                           to.told.value_or(data_version{})};
+  capability_set capabilities;
+  for (const auto one : broker_capabilities)
+    capabilities.add(one);
+  result.capabilities = capabilities.bits();
   for (const auto& name : to.changed)
     if (const auto* topic = topics.find(name))
       result.replica.topics.push_back(*topic);
@@ -336,6 +339,12 @@ void announce_topics(pointer self, const std::vector<topic_name>& changed) {
   carry_out(self, self->state.routes->registrations.topics_changed(self->clock().now()));
 }
 
+name_server_handle linked_name_server(const state& broker, std::size_t turn) {
+  const auto& all = broker.routes->name_servers;
+  if (all.empty()) return {};
+  return std::next(all.begin(), static_cast<std::ptrdiff_t>(turn % all.size()))->second.handle;
+}
+
 std::string refused_because(const state& broker) { return broker.routes->registrations.refusal(); }
 
 void admit_watcher(pointer self, const consumer_group_handle& group) {
@@ -379,6 +388,7 @@ void take_route(pointer self, const topic_route& route) {
 }
 
 void topic_became(pointer self, const topic_name& topic) {
+  refresh_layout(self, topic);
   const auto* config = topics_of(self->state).find(topic);
   self->state.parts.counters->read_queues.set(topic, config == nullptr ? 0 : config->read_queues);
   tell(self, self->state.routes->watches.own_changed(topic, own_queues(self->state, topic)));

@@ -26,6 +26,8 @@ std::int64_t registered_id(const state& broker);
 std::int64_t epoch_of(const state& broker);
 /// Why the broker must not take messages now, because another one has its name; empty: it may.
 std::string refused_because(const state& broker);
+/// Null if there is none.
+name_server_handle linked_name_server(const state& broker, std::size_t turn);
 void unregister(pointer self);
 /// False when the dead actor was not a name server.
 bool bury_name_server(pointer self, const caf::actor_addr& who);

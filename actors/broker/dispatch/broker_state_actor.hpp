@@ -28,6 +28,7 @@
 //   broker_replies  answers to requests
 //   broker_settings  changes of settings
 //   broker_definitions  what other brokers compare themselves with
+//   broker_ordering  queue layouts of FIFO topics
 //   broker_drain    retiring this broker, and taking over from another one
 //
 // A desk's header says what the front door and the other desks may ask of it. Its state is defined
@@ -37,6 +38,9 @@ namespace cafmq::front_door {
 
 /// A reminder to itself: do what is due.
 struct tick {};
+struct ordering_reminder {
+  std::uint64_t number = 0;
+};
 
 using inbox = extended_handle<
   broker_handle, duty_changed(change_duty), metadata_taken(take_metadata), void(merge_progress),
@@ -50,7 +54,8 @@ using inbox = extended_handle<
   tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
   metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
   election_description(describe_election), void(producer_group_empty),
-  broker_definitions(get_definitions), void(tick)>;
+  broker_definitions(get_definitions), message_recalled(recall_in_topic),
+  send_receipt(send_ordered), layout_report(get_layout), void(ordering_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
@@ -61,6 +66,7 @@ struct delay_desk;
 struct transaction_desk;
 struct drain_desk;
 struct definitions_cache;
+struct ordering_state;
 
 struct state {
   static inline const char* name = "broker";
@@ -86,6 +92,7 @@ struct state {
   std::shared_ptr<delay_desk> delays;
   std::shared_ptr<transaction_desk> transactions;
   std::shared_ptr<drain_desk> drain;
+  std::shared_ptr<ordering_state> ordering;
   std::shared_ptr<definitions_cache> definitions; ///< null until somebody asks
 };
 
@@ -101,3 +108,4 @@ void stop(pointer self, caf::error why);
 } // namespace cafmq::front_door
 
 CAFMQ_LOCAL_MESSAGE(cafmq::front_door::tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::front_door::ordering_reminder)

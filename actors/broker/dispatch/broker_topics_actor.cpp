@@ -172,6 +172,14 @@ caf::error make_topic_of_group(pointer self, const topic_name& topic, std::int32
   return {};
 }
 
+void save_layout(pointer self, set_layout change,
+                 const std::function<void(const caf::error&)>& done) {
+  const auto finish = [done](const topic_journal::outcome& outcome) {
+    done(outcome.topic ? caf::error{} : outcome.topic.error());
+  };
+  if (!submit_change(self, std::move(change), finish)) done(busy_with_changes(self->state));
+}
+
 void adopt_topics(pointer self, const std::vector<topic_config>& topics, bool is_last) {
   const auto& known = topics_of(self->state);
   if (!known.adopts_topics() || check_duty(self->state, service::writing)) return;

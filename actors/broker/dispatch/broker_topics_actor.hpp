@@ -51,4 +51,7 @@ void end_topic_changes(pointer self, const caf::error& why);
 /// The settings have changed; `then` is called when the system topics follow them.
 void reconfigure_topics(pointer self, const std::function<void()>& then);
 
+void save_layout(pointer self, set_layout change,
+                 const std::function<void(const caf::error&)>& done);
+
 } // namespace cafmq::front_door

@@ -5,6 +5,7 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
+#include "messages/message_type.hpp"
 #include "messages/topic_retention.hpp"
 
 namespace cafmq {
@@ -183,6 +184,10 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
                                                    + config_.broker_name);
   if (known == topics_.end()) return insert(std::move(wanted), now);
   wanted.created = known->second.created;
+  wanted.attributes.erase(layout_attribute);
+  if (const auto own = known->second.attributes.find(layout_attribute);
+      own != known->second.attributes.end() && type_of(wanted) == message_type::fifo)
+    wanted.attributes.insert(*own);
   if (known->second == wanted) return wanted;
   known->second = wanted;
   advance(now);
@@ -204,6 +209,15 @@ caf::expected<topic_config> topic_table::apply_one(const auto_create_topic& chan
     std::min(config_.default_topic_queue_nums, key.write_queues);
   made.perm = key.perm & ~permission::inherit;
   return insert(std::move(made), now);
+}
+
+caf::expected<topic_config> topic_table::apply_one(const set_layout& change, wall_time_ms now) {
+  const auto known = topics_.find(change.topic);
+  if (known == topics_.end() || type_of(known->second) != message_type::fifo)
+    return make_error(errc::topic_not_exist, "there is no FIFO topic " + change.topic.value);
+  known->second.attributes[layout_attribute] = change.record;
+  advance(now);
+  return known->second;
 }
 
 caf::expected<topic_config> topic_table::apply_one(const renew_topic& change, wall_time_ms now) {

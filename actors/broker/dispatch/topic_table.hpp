@@ -43,9 +43,14 @@ struct end_adoption {};
 struct use_settings {
   broker_config config;
 };
+/// Replaces the `layout_attribute`, which `set_topic` leaves as it is.
+struct set_layout {
+  topic_name topic;
+  std::string record;
+};
 
 using topic_change = std::variant<set_topic, auto_create_topic, renew_topic, drop_topic,
-                                  adopt_topic, end_adoption, use_settings>;
+                                  adopt_topic, end_adoption, use_settings, set_layout>;
 
 /// The topics of one broker. A value: a copy can be changed, saved, and then take the old one's
 /// place.
@@ -95,6 +100,7 @@ public:
 private:
   caf::expected<topic_config> apply_one(const set_topic& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const auto_create_topic& change, wall_time_ms now);
+  caf::expected<topic_config> apply_one(const set_layout& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const renew_topic& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const drop_topic& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const adopt_topic& change, wall_time_ms now);

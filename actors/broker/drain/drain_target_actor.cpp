@@ -4,6 +4,7 @@
 #include "actors/broker/cluster_lookup_actor.hpp"
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/log.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/names.hpp"
 
@@ -32,20 +33,31 @@ void use_target(drain_state& state, const std::string& name, const broker_link& 
   state.started.clear();
 }
 
-/// A target that is being drained itself passes its part on. `chain` ends with the one to ask.
-void link_target(pointer self, const std::vector<std::string>& chain, const step& then) {
-  const auto& name = chain.back();
+using drain_chain = std::map<std::string, broker_settings>;
+
+void cancel_cyclic_drain(pointer self) {
+  log::warn("drain-cancelled", "the drain into ", self->state.config.drain_to,
+            " is cancelled, because that broker is drained into this one");
+  self->state.target = nullptr;
+  ask(self, self->state.host, change_settings{{"drainTo="}, {"brokerPermission"}},
+      [=](const settings_changed&) { end_round(self); });
+}
+
+/// A target that is being drained itself passes its part on. `chain` has those before it.
+void link_target(pointer self, const drain_chain& chain, const std::string& name,
+                 const step& then) {
   const auto address = master_address(self->state.cluster, name);
   if (address.empty())
     return lose_target(self, "no name server knows a master of broker " + name
                                + "; start it, or drain into another broker");
   ask(self, self->state.connector, connect_broker{address}, [=](const broker_link& link) {
     ask(self, link.handle, get_settings{}, [=](const broker_settings& settings) {
-      if (const auto next = drain_target_in(settings);
-          !next.empty() && std::ranges::count(chain, next) == 0) {
+      if (const auto next = drain_target_in(settings); !next.empty()) {
         auto longer = chain;
-        longer.push_back(next);
-        return link_target(self, longer, then);
+        longer[name] = settings;
+        if (!longer.contains(next)) return link_target(self, longer, next, then);
+        if (next == self->state.config.broker_name && drain_to_cancel(longer) == next)
+          return cancel_cyclic_drain(self);
       }
       ask(self, link.handle, get_broker_status{}, [=](const broker_status& status) {
         const bool is_on_disk = !self->state.config.store.store_path_root_dir.empty();
@@ -107,7 +119,10 @@ void copy_groups(pointer self, const step& then) {
 void find_target(pointer self, const step& then) {
   const auto link = [=](const cluster_info& info) {
     self->state.cluster = info;
-    link_target(self, {self->state.config.broker_name, self->state.config.drain_to}, then);
+    ask(self, self->state.host, get_settings{}, [=](const broker_settings& own) {
+      link_target(self, drain_chain{{self->state.config.broker_name, own}},
+                  self->state.config.drain_to, then);
+    });
   };
   look_up_cluster(self, {self->state.connector, &self->state.links, self->state.config.namesrv_addr,
                          request_limit, link});

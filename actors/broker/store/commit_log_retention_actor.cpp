@@ -182,7 +182,10 @@ std::vector<store_alert> commit_log_state::all_alerts() {
       all.push_back({store_alert::backup_overdue, 0,
                      "the last backup is " + duration_text(age.count())
                        + " old; run cafmq backup create, or change store.backupAgeMax"});
-  if (auto text = parts.counters ? parts.counters->disagreement.last() : ""; !text.empty())
+  if (!parts.counters) return all;
+  if (auto text = parts.counters->layout_problem.last(); !text.empty())
+    all.push_back({store_alert::disagreement, 0, std::move(text)});
+  else if (text = parts.counters->disagreement.last(); !text.empty())
     all.push_back({store_alert::disagreement, 0, std::move(text)});
   return all;
 }

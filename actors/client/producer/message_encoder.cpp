@@ -151,7 +151,7 @@ outgoing_run run_of(const message& first, std::int32_t count, std::vector<std::u
 std::unique_ptr<queue_choice> choice_of(const message& m) {
   const auto group = m.get(property::sharding_key);
   if (group.empty()) return nullptr;
-  return std::make_unique<queue_choice>(queue_choice{{}, {}, std::string{group}});
+  return std::make_unique<queue_choice>(queue_choice{{}, {}, std::string{group}, true});
 }
 
 caf::expected<outgoing_run> message_encoder::encode(const message& m, wall_time_ms now) {

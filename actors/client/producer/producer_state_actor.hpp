@@ -16,6 +16,7 @@
 #include "actors/client/producer/send_batcher.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "actors/support/send_request_actor.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -188,7 +189,7 @@ struct producer_state {
   /// open.
   void transmit(send_batcher::batch& batch) {
     auto number = batch.number;
-    make_request(self, batch.broker, caf::infinite, std::move(batch.request))
+    request_send(self, batch.broker, batch.capabilities, std::move(batch.request))
       .then(
         [=, this](const send_receipt& receipt) {
           sends->succeeded(number, receipt);

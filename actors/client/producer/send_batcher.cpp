@@ -103,7 +103,12 @@ send_batcher::lane& send_batcher::lane_at(topic_state& topic, std::size_t index)
 }
 
 void send_batcher::place(topic_state& topic, outgoing send, std::span<const std::uint8_t> records) {
-  if (topic.view && !topic.view->write_queues.empty()) {
+  const bool is_grouped = has_message_group(send);
+  if (is_grouped)
+    if (const auto pin = topic.pinned.find(send.choice->key); pin != topic.pinned.end())
+      return gather(*pin->second, std::move(send), records);
+  if (topic.view
+      && (!topic.view->write_queues.empty() || (is_grouped && !topic.view->route.empty()))) {
     if (send.choice) {
       auto queue = chosen_queue(*send.choice, *topic.view);
       if (!queue) return finish(send, queue.error());
@@ -143,6 +148,7 @@ void send_batcher::show(const topic_view& view, time_point now) {
         lost.push_back(broker); // or it has another master now
   topic.view = view;
   show_lanes(topic);
+  change_layout(topic);
   for (const auto& broker : lost)
     lose_broker(topic, broker, now);
   for (auto* one : watched_) {
@@ -168,6 +174,7 @@ send_batcher::lane& send_batcher::lane_of(topic_state& topic, const message_queu
   if (i != topic.lanes.end()) return i->second;
   lane made{queue, send_lane{static_cast<std::size_t>(config_.batch_bytes_max)}};
   made.topic = &topic;
+  made.layout = topic.layout;
   made.broker = &windows_[queue.broker];
   auto link = topic.view->brokers.find(queue.broker);
   if (link != topic.view->brokers.end()) made.link = link->second;
@@ -220,6 +227,7 @@ void send_batcher::lose_broker(topic_state& topic, const broker_name& broker, ti
 bool send_batcher::can_send(const lane& of) const {
   if (of.empty() || !of.link || of.rests || of.broker->rests_until) return false;
   if (of.broker->is_slave && of.broker->in_flight > 0) return false;
+  if (of.is_outdated && of.again.empty()) return false;
   if (of.in_flight == 0) return true;
   // Repetitions leave one by one, so that they keep their order whatever the answers are.
   return of.again.empty() && !of.keeps_order && of.in_flight < batches_in_flight_max
@@ -239,6 +247,8 @@ bool send_batcher::is_worth_a_request(const lane& of) const {
 }
 
 std::vector<send_batcher::batch> send_batcher::take_batches() {
+  for (auto* one : std::exchange(outdated_, {}))
+    has_unknown_sends(*one) ? outdated_.push_back(one) : place_groups_again(*one);
   std::vector<batch> batches;
   for (auto& [name, window] : windows_) {
     std::vector<lane*> too_few; // to be looked at again in the next round
@@ -287,6 +297,11 @@ send_batcher::batch send_batcher::make_batch(lane& of) {
   for (const auto& send : content.sends) {
     request.count += send.count;
     of.keeps_order |= send.choice != nullptr && send.holds_room && config_.block_when_full;
+    if (has_message_group(send)) request.layout = of.layout;
+  }
+  if (const auto& known = of.topic->view->capabilities; request.layout != 0) {
+    of.keeps_order = true;
+    if (known.contains(of.queue.broker)) result.capabilities = known.at(of.queue.broker);
   }
   request.wait_store = content.sends.front().wait_store;
   request.half = content.sends.front().half;

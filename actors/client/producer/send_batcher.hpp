@@ -81,6 +81,7 @@ public:
     std::uint64_t number = 0;
     broker_handle broker;
     send_batch request;
+    capability_set capabilities{}; ///< of the broker, if the request has a layout
   };
   /// Room of the outbox that ended sends have given back.
   struct room {
@@ -139,6 +140,8 @@ private:
     std::uint64_t behind = 0; // the last request that left before these sends began to gather
     caf::error busy{};        // why its sends wait, until the next acknowledgement
     time_point progressed_at{};
+    std::int64_t layout = 0;  // by which its message groups were placed
+    bool is_outdated = false; // it only repeats what is in doubt, until they are placed again
     bool keeps_order = false; // no request may overtake the last one, which may have to wait
     bool writable = false;    // in the topic's view
     bool rests = false;       // refused for now: nothing leaves before the next `expire`
@@ -180,6 +183,8 @@ private:
     lane* filling = nullptr;             // where sends gather that may take any queue
     std::deque<held_send> unrouted;      // no queue can be chosen yet
     std::optional<time_point> refreshed{};
+    std::int64_t layout = 0;             // of the view
+    std::map<std::string, lane*> pinned; // message groups with sends in an outdated lane
   };
   struct flight { // a request under way
     lane* to = nullptr;
@@ -199,6 +204,13 @@ private:
   lane& lane_at(topic_state& topic, std::size_t index);
   lane* next_lane(topic_state& topic, const broker_name& avoided, reach how = reach::any);
   void place(topic_state& topic, outgoing send, std::span<const std::uint8_t> records);
+  static bool has_message_group(const outgoing& send) {
+    return !send.gone && send.choice && send.choice->is_message_group;
+  }
+  void change_layout(topic_state& topic);
+  bool has_unknown_sends(const lane& of) const;
+  void place_groups_again(lane& of);
+  void await_layout(flight landed, const caf::error& why, time_point now);
   void gather(lane& to, outgoing send, std::span<const std::uint8_t> records);
   void list(lane& of);
   lane* lane_to_fill(topic_state& topic);
@@ -240,7 +252,8 @@ private:
   std::map<broker_name, broker_window> windows_;
   std::map<std::uint64_t, flight> flights_;
   std::vector<lane*> watched_; // all that are not empty, and some that have become so
-  time_point last_look_{};     // of `expire`
+  std::vector<lane*> outdated_;
+  time_point last_look_{}; // of `expire`
   std::optional<time_point> next_wake_;
   std::vector<topic_name> new_topics_;
   std::vector<topic_name> doubted_topics_;

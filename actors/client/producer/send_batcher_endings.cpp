@@ -66,6 +66,7 @@ void send_batcher::failed(std::uint64_t number, const caf::error& why, time_poin
   }
   if (code == errc::is_slave) return turned_away(std::move(*landed), now);
   found_master(*landed->to->broker);
+  if (is_layout_error(why)) return await_layout(std::move(*landed), why, now);
   if (is_quota_error(why)) note_progress(*landed->to, number);
   if (code == errc::topic_not_exist || code == errc::no_permission
       || code == errc::invalid_parameter)
@@ -303,9 +304,10 @@ void send_batcher::expire_lane(lane& of, time_point now) {
                            of.busy ? finish(send, of.busy) : finish_late(send, *of.topic);
                          });
   for (auto& what : of.again)
-    what.take_if(
-      [&](const outgoing& send) { return send.deadline <= now; },
-      [&](outgoing send, std::span<const std::uint8_t>) { finish_late(send, *of.topic); });
+    what.take_if([&](const outgoing& send) { return send.deadline <= now; },
+                 [&](outgoing send, std::span<const std::uint8_t>) {
+                   is_layout_error(of.busy) ? finish(send, of.busy) : finish_late(send, *of.topic);
+                 });
   std::erase_if(of.again, [](const parcel& what) { return what.open == 0; });
   leave_when_away(of, now);
   if (!of.broker->is_ready()) leave_lane(of);

@@ -1,5 +1,6 @@
 #include "actors/client/producer/send_retry.hpp"
 
+#include <cstdlib>
 #include <exception>
 
 #include "messages/codec/java_hash.hpp"
@@ -50,17 +51,25 @@ caf::expected<message_queue> selected_queue(const queue_selector& selector,
   }
 }
 
-message_queue hashed_queue(const std::string& key, const topic_view& view) {
+message_queue hashed_queue(const queue_choice& choice, const topic_view& view) {
   // In 64 bits, because -2^31 has no absolute value in 32.
-  auto hash = static_cast<std::int64_t>(java_hash(key));
-  auto count = static_cast<std::int64_t>(view.write_queues.size());
-  return view.write_queues[static_cast<std::size_t>((hash < 0 ? -hash : hash) % count)];
+  const auto hash = std::abs(static_cast<std::int64_t>(java_hash(choice.key)));
+  if (!choice.is_message_group || view.route.empty())
+    return view.write_queues[static_cast<std::size_t>(hash % std::ssize(view.write_queues))];
+  std::int64_t count = 0;
+  for (const auto& part : view.route)
+    count += part.write_queues;
+  auto index = hash % count;
+  auto part = view.route.begin();
+  for (; index >= part->write_queues; ++part)
+    index -= part->write_queues;
+  return {view.topic, part->broker, {static_cast<std::int32_t>(index)}};
 }
 
 } // namespace
 
 caf::expected<message_queue> chosen_queue(const queue_choice& choice, const topic_view& view) {
-  if (choice.queue.broker.value.empty() && !choice.selector) return hashed_queue(choice.key, view);
+  if (choice.queue.broker.value.empty() && !choice.selector) return hashed_queue(choice, view);
   auto queue = choice.selector ? selected_queue(choice.selector, view)
                                : caf::expected<message_queue>{choice.queue};
   if (!queue) return queue;

@@ -63,6 +63,7 @@ struct client_state {
   link_table links;
   std::set<std::string> dialling;                                       // addresses
   std::map<std::string, broker_handle> linked;                          // by address
+  std::map<std::string, capability_set> capabilities;                   // by address
   std::map<std::string, broker_name> masters;                           // by address
   std::map<broker_name, std::chrono::steady_clock::time_point> lost_at; // masters
   // Brokers that somebody asked for, and no topic needs, by address.
@@ -221,6 +222,7 @@ struct client_state {
       .then(
         [=, this](const broker_link& link) {
           dialling.erase(address);
+          capabilities[address] = link.capabilities;
           self->monitor(link.handle);
           if (links.is_wanted(address))
             broker_linked(address, link.handle);
@@ -364,6 +366,7 @@ struct client_state {
         if (id == 0) view.addresses[broker.broker] = address;
         auto link = linked.find(address);
         if (link == linked.end()) continue;
+        if (id == 0) view.capabilities[broker.broker] = capabilities.at(address);
         if (id == 0)
           view.brokers[broker.broker] = link->second;
         else if (routes.is_read(view.topic))
@@ -392,7 +395,7 @@ struct client_state {
     if (last.topic == view.topic && last.write_queues == view.write_queues
         && last.read_queues == view.read_queues && last.brokers == view.brokers
         && last.addresses == view.addresses && last.readers == view.readers
-        && last.slaves == view.slaves && last.problem == view.problem)
+        && last.slaves == view.slaves && last.problem == view.problem && last.route == view.route)
       return;
     last = view;
     for (const auto& [address, watcher] : watchers[topic])

@@ -122,11 +122,14 @@ topic_view route_cache::view(const topic_name& topic) const {
   for (const auto& queues : *served) {
     auto writable = created_by_sending ? std::min(auto_created_queues_max, queues.read_queues)
                                        : queues.write_queues;
+    if ((queues.perm & permission::write) != 0 && writable > 0)
+      result.route.push_back({queues.broker, 0, writable, permission::write});
     if ((queues.perm & permission::write) != 0 && has_master(queues.broker))
       add_queues(result.write_queues, topic, queues.broker, writable);
     if ((queues.perm & permission::read) != 0 && !created_by_sending)
       add_queues(result.read_queues, topic, queues.broker, queues.read_queues);
   }
+  std::ranges::sort(result.route, {}, &queue_route::broker);
   std::sort(result.write_queues.begin(), result.write_queues.end());
   std::sort(result.read_queues.begin(), result.read_queues.end());
   return result;

@@ -3,6 +3,7 @@
 
 #include "actors/gateway/grpc/grpc_session_state_actor.hpp"
 #include "actors/gateway/grpc/message_translation.hpp"
+#include "actors/rules/queue_layout.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::gateway::grpc {
@@ -106,6 +107,7 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
   wanted.choose = [=](const topic_route& route) {
     auto& turn = self->state.send_turn;
     if (!turn) turn = self->state.parts->clients->next_turn();
+    if (!send->message_group.empty()) send->layout = fingerprint_of(route.queues);
     return send->message_group.empty() ? queue_in_turn(route, (*turn)++)
                                        : queue_of_group(route, send->message_group);
   };
@@ -113,7 +115,9 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     if (!unpack_if_permitted(self, to, attempt, *send)) return;
     auto prepared = prepare(*send, attempt.queue().id, attempt.facts(), self->state.parts->clock());
     if (!prepared) return attempt(prepared.error());
-    const bool is_half = std::get<send_batch>(prepared->letter).half;
+    auto& batch = std::get<send_batch>(prepared->letter);
+    batch.layout = send->layout;
+    const bool is_half = batch.half;
     attempt.send(std::move(*prepared), [=](const send_receipt& receipt, const sent_messages& sent) {
       if (!attempt.succeed()) return;
       respond(self, to, send_response(*send, attempt.queue().broker, receipt, sent, is_half));

@@ -6,6 +6,7 @@
 #include "actors/gateway/broker_properties.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/errors.hpp"
+#include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
 
 namespace cafmq::gateway {
@@ -82,10 +83,13 @@ caf::expected<translated_send> read_send(const remoting::command& request,
   send.message = {request.body, fields.text_or(names.properties, {}),
                   fields.small_number(names.flag)};
   const auto queues = fields.number_or(names.new_topic_queues, 0);
+  const auto layout = request.is_from_cafmq ? fields.number_or(remoting::layout_field, 0) : 0;
   if (fields.problem()) return fields.problem();
   if (fields.is_true(names.batch))
     if (auto refused = read_batch(request.body, send.batch)) return refused;
   auto prepared = prepare_send(send, facts, keys, now);
+  if (auto* batch = prepared ? std::get_if<send_batch>(&prepared->letter) : nullptr)
+    batch->layout = layout;
   constexpr std::int64_t clients_default = 4; // it leaves the choice to the broker's settings
   if (prepared && facts.creates_topics && queues > 0 && queues != clients_default)
     prepared->new_topic_queues =

@@ -1,0 +1,52 @@
+#include "actors/broker/dispatch/layout_round.hpp"
+
+#include "messages/errors.hpp"
+
+namespace cafmq {
+
+namespace {
+
+bool is_listed_in(std::string list, const broker_name& broker) {
+  std::erase(list, ' ');
+  return ("," + list + ",").find("," + broker.value + ",") != std::string::npos;
+}
+
+} // namespace
+
+layout_decision decide_layout(const layout_record& record, const layout_share& own,
+                              const layout_reports& reports, const std::string& retired) {
+  using step = layout_decision::step;
+  auto merged = record.layout;
+  for (const auto& [broker, report] : reports)
+    if (report)
+      merge_layout(merged, report->layout);
+    else if (code_of(report.error()) == errc::not_supported)
+      return {step::suspend};
+  // Sends pause from the adoption until the agreement, so it begins only if all can take part.
+  for (const auto& [broker, report] : reports) {
+    if (report || (merged.contains(broker) && merged.at(broker).is_retired)) continue;
+    const auto code = code_of(report.error());
+    if (code != errc::topic_not_exist
+        && (code != errc::broker_not_exist || !is_listed_in(retired, broker)))
+      return {.next = step::wait,
+              .problem =
+                "waits for broker " + broker.value + " (" + sentence(report.error())
+                + "); start it, or if it is gone for good, add it to the setting retiredBrokers"};
+    if (merged.contains(broker)) set_share(merged, broker, 0, true);
+  }
+  set_share(merged, {record.broker}, own.queues, own.is_retired);
+  if (!has_adopted(record, merged)) return {step::adopt, merged};
+  if (record.is_agreed) return {};
+  layout_decision result{step::agree};
+  for (const auto& [broker, share] : merged) {
+    if (share.is_retired) continue;
+    const auto report = reports.find(broker);
+    if (report == reports.end() || report->second->layout != merged)
+      return {.next = step::wait,
+              .problem = "waits until broker " + broker.value + " has stored its new queue layout"};
+    if (report->second->has_backlog) result.holders.insert(broker.value);
+  }
+  return result;
+}
+
+} // namespace cafmq

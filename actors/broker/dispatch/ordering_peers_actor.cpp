@@ -1,0 +1,98 @@
+#include <algorithm>
+
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/ordering_state_actor.hpp"
+#include "actors/support/countdown.hpp"
+#include "actors/support/request_actor.hpp"
+
+namespace cafmq::front_door {
+
+namespace {
+
+constexpr std::chrono::seconds peer_request_limit{2};
+
+/// All topics share one connection to each broker.
+void link_peer(pointer self, const std::string& address, const ordering_state::on_link& then) {
+  auto& ordering = *self->state.ordering;
+  if (const auto known = ordering.links.find(address); known != ordering.links.end())
+    return then(known->second);
+  ordering.dials[address].push_back(then);
+  if (ordering.dials[address].size() > 1) return;
+  const auto finish = [=](const caf::expected<broker_link>& link) {
+    // A broker of an earlier release is dialed again, because it may have been upgraded.
+    if (link && link->capabilities.has(capability::queue_layouts))
+      self->state.ordering->links[address] = *link;
+    const auto waiting = self->state.ordering->dials.extract(address);
+    for (const auto& one : waiting.mapped())
+      one(link);
+  };
+  make_request(self, self->state.parts.connector, peer_request_limit, connect_broker{address})
+    .then([=](const broker_link& link) { finish(link); },
+          [=](const caf::error& why) {
+            const bool is_apache = code_of(why) == errc::not_supported;
+            finish(is_apache ? why : make_error(errc::service_not_available, sentence(why)));
+          });
+}
+
+void ask_for_layout(pointer self, const broker_name& broker, const get_layout& request,
+                    const std::function<void(const caf::expected<layout_report>&)>& then) {
+  const auto ask = [=](const ordering_handle& to, const std::string& address) {
+    make_request(self, to, peer_request_limit, request)
+      .then([=](const layout_report& report) { then(report); },
+            [=](const caf::error& why) {
+              if (why.category() != error_category) self->state.ordering->links.erase(address);
+              then(why);
+            });
+  };
+  if (broker.value == self->state.config.broker_name)
+    return ask(caf::actor_cast<ordering_handle>(self), {});
+  const auto& known = self->state.ordering->brokers;
+  const auto route = std::ranges::find(known, broker, &broker_route::broker);
+  if (route == known.end()) return then(make_error(errc::broker_not_exist, "it is not registered"));
+  const auto replica = route->addresses.find(request.group.value.empty() ? 0 : route->acting);
+  if (replica == route->addresses.end())
+    return then(make_error(errc::is_slave, "it has no master"));
+  const auto address = replica->second;
+  link_peer(self, address, [=](const caf::expected<broker_link>& link) {
+    if (!link) return then(link.error());
+    if (!link->capabilities.has(capability::queue_layouts))
+      return then(make_error(errc::not_supported));
+    ask(caf::actor_cast<ordering_handle>(link->handle), address);
+  });
+}
+
+} // namespace
+
+void look_up_peers(pointer self, const topic_name& topic,
+                   const std::function<void(caf::expected<std::set<broker_name>>)>& then) {
+  if (self->state.config.namesrv_addr.empty()) return then(std::set<broker_name>{});
+  const auto server = linked_name_server(self->state, self->state.ordering->name_server_turn);
+  if (!server) return then(make_error(errc::no_name_server));
+  const auto fail = [=](const caf::error& why) { then(why); };
+  const auto take = [=](const topic_route& route) {
+    std::set<broker_name> names;
+    for (const auto& one : route.brokers)
+      names.insert(one.broker);
+    make_request(self, server, peer_request_limit, get_cluster_info{})
+      .then(
+        [=](const cluster_info& cluster) {
+          self->state.ordering->brokers = cluster.brokers;
+          then(names);
+        },
+        fail);
+  };
+  make_request(self, server, peer_request_limit, get_topic_route{topic}).then(take, fail);
+}
+
+void ask_for_layouts(pointer self, const std::set<broker_name>& brokers, const get_layout& request,
+                     const std::function<void(const layout_reports&)>& then) {
+  const auto reports = std::make_shared<layout_reports>();
+  const countdown open{brokers.size(), [=](const caf::error&) { then(*reports); }};
+  for (const auto& broker : brokers)
+    ask_for_layout(self, broker, request, [=](const caf::expected<layout_report>& report) {
+      reports->emplace(broker, report);
+      open.finish();
+    });
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "messages/codec/layout_json.hpp"
+#include "messages/consuming.hpp"
+#include "messages/topic.hpp"
+
+// The rules of decision 0031.
+
+namespace cafmq {
+
+/// It grows with each change of any share.
+std::int64_t version_of(const queue_layout& layout);
+void merge_layout(queue_layout& into, const queue_layout& other);
+/// Gives the share a new revision, unless it has these values.
+void set_share(queue_layout& layout, const broker_name& broker, std::int32_t queues,
+               bool is_retired);
+
+/// Equal for a route and a layout that have the same write queues. Never 0. Pre: sorted by broker.
+std::int64_t fingerprint_of(const std::vector<queue_route>& route);
+std::int64_t fingerprint_of(const queue_layout& layout);
+/// Makes the layout's queues the writable ones of the route, and adds those of absent brokers.
+void apply_layout(std::vector<queue_route>& route, const queue_layout& layout);
+
+/// Of a record that was copied from another broker or an earlier topic, only the layout counts.
+layout_record layout_record_of(const topic_config& topic, const std::string& broker);
+/// Whether the broker has stopped storing by earlier layouts than this one.
+bool has_adopted(const layout_record& record, const queue_layout& layout);
+/// `ends`: of the broker's queues, behind all sends of the former layout.
+void adopt_layout(layout_record& record, queue_layout layout, std::vector<std::int64_t> ends);
+/// Pre: `has_adopted`, and not agreed yet.
+void agree_on_layout(layout_record& record, std::set<std::string> holders);
+
+/// The barrier behind the broker's messages of all earlier versions. Null: there are none.
+const layout_barrier* barrier_before(const layout_record& record, std::int64_t version);
+/// The first barrier after `passed` that lies between the start and the end of this pull.
+const layout_barrier* barrier_within(const layout_record& record, const pull_messages& pull,
+                                     const pulled_messages& found, std::int64_t passed);
+/// Makes it look as if the queue ended at `end`.
+void cut_pulled(pulled_messages& found, queue_offset end);
+
+} // namespace cafmq

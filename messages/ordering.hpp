@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "messages/ids.hpp"
+#include "messages/inspect.hpp"
+#include "messages/producing.hpp"
+
+namespace cafmq {
+
+// How the brokers of a FIFO topic keep the order of its message groups (decision 0031). These
+// requests need `capability::queue_layouts`.
+
+/// A broker name's part of a layout. Of two, the greater one is valid.
+struct layout_share {
+  std::int64_t revision = 0;
+  std::int32_t queues = 0; ///< that accept sends
+  bool is_retired = false; ///< it has no messages left to wait for
+
+  auto operator<=>(const layout_share&) const = default;
+};
+CAFMQ_INSPECT(layout_share, revision, queues, is_retired)
+
+/// The queues over which a topic's message groups are hashed.
+using queue_layout = std::map<broker_name, layout_share>;
+
+/// Carries `send_batch::layout` to another process. Response: `send_receipt`.
+struct send_ordered {
+  send_batch batch;
+  std::int64_t layout = 0;
+};
+CAFMQ_INSPECT(send_ordered, batch, layout)
+
+/// Response: `layout_report`. Errors: is_slave, topic_not_exist; not_supported, if it is no FIFO
+/// topic here.
+struct get_layout {
+  topic_name topic;
+  std::int64_t version = 0;
+  group_name group{}; ///< empty: one that has consumed nothing
+};
+CAFMQ_INSPECT(get_layout, topic, version, group)
+
+struct layout_report {
+  queue_layout layout;      ///< as it is in the broker's log
+  bool has_backlog = false; ///< the group has unfinished messages from before that version here
+};
+CAFMQ_INSPECT(layout_report, layout, has_backlog)
+
+} // namespace cafmq

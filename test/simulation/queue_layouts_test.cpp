@@ -1,0 +1,221 @@
+// Message groups keep their order while the queues and brokers of a FIFO topic change.
+#include <doctest/doctest.h>
+#include <random>
+
+#include "messages/choosing_members.hpp"
+#include "messages/message_type.hpp"
+#include "support/producing_stage.hpp"
+
+using namespace std::chrono_literals;
+
+namespace cafmq::test::queue_layouts_test {
+
+client_config speaking(client_protocol protocol) {
+  client_config config;
+  config.protocol = protocol;
+  return config;
+}
+
+struct layout_stage : producing_stage {
+  static constexpr std::size_t groups = 12;
+
+  std::vector<std::string> brokers{"a"};
+  int rounds = 0;
+  std::map<std::string, int> last_round; ///< that was consumed, by message group
+  std::size_t consumed = 0;
+
+  explicit layout_stage(client_protocol protocol = client_protocol::native)
+      : producing_stage(speaking(protocol)) {
+    change("a", {{"drainGracePeriod=500"}});
+    set_queues("a", 1);
+  }
+
+  template <class Reply, class Request>
+  Reply must(const std::string& name, Request request) {
+    const auto reply = system.await<Reply>(broker(name), std::move(request), patience);
+    REQUIRE_MESSAGE(reply, sentence(reply ? caf::error{} : reply.error()));
+    return *reply;
+  }
+  void change(const std::string& name, const change_settings& wanted) {
+    must<settings_changed>(name, wanted);
+  }
+  void set_queues(const std::string& name, std::int32_t count) {
+    topic_config orders;
+    orders.topic = {"orders"};
+    orders.write_queues = count;
+    orders.attributes[message_type_attribute] = "FIFO";
+    must<topic_changed>(name, update_topic{orders});
+  }
+  void join(const std::string& name) {
+    broker_config config;
+    config.store = simulation::small_store();
+    config.drain_grace_period = 500ms;
+    add_broker(name, config);
+    REQUIRE_FALSE(start(name));
+    system.advance(1s);
+    brokers.push_back(name);
+    set_queues(name, 1);
+  }
+  void restart(const std::string& name) {
+    stop(name);
+    REQUIRE_FALSE(start(name));
+    system.advance(2s);
+  }
+
+  /// One message for each message group. It does not wait for the results.
+  void send_round() {
+    ++rounds;
+    for (std::size_t group = 0; group < groups; ++group) {
+      message content{{"orders"}, {}};
+      content.set(property::sharding_key, "customer " + std::to_string(group));
+      content.set("round", std::to_string(rounds));
+      send_async(1, content);
+    }
+  }
+  /// How many were stored.
+  std::size_t store_round() {
+    const auto before = ended->stored.size();
+    send_round();
+    system.advance(4s);
+    return ended->stored.size() - before;
+  }
+
+  int pop_at(const std::string& name) {
+    pop_messages wanted{{"billing"}, {"test"}, {"orders"}};
+    wanted.from = consume_from::first_offset;
+    wanted.order = pop_order::one_by_one;
+    const auto found = must<popped_messages>(name, wanted);
+    settle_popped done{wanted.group, {}, pop_outcome::done};
+    for_each_record(found.records.span(), [&](const record_view& record) {
+      const auto round = std::stoi(std::string{find_property(record.properties, "round")});
+      auto& last =
+        last_round[std::string{find_property(record.properties, property::sharding_key)}];
+      REQUIRE(std::exchange(last, round) < round);
+      done.receipts.push_back({found.queue, found.history, found.since, record.offset, 1});
+      ++consumed;
+    });
+    if (found.count > 0) CHECK(must<popped_settled>(name, done).late.empty());
+    return found.count;
+  }
+  void consume_all() {
+    for (int idle = 0; idle < 3; ++idle)
+      for (auto name = brokers.rbegin(); name != brokers.rend(); ++name)
+        while (runs(*name) && pop_at(*name) > 0)
+          idle = 0;
+    CHECK(consumed == ended->stored.size());
+  }
+  std::string disagreement_at(const std::string& name) {
+    for (const auto& one : must<broker_status>(name, get_broker_status{}).store.alerts)
+      if (one.kind == store_alert::disagreement) return one.sentence;
+    return {};
+  }
+};
+
+TEST_CASE("O8: no send fails or is overtaken under random changes of queues and brokers") {
+  for (unsigned seed = 1; seed <= 12; ++seed) {
+    CAPTURE(seed);
+    std::mt19937 random{seed};
+    layout_stage s{seed % 2 == 0 ? client_protocol::native : client_protocol::rocketmq};
+    for (int step = 0; step < 20; ++step) {
+      const auto name = s.brokers[random() % s.brokers.size()];
+      s.send_round();
+      switch (random() % 8) {
+        case 0: s.join("b" + std::to_string(step)); break;
+        case 1:
+          if (name != "a") s.change(name, {{"drainTo=a"}});
+          break;
+        case 2: s.change(name, {{"drainTo="}, {"brokerPermission"}}); break;
+        case 3:
+          s.system.advance(2s);
+          s.restart(random() % 2 == 0 ? name : "names");
+          break;
+        case 4:
+        case 5: s.set_queues(name, 1 + static_cast<std::int32_t>(random() % 4)); break;
+        default: s.pop_at(name);
+      }
+      s.send_round();
+      s.system.advance(std::chrono::milliseconds{random() % 100});
+    }
+    s.system.advance(4s);
+    CHECK(s.ended->stored.size() == 40 * layout_stage::groups);
+    s.consume_all();
+  }
+}
+
+TEST_CASE_FIXTURE(layout_stage,
+                  "O8: a stopped broker keeps its message groups until it is retired") {
+  join("b");
+  CHECK(store_round() == groups);
+  consume_all();
+  stop("b");
+  SUBCASE("at the same name server") {}
+  SUBCASE("at one that has never seen it") { restart("names"); }
+  CHECK(store_round() == groups / 2);
+  consume_all();
+  system.advance(15s);
+  CHECK(disagreement_at("a").starts_with("FIFO topic orders waits for broker b"));
+  change("a", {{"retiredBrokers=x, b"}});
+  CHECK(store_round() == groups);
+  CHECK(disagreement_at("a") == "");
+  REQUIRE_FALSE(start("b"));
+  system.advance(7s);
+  CHECK(store_round() == groups);
+  CHECK(pop_at("b") == 0);
+  consume_all();
+}
+
+TEST_CASE_FIXTURE(layout_stage, "O8: nothing waits for a broker whose drain is complete") {
+  join("b");
+  CHECK(store_round() == groups);
+  change("b", {{"drainTo=a"}});
+  system.advance(2s);
+  CHECK(store_round() == groups);
+  restart("a");
+  CHECK(pop_at("a") == groups / 2);
+  CHECK(pop_at("a") == 0);
+  consume_all();
+  const auto is_complete = [&] {
+    const auto status = must<drain_status>("b", get_drain_status{});
+    return status.is_settled && status.unread.empty();
+  };
+  for (int look = 0; look < 500 && !is_complete(); ++look)
+    system.advance(10ms);
+  REQUIRE(is_complete());
+  kill("b");
+  set_queues("a", 3);
+  CHECK(store_round() == groups);
+  CHECK(
+    std::ranges::any_of(ended->stored, [](const auto& one) { return one.queue().id.value == 2; }));
+  consume_all();
+}
+
+TEST_CASE_FIXTURE(layout_stage, "O8: a pull waits at a barrier only if its group locks queues") {
+  CHECK(store_round() == groups);
+  set_queues("a", 2);
+  CHECK(store_round() == groups);
+  const local_queue former{{"orders"}, {0}}, added{{"orders"}, {1}};
+  pull_messages pull;
+  pull.group = {"billing"};
+  pull.client = {"test"};
+  pull.topic = added.topic;
+  pull.queue = added.id;
+  CHECK(must<pulled_messages>("a", pull).count == groups / 2);
+  join_consumer_group member;
+  member.group = pull.group;
+  member.client = pull.client;
+  member.subscriptions = {{pull.topic}};
+  member.sharing.strategy = choosing_strategy;
+  auto consumer = system.spawn_probe();
+  REQUIRE(system.ask_from<group_joined>(consumer, broker("a"), member));
+  REQUIRE(system.ask_from<locked_queues>(consumer, broker("a"),
+                                         lock_queues{pull.group, pull.client, {added}}));
+  for (const std::size_t committed : {groups - 1, groups}) {
+    CHECK(must<pulled_messages>("a", pull).count == 0);
+    must<offsets_committed>(
+      "a",
+      commit_offsets{pull.group, {"other"}, {{former, {static_cast<std::int64_t>(committed)}}}});
+  }
+  CHECK(must<pulled_messages>("a", pull).count == groups / 2);
+}
+
+} // namespace cafmq::test::queue_layouts_test
