@@ -17,9 +17,6 @@ constexpr std::size_t routes_max = 10'000;
 /// A broker that is frozen gets no more than this from one client, whatever its deadlines are.
 constexpr std::size_t unanswered_bytes_max = std::size_t{64} * 1024 * 1024;
 constexpr std::size_t attempt_overhead_bytes = 2'048;
-/// A new route ends these pauses early.
-constexpr std::chrono::milliseconds pause_step{10};
-constexpr std::uint32_t pause_steps_max = 10;
 
 caf::error too_late(const topic_name& topic, const broker_name& broker, bool was_sent,
                     const caf::error& last) {
@@ -142,13 +139,12 @@ void broker_relay::take_route(const topic_route& route) {
     one.first(route);
   if (!is_change) return flush();
   // A former master may be frozen. While there is no successor, it may still respond.
-  for (auto& [id, request] : requests_) {
+  for (const auto id : requests_.ids()) {
+    const auto& request = requests_.at(id);
     if (!request.link || request.wanted.topic != route.topic) continue;
     if (const auto address = address_for(request);
-        !address.empty() && address != request.link->address) {
-      request.is_in_doubt = true;
-      request.link = nullptr;
-    }
+        !address.empty() && address != request.link->address)
+      repeat(id, attempt_end::unknown);
   }
   parts_.route_changed(route.topic);
   start_held();
@@ -205,11 +201,8 @@ void broker_relay::take_down(const caf::actor_addr& who) {
   for (const auto& known : links_)
     if (is_down(known.second)) known.second->awaiting_users.clear();
   std::erase_if(links_, [&](const auto& known) { return is_down(known.second); });
-  for (auto& [id, request] : requests_) {
-    if (!is_down(request.link)) continue;
-    request.is_in_doubt = true;
-    hold(request);
-  }
+  for (const auto id : requests_.ids())
+    if (is_down(requests_.at(id).link)) repeat(id, attempt_end::unknown);
 }
 
 // -- requests -------------------------------------------------------------------------------------
@@ -222,10 +215,11 @@ bool broker_relay::has_room() {
 
 void broker_relay::submit(relay_request wanted) {
   if (!has_room()) return wanted.failed(too_many_requests());
-  const auto id = ++last_id_;
-  remind_by(wanted.deadline);
   const auto topic = wanted.topic;
-  requests_.emplace(id, open_request{std::move(wanted)});
+  const auto deadline = wanted.deadline;
+  // Not only a send stays with its broker: a receive may have popped messages there.
+  const auto id = requests_.add({std::move(wanted)}, deadline, repetition::deduplicated);
+  remind();
   find_route(
     topic, [this, id](const topic_route&) { start(id); },
     [this, id](const caf::error& why) { fail(id, why); });
@@ -238,13 +232,14 @@ void broker_relay::flush() {
 }
 
 void broker_relay::start(std::uint64_t id) {
-  const auto found = requests_.find(id);
-  if (found == requests_.end() || found->second.link) return;
-  auto& request = found->second;
+  auto* found = requests_.find(id);
+  if (found == nullptr || found->link) return;
+  auto& request = *found;
   const auto known = routes_.find(request.wanted.topic);
   if (known == routes_.end() || !known->second.route) return;
   const auto& route = *known->second.route;
-  if (!request.is_in_doubt) {
+  requests_.release(id);
+  if (!requests_.is_in_doubt(id)) {
     auto chosen = request.wanted.choose(route);
     if (!chosen) return fail(id, chosen.error());
     request.queue = std::move(*chosen);
@@ -254,14 +249,15 @@ void broker_relay::start(std::uint64_t id) {
   if (link == links_.end() && !address.empty())
     find_link(*find_broker(route, request.queue.broker), std::string{address});
   if (link == links_.end() || !link->second || !link->second->terms
-      || link->second->unanswered_bytes > unanswered_bytes_max)
-    return hold(request);
+      || link->second->unanswered_bytes > unanswered_bytes_max) {
+    requests_.hold(id, request.queue.broker.value, now() + retry_pause(INT32_MAX));
+    return remind();
+  }
   if (const auto& refusal = link->second->terms->refusal) {
     link->second->port.log_refusal(request.wanted.from->user, refusal);
     return fail(id, refusal);
   }
   request.link = link->second;
-  request.retry_at = time_point::max();
   if (!link->second->may_have_users) return run(id, ++request.tries);
   link->second->awaiting_users.emplace_back(
     [this, id, number = ++request.tries](const caf::error& why) {
@@ -270,30 +266,22 @@ void broker_relay::start(std::uint64_t id) {
   fetch_rules(link->second);
 }
 
-/// Callbacks add and remove requests.
-std::vector<std::uint64_t> broker_relay::request_ids() const {
-  std::vector<std::uint64_t> result;
-  result.reserve(requests_.size());
-  for (const auto& known : requests_)
-    result.push_back(known.first);
-  return result;
-}
-
 void broker_relay::start_held() {
-  for (const auto id : request_ids())
+  for (const auto id : requests_.ids())
     start(id);
   flush();
 }
 
-void broker_relay::hold(open_request& request) {
-  const auto steps = request.link ? std::min(request.tries, pause_steps_max) : pause_steps_max;
+void broker_relay::repeat(std::uint64_t id, attempt_end how) {
+  auto& request = requests_.at(id);
   request.link = nullptr;
-  request.retry_at = now() + pause_step * steps;
-  remind_by(request.retry_at);
+  requests_.repeat(id, request.queue.broker.value, how, now() + retry_pause(request.tries));
+  remind();
 }
 
 /// Reminders cannot be taken back, so one is only added where it is the earliest.
-void broker_relay::remind_by(time_point when) {
+void broker_relay::remind() {
+  const auto when = requests_.due();
   if (when >= reminder_) return;
   reminder_ = when;
   session_->clock().schedule_message(
@@ -305,32 +293,23 @@ void broker_relay::wake() {
   const auto time = now();
   if (time < reminder_) return;
   reminder_ = time_point::max();
-  for (const auto id : request_ids()) {
-    const auto found = requests_.find(id);
-    if (found == requests_.end()) continue;
-    const auto& one = found->second;
-    if (one.wanted.deadline <= time)
-      fail(id, too_late(one.wanted.topic, one.queue.broker, one.is_in_doubt || one.link,
-                        one.last_error));
-    else if (one.retry_at <= time)
-      start(id);
-  }
-  auto next = time_point::max();
-  for (const auto& [id, one] : requests_)
-    next = std::min({next, one.wanted.deadline, one.retry_at});
-  remind_by(next);
+  for (const auto id : requests_.overdue(time))
+    if (const auto* one = requests_.find(id)) // a callback may have ended it
+      fail(id, too_late(one->wanted.topic, one->queue.broker,
+                        requests_.is_in_doubt(id) || one->link, one->last_error));
+  for (const auto id : requests_.due_retries(time))
+    start(id);
+  remind();
   flush();
 }
 
 broker_relay::open_request* broker_relay::find_try(std::uint64_t id, std::uint32_t number) {
-  const auto found = requests_.find(id);
-  const bool is_current =
-    found != requests_.end() && found->second.link && found->second.tries == number;
-  return is_current ? &found->second : nullptr;
+  auto* found = requests_.find(id);
+  return found != nullptr && found->link && found->tries == number ? found : nullptr;
 }
 
 void broker_relay::fail(std::uint64_t id, const caf::error& why) {
-  if (const auto found = requests_.extract(id); !found.empty()) found.mapped().wanted.failed(why);
+  if (requests_.find(id) != nullptr) requests_.take(id).wanted.failed(why);
 }
 
 void broker_relay::fail_try(std::uint64_t id, std::uint32_t number, const caf::error& why) {
@@ -340,9 +319,8 @@ void broker_relay::fail_try(std::uint64_t id, std::uint32_t number, const caf::e
   const bool may_pass = code == errc::is_slave || code == errc::service_not_available
                         || (code == errc::system_busy && request->wanted.waits_if_busy);
   if (!may_pass && !has_unknown_outcome(why)) return fail(id, why);
-  request->is_in_doubt |= !may_pass;
   request->last_error = why;
-  hold(*request);
+  repeat(id, may_pass ? attempt_end::not_served : attempt_end::unknown);
 }
 
 // -- users ----------------------------------------------------------------------------------------

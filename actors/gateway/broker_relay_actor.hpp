@@ -12,6 +12,7 @@
 #include "actors/gateway/caller.hpp"
 #include "actors/gateway/memory_budget.hpp"
 #include "actors/gateway/proxy_routing.hpp"
+#include "actors/gateway/request_table.hpp"
 #include "actors/gateway/send_preparation.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "messages/message_carrier.hpp"
@@ -147,8 +148,6 @@ private:
     message_queue queue{};
     std::shared_ptr<relay_link> link{}; ///< of the current try; null: it is held
     std::uint32_t tries = 0;
-    bool is_in_doubt = false;
-    time_point retry_at = time_point::max();
     caf::error last_error{};
   };
 
@@ -158,17 +157,16 @@ private:
   };
 
   time_point now() const { return session_->clock().now(); }
-  void remind_by(time_point when);
+  void remind();
   void subscribe();
   void ask_for_routes();
   bool has_room();
   void fail_route(const topic_name& topic, const caf::error& why);
-  std::vector<std::uint64_t> request_ids() const;
   open_request* find_try(std::uint64_t id, std::uint32_t number);
   std::string_view address_for(const open_request& request) const;
   void start(std::uint64_t id);
   void start_held();
-  void hold(open_request& request);
+  void repeat(std::uint64_t id, attempt_end how);
   void fail(std::uint64_t id, const caf::error& why);
   void fail_try(std::uint64_t id, std::uint32_t number, const caf::error& why);
   void find_link(const broker_route& broker, const std::string& address);
@@ -181,12 +179,11 @@ private:
   std::map<topic_name, known_route> routes_;
   /// By address. Null: the name server is being asked.
   std::map<std::string, std::shared_ptr<relay_link>, std::less<>> links_;
-  std::map<std::uint64_t, open_request> requests_; ///< oldest first
+  request_table<open_request> requests_;
   std::vector<topic_name> unasked_routes_;
   bool is_asking_routes_ = false;
   std::size_t route_waiters_ = 0;
   memory_lease memory_{parts_.memory};
-  std::uint64_t last_id_ = 0;
   time_point reminder_ = time_point::max();
 };
 

@@ -15,8 +15,6 @@ namespace cafmq::gateway {
 
 namespace {
 
-constexpr std::chrono::milliseconds tunnel_pause_step{10};
-constexpr int tunnel_pause_steps_max = 10;
 /// After this many, only a request makes it try again.
 constexpr int tunnel_failures_max = 20;
 constexpr std::chrono::seconds overdue_time{5};
@@ -59,18 +57,17 @@ errc exact_error_in(const remoting::command& response) {
 
 void proxy_table::take_request(const remoting::command& request, request_route route,
                                const remoting::answer_slip& to, time_point now) {
-  const auto id = ++last_request_;
+  const auto repeats = route.repeats;
   const auto target = route.target;
-  const bool may_be_stored = to.is_repeated && route.repeats == repetition::deduplicated;
+  const bool may_be_stored = to.is_repeated && repeats == repetition::deduplicated;
   const time_point limit = may_be_stored ? now + doubt_limit : now + hold_limit;
-  requests_.emplace(
-    id,
-    open_request{to, std::move(route), {request.frame.begin(), request.frame.end()}, limit, limit});
+  const auto id = requests_.add(
+    {to, std::move(route), {request.frame.begin(), request.frame.end()}, limit}, limit, repeats);
+  if (to.is_repeated) requests_.note_unknown_outcome(id);
   if (target == request_target::heartbeat && repeats_heartbeat(request, now))
     return respond(id, remoting::answer{});
   if (target == request_target::farewell) heartbeat_accepted_.reset();
   memberships_.note(request);
-  expiry_due_ = std::min(expiry_due_, limit);
   if (listed_ > 0) return dispatch(id);
   directory_due_ = now;
 }
@@ -95,7 +92,7 @@ void proxy_table::dispatch(request_id id) {
     const bool any_has_address = std::ranges::any_of(links_, has_address);
     for (auto& known : links_) {
       if (!known.second.is_listed || (any_has_address && !has_address(known))) continue;
-      known.second.held.insert(id);
+      requests_.hold(id, known.first);
       ++one.parts;
     }
     return;
@@ -108,9 +105,8 @@ void proxy_table::dispatch(request_id id) {
                            "Java client of version 5, or the name server's own port")));
     one.route.broker = brokers().front();
   }
-  const auto [link, is_new] = links_.try_emplace(one.route.broker);
-  if (is_new) effects_.wants_directory = true;
-  link->second.held.insert(id);
+  if (!links_.contains(one.route.broker)) effects_.wants_directory = true;
+  requests_.hold(id, link_to(one.route.broker).broker);
   one.parts = 1;
 }
 
@@ -131,11 +127,10 @@ void proxy_table::expect_brokers() {
 }
 
 void proxy_table::respond(request_id id, std::string_view frame) {
-  const auto ended = requests_.extract(id);
+  const auto ended = requests_.take(id);
   auto& output = effects_.output;
-  if (!ended.mapped().to.is_oneway)
-    output.frames.insert(output.frames.end(), frame.begin(), frame.end());
-  output.settled_bytes += ended.mapped().to.request_bytes;
+  if (!ended.to.is_oneway) output.frames.insert(output.frames.end(), frame.begin(), frame.end());
+  output.settled_bytes += ended.to.request_bytes;
 }
 
 void proxy_table::respond(request_id id, const remoting::answer& what, std::string_view body) {
@@ -151,7 +146,7 @@ void proxy_table::give_up(request_id id) {
     return respond(id, remoting::answer{},
                    remoting::members_body({one.members->begin(), one.members->end()}));
   const auto who = one.route.broker.empty() ? "the cluster" : "broker " + one.route.broker;
-  if (one.is_in_doubt())
+  if (requests_.is_in_doubt(id))
     return respond(
       id, unavailable(make_error(errc::outcome_unknown,
                                  who + " did not respond; the request may have been carried out")));
@@ -176,7 +171,7 @@ std::vector<std::string> proxy_table::brokers() const {
 
 void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
   const auto list = [this](const broker_name& name) {
-    if (!std::exchange(links_[name.value].is_listed, true)) ++listed_;
+    if (!std::exchange(link_to(name.value).is_listed, true)) ++listed_;
   };
   std::map<std::string_view, std::string_view> addresses;
   bool any_has_address = false;
@@ -188,8 +183,8 @@ void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
   for (const auto& broker : cluster.missing)
     list(broker.broker);
   std::vector<request_id> unrouted;
-  for (const auto& [id, one] : requests_)
-    if (one.parts == 0 && listed_ > 0) unrouted.push_back(id);
+  for (const auto id : requests_.ids())
+    if (requests_.at(id).parts == 0 && listed_ > 0) unrouted.push_back(id);
   for (auto& [name, link] : links_) {
     const auto found = addresses.find(name);
     const auto address = found == addresses.end() ? std::string_view{} : found->second;
@@ -209,6 +204,12 @@ void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
   for (const auto id : unrouted)
     dispatch(id);
   directory_due_ = now + directory_period;
+}
+
+proxy_table::broker_tunnel& proxy_table::link_to(const std::string& broker) {
+  const auto [link, is_new] = links_.try_emplace(broker);
+  if (is_new) link->second.broker = broker;
+  return link->second;
 }
 
 proxy_table::broker_tunnel* proxy_table::link_of(tunnel_id tunnel) {
@@ -236,7 +237,7 @@ void proxy_table::open_failed(tunnel_id tunnel, const caf::error& why, bool is_f
   link->tunnel = 0;
   link->failures =
     is_final ? tunnel_failures_max : std::min(link->failures + 1, tunnel_failures_max);
-  link->retry_at = now + tunnel_pause_step * std::min(link->failures, tunnel_pause_steps_max);
+  link->retry_at = now + retry_pause(link->failures);
   if (is_final || now < link->overdue_until) fail_held(*link, why, !is_final);
 }
 
@@ -244,44 +245,34 @@ void proxy_table::closed(tunnel_id tunnel, time_point now) {
   auto* link = link_of(tunnel);
   if (link == nullptr) return;
   lose_tunnel(*link, now);
-  link->retry_at = now + tunnel_pause_step;
+  link->retry_at = now + retry_pause(1);
 }
 
 void proxy_table::lose_tunnel(broker_tunnel& link, time_point now) {
   link.tunnel = 0;
   link.is_open = false;
   for (const auto& [opaque, id] : std::exchange(link.sent, {}))
-    if (requests_.contains(id)) doubt(link, id, now);
+    if (requests_.find(id) != nullptr) repeat(link, id, attempt_end::unknown, now);
 }
 
-/// The attempt in flight has an unknown outcome.
-void proxy_table::doubt(broker_tunnel& link, request_id id, time_point now) {
+void proxy_table::repeat(broker_tunnel& link, request_id id, attempt_end how, time_point now) {
   auto& one = requests_.at(id);
-  if (!std::exchange(one.to.is_repeated, true))
-    one.held_until = one.is_in_doubt() ? now + doubt_limit : now + hold_limit;
-  if (one.route.repeats == repetition::never) return fail_part(id);
-  hold(link, id, now);
-}
-
-void proxy_table::hold(broker_tunnel& link, request_id id, time_point now) {
-  link.held.insert(id);
-  link.retry_at = now + tunnel_pause_step; // later requests wait too, and so stay in order
-  if (auto& one = requests_.at(id); one.is_for_one()) {
-    one.deadline = one.held_until;
-    expiry_due_ = std::min(expiry_due_, one.deadline);
-  }
+  const bool is_first_doubt = how == attempt_end::unknown && !requests_.may_be_done(id);
+  if (!requests_.repeat(id, link.broker, how)) return fail_part(id);
+  if (is_first_doubt)
+    one.held_until = requests_.is_in_doubt(id) ? now + doubt_limit : now + hold_limit;
+  link.retry_at = now + retry_pause(1); // later requests wait too, and so stay in order
+  if (one.is_for_one()) requests_.set_deadline(id, one.held_until);
 }
 
 /// `why` may be empty.
 void proxy_table::fail_held(broker_tunnel& link, const caf::error& why, bool spares_doubted) {
-  for (const auto id : std::exchange(link.held, {})) {
-    const auto found = requests_.find(id);
-    if (found == requests_.end()) continue;
-    if (spares_doubted && found->second.is_in_doubt()) {
-      link.held.insert(id);
+  for (const auto id : requests_.release_all(link.broker)) {
+    if (spares_doubted && requests_.is_in_doubt(id)) {
+      requests_.hold(id, link.broker);
       continue;
     }
-    if (why) found->second.refusal = refusal_frame(found->second.to, why);
+    if (auto& one = requests_.at(id); why) one.refusal = refusal_frame(one.to, why);
     fail_part(id);
   }
 }
@@ -312,9 +303,9 @@ void proxy_table::take_response(broker_tunnel& link, const remoting::command& re
   if (sent == link.sent.end() || sent->first != response.opaque) return; // to a replayed heartbeat
   const auto id = sent->second;
   link.sent.erase(sent);
-  const auto found = requests_.find(id);
-  if (found == requests_.end()) return;
-  auto& one = found->second;
+  auto* found = requests_.find(id);
+  if (found == nullptr) return;
+  auto& one = *found;
   const auto error = exact_error_in(response);
   if (error == errc::none && one.is_for_one()) return respond(id, response.frame);
   if (response.code == 0) {
@@ -337,10 +328,10 @@ void proxy_table::take_response(broker_tunnel& link, const remoting::command& re
       memberships_ = client_memberships{accepted_memberships_};
     return fail_part(id);
   }
-  if (now >= link.overdue_until)
-    return error == errc::is_slave ? hold(link, id, now) : doubt(link, id, now);
+  const auto how = error == errc::is_slave ? attempt_end::not_served : attempt_end::unknown;
+  if (now >= link.overdue_until) return repeat(link, id, how, now);
   link.overdue_until = now + overdue_time;
-  one.to.is_repeated |= error == errc::outcome_unknown;
+  if (how == attempt_end::unknown) requests_.note_unknown_outcome(id);
   fail_part(id);
 }
 
@@ -349,8 +340,8 @@ void proxy_table::take_members(request_id id, const remoting::command& response,
   if (!one.members) one.members.emplace();
   for (auto& member : remoting::read_members(response.body))
     one.members->insert(std::move(member));
-  one.deadline = std::min<time_point>(one.deadline, now + rejoin_time); // a broker may be frozen
-  expiry_due_ = std::min(expiry_due_, one.deadline);
+  // A broker may be frozen.
+  requests_.set_deadline(id, std::min<time_point>(requests_.deadline(id), now + rejoin_time));
   fail_part(id);
 }
 
@@ -371,7 +362,7 @@ void proxy_table::pass_to_client(tunnel_id tunnel, const remoting::command& requ
 // -- time -----------------------------------------------------------------------------------------
 
 proxy_table::effects proxy_table::advance(time_point now) {
-  if (now >= expiry_due_) expire(now);
+  if (now >= requests_.due()) expire(now);
   if (now >= directory_due_) {
     effects_.wants_directory = true;
     directory_due_ = now + directory_period;
@@ -381,45 +372,40 @@ proxy_table::effects proxy_table::advance(time_point now) {
   links_due_ = time_point::max();
   for (auto& [name, link] : links_)
     serve(link, now);
-  std::erase_if(
-    links_, [](const auto& known) { return !known.second.is_listed && known.second.held.empty(); });
+  std::erase_if(links_, [this](const auto& known) {
+    return !known.second.is_listed && !requests_.holds_any(known.first);
+  });
   return std::exchange(effects_, {});
 }
 
 proxy_table::time_point proxy_table::due() const {
-  return std::min({expiry_due_, links_due_, directory_due_});
+  return std::min({requests_.due(), links_due_, directory_due_});
 }
 
 void proxy_table::wake_by(time_point when) { links_due_ = std::min(links_due_, when); }
 
 void proxy_table::expire(time_point now) {
-  expiry_due_ = time_point::max();
-  for (auto next = requests_.begin(); next != requests_.end();) {
-    auto& [id, one] = *next++;
-    if (one.deadline > now) {
-      expiry_due_ = std::min(expiry_due_, one.deadline);
-      continue;
-    }
+  for (const auto id : requests_.overdue(now)) {
+    const auto& one = requests_.at(id);
     if (const auto link = links_.find(one.route.broker); link != links_.end()) {
-      if (link->second.held.contains(id))
+      if (requests_.holds(id, link->first))
         link->second.overdue_until = now + overdue_time;
       else if (one.parts > 0)
-        one.to.is_repeated = true; // it is in flight
+        requests_.note_unknown_outcome(id); // it is in flight
     }
     give_up(id);
   }
-  const auto has_ended = [this](request_id id) { return !requests_.contains(id); };
-  for (auto& [name, link] : links_) {
-    std::erase_if(link.held, has_ended);
-    std::erase_if(link.sent, [&](const auto& sent) { return has_ended(sent.second); });
-  }
+  for (auto& [name, link] : links_)
+    std::erase_if(link.sent,
+                  [this](const auto& sent) { return requests_.find(sent.second) == nullptr; });
 }
 
 void proxy_table::serve(broker_tunnel& link, time_point now) {
   const bool is_member = !memberships_.frames().empty() && link.failures < tunnel_failures_max;
-  if (link.held.empty() && (link.tunnel != 0 || !is_member)) return;
+  const bool is_idle = !requests_.holds_any(link.broker);
+  if (is_idle && (link.tunnel != 0 || !is_member)) return;
   if (link.address.empty()) {
-    if (link.held.empty()) return;
+    if (is_idle) return;
     link.is_replacement = true;
     // Route changes are pushed, unless the name server is at its limit.
     directory_due_ = std::min<time_point>(directory_due_, now + directory_period_while_holding);
@@ -435,21 +421,19 @@ void proxy_table::serve(broker_tunnel& link, time_point now) {
 }
 
 void proxy_table::send_held(broker_tunnel& link, time_point now) {
-  for (const auto id : std::exchange(link.held, {})) {
-    const auto found = requests_.find(id);
-    if (found == requests_.end()) continue;
-    auto& one = found->second;
+  for (const auto id : requests_.release_all(link.broker)) {
+    const auto& one = requests_.at(id);
     if (one.route.target == request_target::member_list && now < link.rejoined_at) {
-      link.held.insert(id);
+      requests_.hold(id, link.broker);
       wake_by(link.rejoined_at);
       continue;
     }
     const bool may_be_resent =
       one.route.repeats == repetition::deduplicated && now < link.rejoined_at;
-    auto& frames = frames_for(link.tunnel, one.to.is_repeated || may_be_resent);
+    auto& frames = frames_for(link.tunnel, requests_.may_be_done(id) || may_be_resent);
     frames.insert(frames.end(), one.frame.begin(), one.frame.end());
     link.sent.emplace(one.to.opaque, id);
-    if (one.is_for_one()) one.deadline = now + response_limit;
+    if (one.is_for_one()) requests_.set_deadline(id, now + response_limit);
   }
 }
 

@@ -91,18 +91,16 @@ private:
     remoting::answer_slip to;
     request_route route;
     std::vector<char> frame;
-    time_point held_until; ///< its deadline, whenever it is not in flight
-    time_point deadline;
+    time_point held_until;       ///< its deadline, whenever it is not in flight
     std::size_t parts = 0;       ///< brokers that have not responded; 0: it is not routed yet
     std::vector<char> refusal{}; ///< the last one, as a frame
     std::optional<std::set<client_id>> members{};
 
     bool is_for_one() const { return route.target == request_target::one_broker; }
-    bool is_in_doubt() const { return to.is_repeated && route.repeats != repetition::harmless; }
   };
 
-  /// Both lists may name requests that have ended.
   struct broker_tunnel {
+    std::string broker;
     std::string address; ///< of the master, or the acting slave; empty: none
     bool is_listed = false;
     tunnel_id tunnel = 0;
@@ -113,8 +111,7 @@ private:
     time_point rejoined_at{};
     /// Holding has not helped, so until then requests fail at once.
     time_point overdue_until{};
-    std::set<request_id> held;
-    std::multimap<std::int32_t, request_id> sent; ///< by opaque
+    std::multimap<std::int32_t, request_id> sent; ///< by opaque; some may have ended
   };
 
   struct question {
@@ -122,11 +119,11 @@ private:
     std::int32_t opaque = 0;
   };
 
+  broker_tunnel& link_to(const std::string& broker);
   broker_tunnel* link_of(tunnel_id tunnel);
   bool repeats_heartbeat(const remoting::command& request, time_point now);
   void dispatch(request_id id);
-  void hold(broker_tunnel& link, request_id id, time_point now);
-  void doubt(broker_tunnel& link, request_id id, time_point now);
+  void repeat(broker_tunnel& link, request_id id, attempt_end how, time_point now);
   void lose_tunnel(broker_tunnel& link, time_point now);
   void fail_held(broker_tunnel& link, const caf::error& why, bool spares_doubted);
   void fail_part(request_id id);
@@ -142,8 +139,7 @@ private:
   std::vector<char>& frames_for(tunnel_id tunnel, bool is_repeated);
   void wake_by(time_point when);
 
-  std::map<request_id, open_request> requests_; ///< oldest first
-  request_id last_request_ = 0;
+  request_table<open_request> requests_;
   std::map<std::string, broker_tunnel> links_;
   std::size_t listed_ = 0;
   tunnel_id last_tunnel_ = 0;
@@ -157,7 +153,6 @@ private:
   std::map<std::int32_t, question> questions_; ///< by the opaque that the client got
   std::int32_t last_question_ = 0;
 
-  time_point expiry_due_ = time_point::max();
   time_point links_due_ = time_point::max();
   time_point directory_due_ = time_point::max();
   effects effects_;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "actors/gateway/request_table.hpp"
 #include "messages/remoting/command.hpp"
 
 namespace cafmq::gateway {
@@ -15,13 +16,6 @@ enum class request_target : std::uint8_t {
   farewell,    ///< likewise
   any_broker,  ///< likewise
   member_list, ///< all brokers; the response is the union of theirs
-};
-
-/// Whether a request may be sent again after an attempt with an unknown outcome.
-enum class repetition : std::uint8_t {
-  never, ///< administration
-  harmless,
-  deduplicated, ///< a send
 };
 
 struct request_route {
