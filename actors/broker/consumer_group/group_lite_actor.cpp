@@ -14,6 +14,7 @@
 #include "actors/rules/pop_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq::consumers::lite {
 
@@ -60,8 +61,10 @@ open_queue* claim_and_open(pointer self, const local_queue& queue) {
   if (state.offsets.find(queue).offset != no_offset)
     for (const auto& one : state.parts.popped)
       if (is_lite_progress_in(one, queue)) saved.push_back(one);
-  lite_queue content{progress_in(state, queue, consume_from::last_offset), saved,
-                     state.parts.bounds(queue).max, self->clock().now(), state.parts.clock()};
+  const auto from =
+    is_retry_topic(queue.topic) ? consume_from::first_offset : consume_from::last_offset;
+  lite_queue content{progress_in(state, queue, from), saved, state.parts.bounds(queue).max,
+                     self->clock().now(), state.parts.clock()};
   end_popping(self, queue);
   note_progress(self);
   return &state.lite.queues.emplace(queue, open_queue{std::move(content), ++state.pops.last_number})
@@ -212,8 +215,13 @@ void serve(pointer self) {
   milliseconds grace{0};
   bool is_full = false;
   const auto first = all.turn++;
-  for (std::int32_t i = 0; i < all.queue_count; ++i) {
-    const local_queue queue{all.topic, {static_cast<std::int32_t>((first + i) % all.queue_count)}};
+  // Resent dead letters are in the retry topic. Its queues follow the parent's.
+  const auto count = all.queue_count + all.waiting.back().wanted.retry_queues;
+  for (std::int32_t i = 0; i < count; ++i) {
+    const auto id = static_cast<std::int32_t>((first + i) % count);
+    const auto queue = id < all.queue_count ? local_queue{all.topic, {id}}
+                                            : local_queue{retry_topic_of(self->state.parts.group),
+                                                          {id - all.queue_count}};
     auto* of = claim_and_open(self, queue);
     if (of == nullptr) continue;
     serve_queue(self, queue, *of);
@@ -290,6 +298,12 @@ caf::result<lite_topics_synced> take_sync(pointer self, const sync_lite_topics& 
   });
   serve(self);
   return lite_topics_synced{};
+}
+
+bool is_lite_receipt(const pop_receipt& receipt, const settle_popped& request) {
+  const auto& topic = receipt.queue.topic;
+  return topic == request.lite_parent
+         || (!request.lite_parent.value.empty() && is_retry_topic(topic));
 }
 
 bool settle(pointer self, const pop_receipt& receipt, const settle_popped& request) {

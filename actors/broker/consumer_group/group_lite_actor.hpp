@@ -13,6 +13,8 @@ caf::result<lite_topics_synced> take_sync(pointer self, const sync_lite_topics& 
 caf::result<popped_lite> take_pop(pointer self, pop_lite& wanted);
 /// False: the receipt came too late. The caller calls `serve` afterwards.
 bool settle(pointer self, const pop_receipt& receipt, const settle_popped& request);
+/// Whether it is of a lite group's parent topic or retry topic.
+bool is_lite_receipt(const pop_receipt& receipt, const settle_popped& request);
 
 /// Gives the waiting pops what there is, and reads more for the others.
 void serve(pointer self);

@@ -353,7 +353,7 @@ bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
 /// False: the receipt came too late.
 bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_popped& request) {
   if (!is_sound(self->state, receipt)) return false;
-  if (receipt.queue.topic == request.lite_parent) return lite::settle(self, receipt, request);
+  if (lite::is_lite_receipt(receipt, request)) return lite::settle(self, receipt, request);
   auto* of = open(self, receipt.queue, consume_from::last_offset);
   if (of == nullptr
       || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),

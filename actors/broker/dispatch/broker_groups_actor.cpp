@@ -9,6 +9,7 @@
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/ordering_state_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -123,6 +124,15 @@ caf::expected<const topic_config*> topic_to_pop(const state& broker, const group
   const auto* topic = open_topic(broker, name);
   if (auto refused = check_pull_topic(broker.config, topic, first)) return refused;
   return topic;
+}
+
+/// A new broker learns its cluster's topics before their groups' settings. Until then, any group of
+/// a FIFO topic may be a FIFO group, and order harms no other.
+bool may_be_fifo_elsewhere(const state& broker, const topic_name& topic,
+                           const group_settings& group) {
+  const auto ordered = group.revision == 0 ? find_ordered(broker, topic) : nullptr;
+  return ordered && topics_of(broker).adopts_topics()
+         && (!ordered->record.is_agreed || ordered->record.layout.size() > 1);
 }
 
 std::int32_t deliveries_max_of(const group_settings& group) {
@@ -247,7 +257,8 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   static const group_settings usual;
   const auto& group = settings != nullptr ? *settings : usual;
   request.deliveries_max = deliveries_max_of(group);
-  if (group.consume_orderly && request.order == pop_order::none)
+  if (request.order == pop_order::none
+      && (group.consume_orderly || may_be_fifo_elsewhere(broker, request.topic, group)))
     request.order = pop_order::one_by_one;
   request.is_by_priority = type_of(*topic) == message_type::priority;
   if (request.is_by_priority) {
@@ -283,6 +294,9 @@ caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
   request.queues = (*topic)->read_queues;
   request.deliveries_max = deliveries_max_of(*settings);
   request.expiration = lite_expiration_of(**topic);
+  if (const auto* retries = open_topic(self->state, retry_topic_of(request.group));
+      retries != nullptr && retries->readable())
+    request.retry_queues = retries->read_queues;
   return to_group<popped_lite>(self, request);
 }
 
