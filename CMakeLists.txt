@@ -132,7 +132,9 @@ file(GLOB_RECURSE simulator_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/run
 add_library(cafmq_simulator STATIC ${simulator_sources})
 cafmq_compile_together(cafmq_simulator ${simulator_sources})
 cafmq_use_precompiled(cafmq_simulator)
-target_link_libraries(cafmq_simulator PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json)
+target_link_libraries(cafmq_simulator PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json Codecs::nghttp2
+                      Codecs::protobuf-lite)
+target_include_directories(cafmq_simulator SYSTEM PRIVATE "${generated_dir}")
 add_library(cafmq_scenario ALIAS cafmq_simulator)
 
 # The console: pages, figures and probes over HTTP. Its files become parts of the program.

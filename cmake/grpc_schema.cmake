@@ -1,4 +1,4 @@
-# The classes of RocketMQ's gRPC messages. Only actors/gateway/grpc/ and its tests include them.
+# The classes of RocketMQ's gRPC messages. Only actors/gateway/grpc/, its tests and the simulated SDKs include them.
 set(grpc_schema "${PROJECT_SOURCE_DIR}/actors/gateway/grpc/rocketmq.proto")
 set(generated_dir "${PROJECT_BINARY_DIR}/generated")
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "config/planted_bug.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -168,6 +170,7 @@ bool popped_queue::may_go(const giving& to, std::uint32_t order, queue_offset of
   if (order == 0) return true;
   const auto earlier = before(order, offset);
   if (!earlier) return true;
+  if (planted(bug::overtake_failed_message) && open_.at(*earlier).has_failed) return true;
   if (!to.offsets.contains(*earlier)) return false; // that one goes with all before it
   // A consumer that keeps passing over one message must not work through the rest of its group.
   const auto known = open_.find(offset);

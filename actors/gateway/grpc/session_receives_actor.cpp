@@ -6,6 +6,7 @@
 #include "actors/gateway/grpc/setup_translation.hpp"
 #include "actors/rules/pop_rules.hpp"
 #include "actors/rules/subscription_expression.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
@@ -167,7 +168,8 @@ void return_unreceived(pointer self, const receive& wanted) {
   });
   for (auto& [place, some] : receipts)
     give_back(self, wanted.to, place.second,
-              {wanted.pop.group, std::move(some), pop_outcome::untried});
+              {wanted.pop.group, std::move(some),
+               planted(bug::finish_unreceived) ? pop_outcome::done : pop_outcome::untried});
 }
 
 bool repeats_attempt(pointer self, const receive& wanted) {

@@ -4,6 +4,7 @@
 
 #include "actors/gateway/grpc/grpc_session_state_actor.hpp"
 #include "actors/support/countdown.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 
@@ -221,6 +222,7 @@ void give_back(pointer self, const call& from, const broker_name& broker, settle
 }
 
 void renew_messages(pointer self, const member_key& key, member& known) {
+  if (planted(bug::skip_renewal)) return;
   const auto now = self->clock().now();
   std::erase_if(known.renewals,
                 [&](const auto& one) { return now - one.second.received > renewal_limit; });

@@ -351,13 +351,15 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
   command->add_option("--from", options->from, "The first seed; default: new seeds for each run");
   const std::map<std::string, scenario::family> families{{"short", scenario::family::short_running},
                                                          {"long", scenario::family::long_running},
-                                                         {"strict", scenario::family::strict}};
+                                                         {"strict", scenario::family::strict},
+                                                         {"grpc", scenario::family::grpc}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
-      "Only short scenarios, long-running ones with retention and operator steps, or strict ones "
-      "that accept no loss; default: the seed chooses short or long-running")
+      "Only short scenarios, long-running ones with retention and operator steps, strict ones "
+      "that accept no loss, or ones with gRPC clients; default: the seed chooses short or "
+      "long-running")
     ->check(CLI::IsMember(families));
   command->add_flag("--coverage", options->lists_coverage,
                     "List how many seeds covered each pair of feature and fault");

@@ -45,6 +45,8 @@ enum class happening : std::uint8_t {
   overstepped, ///< it acknowledged a send, although `text` has become the master since
   copied,      ///< it has everything of its master's log before `position`
   returned,    ///< it confirmed to a consumer the retry or dead letter at `position`
+  // to an SDK consumer
+  settled, ///< the server has confirmed its acknowledgement of the message at `place`
 };
 
 /// A place in a queue.
@@ -67,6 +69,7 @@ struct event {
   int step = -1;              ///< the index of the story's step that did it; -1: none
   std::int64_t position = -1; ///< in the log, where a message was acknowledged; -1: unknown
   std::string member{};       ///< the broker's process that has acknowledged it; empty: unknown
+  story_time waited{0};       ///< `begun` or `settled` at an SDK consumer: since its receive began
 };
 
 /// What the masters hold in the end, when everything is healed and quiet.

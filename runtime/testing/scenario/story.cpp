@@ -18,6 +18,17 @@ bool uses_remoting(const client_role& client) {
   return setting(client.settings, "protocol") == "ROCKETMQ";
 }
 
+bool uses_grpc(const client_role& client) { return client.sdk == "grpc"; }
+
+bool has_sdk_clients(const story& of) {
+  return std::ranges::any_of(of.clients, [](const client_role& one) { return !one.sdk.empty(); });
+}
+
+std::string type_of_topic(const story& of, const std::string& topic) {
+  const auto found = std::ranges::find(of.topics, topic, &topic_role::name);
+  return found == of.topics.end() ? std::string{} : found->type;
+}
+
 std::string broker_served_by(const story& of, std::string_view process) {
   const bool is_proxy = of.proxies && std::ranges::count(of.name_servers, process) > 0;
   return is_proxy ? broker_name_of(of.brokers.front()) : broker_name_of(of, process);

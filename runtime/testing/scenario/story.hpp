@@ -34,6 +34,7 @@ struct topic_role {
   std::string name;
   std::int32_t queues = 4; ///< on each broker
   std::vector<std::string> brokers{};
+  std::string type{}; ///< FIFO or LITE; empty: it takes all messages
 
   bool operator==(const topic_role&) const = default;
 };
@@ -58,6 +59,8 @@ struct sender_role {
   std::int32_t delay_level = 0; ///< 0: none
   bool is_undecided = false;    ///< its transactions never get an outcome, so brokers park them
   bool reuses_id = false;       ///< all its messages have the same message id
+  /// With `in_order`: its messages take turns among this many message groups, or lite topics.
+  std::int32_t message_groups = 0;
 
   bool operator==(const sender_role&) const = default;
 };
@@ -83,6 +86,9 @@ struct client_role {
   std::string name;
   std::vector<std::string> settings{}; ///< keys of the section client
   std::variant<sender_role, member_role> does;
+  /// `grpc` or `remoting`: a model of Apache's Java client for that protocol. Empty: our own
+  /// client.
+  std::string sdk{};
 
   bool operator==(const client_role&) const = default;
 };
@@ -113,6 +119,7 @@ enum class deed : std::uint8_t {
   create_topic, ///< `topic` with `queues` queues on all running brokers
   change_topic, ///< `topic` gets `queues` queues
   delete_topic,
+  lose_response, ///< of an SDK client: its next one about a message, and its connection with it
   // From here on: virtual time only. Each makes a scenario long-running.
   skip,             ///< all clocks advance by `by` at once
   configure,        ///< brokers get `settings` at their next start
@@ -231,6 +238,10 @@ struct story {
 
 /// Whether the client speaks RocketMQ's remoting protocol: `protocol=ROCKETMQ`.
 bool uses_remoting(const client_role& client);
+bool uses_grpc(const client_role& client);
+bool has_sdk_clients(const story& of);
+/// Empty: it has none, or only a step creates the topic.
+std::string type_of_topic(const story& of, const std::string& topic);
 
 /// Whether the scenario skips time or has an operator step that the checkers of short scenarios do
 /// not know. Its messages are then checked by the ledger.

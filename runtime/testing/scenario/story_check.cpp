@@ -48,7 +48,8 @@ public:
       fault("nameServers", "is empty, but brokers and clients need a name server");
     if (of_.brokers.empty())
       fault("brokers", R"(has no broker; a scenario needs one, such as "broker-a": {})");
-    if (of_.proxies && broker_names(of_).size() > 1)
+    if (of_.proxies && broker_names(of_).size() > 1
+        && (!has_sdk_clients(of_) || std::ranges::any_of(of_.clients, uses_remoting)))
       fault(
         "proxies",
         "need a single broker name, because a scenario's clients name no broker in their requests");
@@ -185,6 +186,8 @@ private:
     const auto path = "topics." + topic.name;
     if (const auto named = check_name(topic_name{topic.name}); !named)
       fault(path, sentence(named.error()));
+    if (!topic.type.empty() && topic.type != "FIFO" && topic.type != "LITE")
+      fault(path + ".type", "must be FIFO or LITE");
     for (const auto& broker : topic.brokers)
       if (!std::ranges::binary_search(brokers_, broker))
         miss(path + ".brokers", "broker", broker, brokers_);
@@ -211,6 +214,41 @@ private:
             || sender.asks.count() > 0))
       fault(path + "delayLevel",
             "cannot be combined with batch, inOrder, transactions, delay or asks");
+  }
+
+  void check_sdk(const std::string& path, const client_role& client) {
+    const auto* member = std::get_if<member_role>(&client.does);
+    if (!uses_grpc(client) && client.sdk != "remoting")
+      return fault(path + "sdk", "must be grpc or remoting");
+    if (!uses_grpc(client) && (member == nullptr || member->pops.count() == 0))
+      fault(path + "sdk", "remoting is for consumers with pops; others use the setting protocol");
+    if (!client.settings.empty())
+      fault(path + "settings", "are those of CafMQ's client; omit them or sdk");
+    if (member != nullptr) {
+      if (member->broadcasting || !member->filter.empty())
+        fault(path + "sdk", "cannot be combined with broadcasting or filter");
+      return;
+    }
+    const auto& own = std::get<sender_role>(client.does);
+    if (own
+        != sender_role{.topic = own.topic,
+                       .every = own.every,
+                       .messages = own.messages,
+                       .body_bytes = own.body_bytes,
+                       .in_order = own.message_groups > 0,
+                       .message_groups = own.message_groups})
+      fault(path + "sdk", "takes only every, messages, size, and inOrder with messageGroups");
+  }
+
+  void check_message_groups(const std::string& path, const client_role& client) {
+    const auto& sender = std::get<sender_role>(client.does);
+    const auto type = type_of_topic(of_, sender.topic);
+    if (sender.message_groups > 0 && (!sender.in_order || sender.batch > 1))
+      fault(path + "messageGroups", "needs inOrder, and no batch");
+    if (!type.empty() && sender.message_groups == 0)
+      fault(path + "sends", "names a topic of type " + type + "; add messageGroups");
+    if (type == "LITE" && !uses_grpc(client))
+      fault(path + "sends", R"(names a topic of type LITE; add "sdk": "grpc")");
   }
 
   void check_client(const client_role& client) {
@@ -240,6 +278,8 @@ private:
             "has the name of a group, so an expectation could mean both; give it another name");
     }
     if (!member) check_deferral(path, std::get<sender_role>(client.does));
+    if (!member) check_message_groups(path, client);
+    if (!client.sdk.empty()) check_sdk(path, client);
     const auto native_only = member ? member->pops : std::get<sender_role>(client.does).asks;
     if (uses_remoting(client) && native_only.count() > 0)
       fault(path + (member ? "pops" : "asks"),
@@ -290,6 +330,12 @@ private:
     } else if (needs_controllers(what.what) && of_.controllers == 0) {
       fault(key, "needs controllers, which elect the master; add \"controllers\": 3");
     }
+    const auto has_sdk = [&](const std::string& name) {
+      const auto client = std::ranges::find(of_.clients, name, &client_role::name);
+      return client != of_.clients.end() && !client->sdk.empty();
+    };
+    if (what.what == deed::lose_response && !std::ranges::all_of(what.who, has_sdk))
+      fault(key, "is for clients with the key sdk");
     check_operator_step(path, what);
     has_wrong_steps_ |= faults_.size() > faults_before;
   }
@@ -309,6 +355,8 @@ private:
       check_settings(path + "settings", what.settings, {"broker", "store"});
     if (form.amount == "file" && what.file.empty())
       fault(path + "file", R"(is empty; name a file, a folder, or a prefix such as "config/*")");
+    if (what.what == deed::switch_mode && has_sdk_clients(of_))
+      fault(path + "switch", "cannot be combined with clients that have the key sdk");
     if (what.what != deed::switch_mode || what.by.count() == 0) return;
     for (const auto& client : of_.clients)
       if (const auto* member = std::get_if<member_role>(&client.does);

@@ -54,7 +54,9 @@ std::vector<story_key> keys_of(story& of) {
 std::vector<story_key> keys_of(broker_role& of) { return {{"slaveOf", &of.slave_of}}; }
 
 std::vector<story_key> keys_of(topic_role& of) {
-  return {{"queues", &of.queues, optional, 1, topic_queues_max}, {"brokers", &of.brokers}};
+  return {{"queues", &of.queues, optional, 1, topic_queues_max},
+          {"brokers", &of.brokers},
+          {"type", &of.type}};
 }
 
 std::vector<story_key> keys_of(sender_role& of) {
@@ -70,6 +72,7 @@ std::vector<story_key> keys_of(sender_role& of) {
           {"delayLevel", &of.delay_level, optional, 0, 100},
           {"undecided", &of.is_undecided},
           {"reusesId", &of.reuses_id},
+          {"messageGroups", &of.message_groups, optional, 0, 2'000},
           {"inOrder", &of.in_order}};
 }
 
@@ -88,6 +91,7 @@ std::vector<story_key> keys_of(member_role& of) {
 
 std::vector<story_key> keys_of(client_role& of) {
   auto keys = std::visit([](auto& role) { return keys_of(role); }, of.does);
+  keys.push_back({"sdk", &of.sdk});
   keys.push_back({"settings", setting_list{&of.settings}});
   return keys;
 }
@@ -134,6 +138,8 @@ const std::vector<step_form>& step_forms() {
     {deed::create_topic, "createTopic", object::topic, "queues", "{who} is created with {amount}"},
     {deed::change_topic, "changeTopic", object::topic, "queues", "{who} gets {amount}"},
     {deed::delete_topic, "deleteTopic", object::topic, "", "{who} is deleted"},
+    {deed::lose_response, "loseResponse", object::processes, "",
+     "the next response to {who} is lost"},
     {deed::skip, "skip", object::time, "", "{who} pass"},
     {deed::configure, "configure", object::brokers, "settings",
      "{who} is configured with {amount}"},

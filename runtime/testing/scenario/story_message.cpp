@@ -26,7 +26,25 @@ message message_for(const std::string& sender, const sender_role& role, std::int
   if (role.delay_level > 0) one.set(property::delay, std::to_string(role.delay_level));
   if (role.reuses_id) one.set(property::unique_key, std::string(unique_key_length, 'A'));
   if (role.numbered) one.set("number", std::to_string(number));
+  if (role.message_groups > 0)
+    one.set(property::sharding_key, message_group_of(sender, role, number));
   return one;
+}
+
+std::string message_group_of(const std::string& sender, const sender_role& role,
+                             std::int64_t number) {
+  if (role.message_groups == 0) return {};
+  return sender + "-" + std::to_string(number % role.message_groups);
+}
+
+bool is_rejected(const member_role& role, std::string_view message) {
+  return role.rejects_every > 0 && number_of(message) % role.rejects_every == 0;
+}
+
+bool fails(const member_role& role, std::string_view message, std::int32_t failures) {
+  if (is_rejected(role, message)) return true;
+  if (role.fails_every == 0 || failures > 0) return false;
+  return number_of(message) % role.fails_every == role.fails_every - 1;
 }
 
 std::pair<std::string_view, std::string> delay_property(std::chrono::milliseconds delay) {

@@ -18,6 +18,13 @@ namespace cafmq::scenario {
 std::string message_body(const std::string& sender, std::int64_t number, std::int32_t bytes);
 /// A sender's message, as its role says.
 message message_for(const std::string& sender, const sender_role& role, std::int64_t number);
+/// `shop-2`; empty: the sender has no message groups.
+std::string message_group_of(const std::string& sender, const sender_role& role,
+                             std::int64_t number);
+/// Whether the consumer fails each delivery of the message.
+bool is_rejected(const member_role& role, std::string_view message);
+/// Whether this try of a message is to fail: the first one of every n-th message.
+bool fails(const member_role& role, std::string_view message, std::int32_t failures);
 /// The property that delays a message: a level where there is one of this time. Broker settings may
 /// say otherwise.
 std::pair<std::string_view, std::string> delay_property(std::chrono::milliseconds delay);

@@ -150,7 +150,8 @@ std::string line_of(step one) {
 std::vector<std::string> like_this(const std::vector<client_role>& clients, std::size_t first) {
   std::vector<std::string> names;
   for (auto i = first; i < clients.size(); ++i) {
-    if (clients[i].does != clients[first].does || clients[i].settings != clients[first].settings)
+    if (clients[i].does != clients[first].does || clients[i].settings != clients[first].settings
+        || clients[i].sdk != clients[first].sdk)
       break;
     names.push_back(clients[i].name);
   }

@@ -50,10 +50,12 @@ struct remoting_listener_state {
   };
   gateway::session_maker sessions;
   std::map<caf::actor_id, client> clients; ///< by line
+  bool is_stopping = false;
 };
 using remoting_listener_pointer = caf::stateful_actor<remoting_listener_state>*;
 
 void accept_line(remoting_listener_pointer self, const caf::actor& line) {
+  if (self->state.is_stopping) return self->send(line, connection_closed{});
   const auto connection = self->spawn(server_connection, line);
   const auto session =
     self->state.sessions(caf::actor_cast<gateway::client_connection>(connection), simulated_peer);
@@ -80,6 +82,12 @@ caf::behavior remoting_listener(remoting_listener_pointer self, gateway::session
   return {
     [=](connection_opened) {
       accept_line(self, caf::actor_cast<caf::actor>(self->current_sender()));
+    },
+    [=](stop_sessions) {
+      if (!std::exchange(self->state.is_stopping, true))
+        for (const auto& client : self->state.clients)
+          self->send(client.second.session, gateway::client_input{{}, {}, true});
+      return self->state.clients.empty();
     },
     [=](frames_to_send& input) {
       const auto client = self->state.clients.find(self->current_sender()->id());

@@ -22,6 +22,9 @@ std::string remoting_endpoint(const std::string& address);
 /// Accepts connections, and creates a session for each. Spawn it inside the server's process.
 caf::actor spawn_remoting_listener(caf::actor_system& system, gateway::session_maker sessions);
 
+/// Tells a listener's gRPC sessions to finish their calls. Response: whether all have ended.
+struct stop_sessions {};
+
 /// Gets the address that a client dials, and returns the address of the node that answers.
 using load_balancer = std::function<std::string(const std::string&)>;
 
@@ -31,3 +34,5 @@ remote::dialer_handle spawn_remoting_dialer(caf::actor_system& system,
                                             const load_balancer& balance = nullptr);
 
 } // namespace cafmq::simulation
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::simulation::stop_sessions)

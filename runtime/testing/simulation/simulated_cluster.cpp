@@ -35,6 +35,7 @@ struct controller_machine {
 struct name_server_machine {
   name_server_config config;
   name_server_handle handle{};
+  caf::actor grpc_listener{};
 };
 
 struct client_machine {
@@ -129,7 +130,8 @@ void simulated_cluster::use_controllers(const std::string& broker, bool uses) {
 
 void simulated_cluster::add_client(const std::string& name, const client_config& config) {
   add(name).role = client_machine{config};
-  if (config.protocol == client_protocol::native || std::exchange(has_remoting_clients_, true))
+  if (config.protocol == client_protocol::native || has_sdk_clients
+      || std::exchange(has_remoting_clients_, true))
     return;
   for (const auto& [process, one] : machines_)
     if (one->runs) listen_for_remoting(*one);
@@ -158,6 +160,28 @@ void simulated_cluster::listen_for_remoting(machine& one) {
   network.publish(remoting_endpoint(one.address()), one.process, listener);
 }
 
+void simulated_cluster::listen_for_grpc(machine& one) {
+  auto* server = std::get_if<name_server_machine>(&one.role);
+  if (server == nullptr) return;
+  server->grpc_listener = inside(one.name, [&] {
+    return spawn_remoting_listener(system.system(),
+                                   grpc_sessions(system.system(), server->handle, clock(one.name)));
+  });
+  network.publish(remoting_endpoint(grpc_address(one.address())), one.process,
+                  server->grpc_listener);
+}
+
+/// As a real name server, it gives the calls 3 s.
+void simulated_cluster::stop_grpc(machine& one) {
+  const auto* server = std::get_if<name_server_machine>(&one.role);
+  if (server == nullptr || !server->grpc_listener) return;
+  for (const auto end = system.now() + std::chrono::seconds{3}; system.now() < end;
+       system.advance(std::chrono::milliseconds{50}))
+    if (const auto ended = system.ask<bool>(server->grpc_listener, stop_sessions{});
+        !ended || *ended)
+      return;
+}
+
 /// The name servers that run take turns. Without one, it is an address that refuses connections.
 std::string simulated_cluster::next_proxy() {
   std::vector<std::string> running;
@@ -167,12 +191,18 @@ std::string simulated_cluster::next_proxy() {
   return running.empty() ? proxy_address : running[proxy_turn_++ % running.size()];
 }
 
-connector_handle simulated_cluster::spawn_client_connector(machine& one) {
-  auto native = network.spawn_connector(one.process);
-  if (std::get<client_machine>(one.role).config.protocol == client_protocol::native) return native;
-  const auto dialer = spawn_remoting_dialer(system.system(), native, [this](const std::string& to) {
+remote::dialer_handle simulated_cluster::spawn_dialer(const std::string& client) {
+  const auto balance = [this](const std::string& to) {
+    if (to == grpc_address(proxy_address)) return grpc_address(next_proxy());
     return to == proxy_address ? next_proxy() : to;
-  });
+  };
+  return spawn_remoting_dialer(system.system(), network.spawn_connector(process(client)), balance);
+}
+
+connector_handle simulated_cluster::spawn_client_connector(machine& one) {
+  if (std::get<client_machine>(one.role).config.protocol == client_protocol::native)
+    return network.spawn_connector(one.process);
+  const auto dialer = spawn_dialer(one.name);
   const bool has_user = !std::get<client_machine>(one.role).config.access_key.empty();
   return remote::spawn_remoting_connector(
     system.system(), {id_of(one.name),
@@ -236,7 +266,8 @@ caf::error simulated_cluster::start(const std::string& name) {
     problem = start_broker(one);
   }
   if (problem) return problem;
-  if (has_remoting_clients_) listen_for_remoting(one);
+  if (has_remoting_clients_ || has_sdk_clients) listen_for_remoting(one);
+  if (has_sdk_clients) listen_for_grpc(one);
   network.wake_process(one.process);
   one.runs = true;
   system.settle();
@@ -329,6 +360,7 @@ void simulated_cluster::stop(const std::string& name) {
       return true;
     });
   }
+  stop_grpc(one);
   kill(name); // what would end with a real process
 }
 

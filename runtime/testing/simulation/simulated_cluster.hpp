@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/client/client_news.hpp"
+#include "actors/client/remoting/remoting_connector_actor.hpp"
 #include "config/broker_config.hpp"
 #include "config/client_config.hpp"
 #include "config/controller_config.hpp"
@@ -86,6 +87,10 @@ public:
   client_id id_of(const std::string& name) const;
   std::string address(const std::string& name) const;
   process_number process(const std::string& name) const;
+  /// Their addresses.
+  std::vector<std::string> name_servers() const;
+  /// Opens the remoting and gRPC connections of a client. Call it inside that process.
+  remote::dialer_handle spawn_dialer(const std::string& client);
 
   /// Spawns something inside a process.
   template <class F>
@@ -100,6 +105,8 @@ public:
   /// Remoting clients reach brokers through the name servers, behind a load balancer. Set it before
   /// a process starts.
   bool has_proxies = false;
+  /// Nodes serve gRPC and remoting without a client of ours that needs it. Set it likewise.
+  bool has_sdk_clients = false;
   event_port tell = log_event; ///< of clients that are started from now on
 
 private:
@@ -113,9 +120,10 @@ private:
   void start_controller(machine& one);
   connector_handle spawn_client_connector(machine& one);
   void listen_for_remoting(machine& one);
+  void listen_for_grpc(machine& one);
+  void stop_grpc(machine& one);
   std::string next_proxy();
   static faulty_directory* disk_of(machine& one);
-  std::vector<std::string> name_servers() const;
   std::vector<std::string> controllers() const;
 
   bool has_remoting_clients_ = false;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/gateway/remoting/tunnel_host_actor.hpp"
@@ -66,6 +67,19 @@ gateway::session_maker proxy_sessions(caf::actor_system& system,
                                       const name_server_handle& name_server) {
   return [=, &system](const gateway::client_connection& client, const gateway::client_place& peer) {
     return gateway::spawn_proxy_session(system, {client, name_server, proxy_address, peer});
+  };
+}
+
+gateway::session_maker grpc_sessions(caf::actor_system& system,
+                                     const name_server_handle& name_server,
+                                     const wall_clock& clock) {
+  const auto clients = std::make_shared<gateway::grpc::client_directory>();
+  return [=, &system](const gateway::client_connection& client, const gateway::client_place& peer) {
+    return gateway::grpc::spawn_session(system, {.client = client,
+                                                 .name_server = name_server,
+                                                 .place = peer,
+                                                 .clock = clock,
+                                                 .clients = clients});
   };
 }
 

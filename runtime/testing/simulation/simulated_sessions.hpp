@@ -31,4 +31,11 @@ inline constexpr const char* proxy_address = "proxy:8080";
 gateway::session_maker proxy_sessions(caf::actor_system& system,
                                       const name_server_handle& name_server);
 
+/// A real name server has one port for all protocols. A simulated one serves gRPC here.
+inline std::string grpc_address(const std::string& address) { return address + "/grpc"; }
+
+gateway::session_maker grpc_sessions(caf::actor_system& system,
+                                     const name_server_handle& name_server,
+                                     const wall_clock& clock);
+
 } // namespace cafmq::simulation

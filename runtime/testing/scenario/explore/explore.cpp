@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/testing/scenario/explore/dice.hpp"
+#include "runtime/testing/scenario/explore/grpc_scenario.hpp"
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
@@ -317,6 +318,7 @@ story invent_short(std::uint64_t seed, checking mode) {
 story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient); }
 
 story invent(std::uint64_t seed, family of) {
+  if (of == family::grpc) return invent_grpc(seed);
   // 7 is coprime to the periods of the short family's features.
   const bool is_mixed = of == family::strict || (of == family::by_seed && seed >= mixed_seeds_from);
   const bool is_long = is_mixed ? seed % 7 < 3 : of == family::long_running;

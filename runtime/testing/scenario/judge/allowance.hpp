@@ -47,6 +47,7 @@ enum class allowance : std::uint8_t {
   // A message is stored or delivered again.
   resend_elsewhere,
   remoting_resend,
+  grpc_resend,
   late_request,
   torn_batch,
   deduplication_window,
@@ -104,6 +105,7 @@ inline constexpr std::array allowance_table{
   allowance_row{allowance::parked_transaction, "parked-transaction"},
   allowance_row{allowance::resend_elsewhere, "resend-elsewhere"},
   allowance_row{allowance::remoting_resend, "remoting-resend"},
+  allowance_row{allowance::grpc_resend, "grpc-resend"},
   allowance_row{allowance::late_request, "late-request"},
   allowance_row{allowance::torn_batch, "torn-batch"},
   allowance_row{allowance::deduplication_window, "deduplication-window"},

@@ -32,7 +32,9 @@ public:
   std::vector<allowance> explain(const message_fate& message) const {
     const auto brokers = receivers_of(message);
     std::vector<allowance> reasons;
-    if (may_change_broker(message)) reasons.assign(brokers.size() - 1, allowance::resend_elsewhere);
+    const bool is_grpc = uses_grpc(client_of(message));
+    if (!is_grpc && may_change_broker(message))
+      reasons.assign(brokers.size() - 1, allowance::resend_elsewhere);
     const auto add = [&](allowance why, std::int64_t copies) {
       reasons.insert(reasons.end(), static_cast<std::size_t>(copies), why);
     };
@@ -40,7 +42,9 @@ public:
       return one->what == audit_entry::kind::resent_truncated;
     };
     add(allowance::resent_copy, std::ranges::count_if(message.audit, is_resent));
-    if (uses_remoting(client_of(message)))
+    if (is_grpc)
+      add(allowance::grpc_resend, message.attempts - 1);
+    else if (uses_remoting(client_of(message)))
       add(allowance::remoting_resend, interruptions(seen_, message) + outages_met(message));
     else
       add(allowance::late_request, outages_met(message));

@@ -86,14 +86,15 @@ void evidence::list_audiences() {
       known = std::prev(audiences.end());
     }
     audience_of.push_back(static_cast<std::int32_t>(known - audiences.begin()));
-    known->is_in_order |= member->in_order && member->pops.count() == 0;
+    known->is_in_order |= member->in_order && member->pops.count() == 0 && !uses_grpc(client);
     // Members are meant to subscribe alike; where they do not, messages pass unseen (C16).
     known->is_choosy |= !wants_everything(client, *member) || known->topic != member->topic
                         || known->filter != member->filter;
     // Messages come eight at a time, and wait for each other.
     const bool is_late = member->pops.count() > 0 && member->takes * 8 >= member->pops / 2;
-    known->may_repeat |= member->fails_every > 0 || member->rejects_every > 0
-                         || member->takes >= long_work(of) || is_late
+    // The proxy renews the messages of a gRPC push consumer.
+    const bool is_slow = member->takes >= long_work(of) && !uses_grpc(client);
+    known->may_repeat |= member->fails_every > 0 || member->rejects_every > 0 || is_slow || is_late
                          || abandons_batch(of, client, *member);
     known->is_there |= is_there_at_first(of, client.name);
   }
@@ -216,6 +217,7 @@ void evidence::read_send(const event& what, const seen_event& seen) {
     return;
   }
   auto& fate = messages[static_cast<std::size_t>(seen.message)];
+  if (fate.outcome == send_outcome::in_doubt && seen.process == fate.sender) ++fate.attempts;
   switch (what.what) {
     case happening::acknowledged:
       fate.outcome = send_outcome::acknowledged;
@@ -224,7 +226,7 @@ void evidence::read_send(const event& what, const seen_event& seen) {
       fate.position = what.position;
       fate.member = what.member.empty() ? unknown : processes.add(what.member);
       fate.queue = seen.queue;
-      fate.offset = seen.offset;
+      fate.offset = what.place.broker.empty() ? what.place.offset : seen.offset;
       break;
     case happening::refused: fate.outcome = send_outcome::refused; break;
     case happening::in_doubt: fate.outcome = send_outcome::in_doubt; break;
@@ -288,6 +290,8 @@ void evidence::read_last_look() {
     auto& fate = messages[static_cast<std::size_t>(message)];
     ++fate.copies;
     fate.stored_on.push_back(queue.broker);
+    // A gRPC receipt names no queue.
+    if (fate.queue == unknown && fate.offset == stored.place.offset) fate.queue = number;
     fate.is_at_place |= fate.queue == number && fate.offset == stored.place.offset;
   }
 }

@@ -35,6 +35,7 @@ struct message_fate {
   std::int32_t copies = 0;       ///< in the end
   bool is_at_place = false;      ///< where the receipt says
   bool has_delay_level = false;
+  std::int32_t attempts = 1;                 ///< of a gRPC producer, which repeats a send by itself
   std::vector<std::string_view> stored_on{}; ///< the broker name of each copy, also of expired ones
   std::vector<const audit_entry*> audit{};
 

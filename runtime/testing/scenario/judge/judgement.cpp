@@ -82,6 +82,10 @@ std::vector<verdict> judge(const story& of, const chronicle& run) {
   const auto add = [&](std::vector<verdict> more) {
     std::move(more.begin(), more.end(), std::back_inserter(verdicts));
   };
+  if (std::ranges::any_of(seen.messages,
+                          [&](const auto& one) { return seen.role_of(one).message_groups > 0; }))
+    add({message_groups_keep_their_order(seen)});
+  if (std::ranges::any_of(of.clients, uses_grpc)) add({acknowledged_pops_are_final(seen)});
   for (const auto& group : of.groups)
     add(judge_group(seen, group));
   for (const auto& sender : of.senders)

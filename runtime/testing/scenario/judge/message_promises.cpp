@@ -95,6 +95,18 @@ bool went_with_its_queue(const evidence& seen, const message_fate& message) {
   return is_gone;
 }
 
+/// For a message whose gRPC receipt names an offset at which no queue has it.
+std::optional<allowance> reason_to_be_nowhere(const evidence& seen, const message_fate& message) {
+  for (const auto* one : message.audit)
+    if (one->what == audit_entry::kind::destroyed)
+      if (const auto why = reason_to_miss(*one, seen.of)) return why;
+  for (const auto& loss : seen.losses)
+    if (loss.what == deed::delete_topic && loss.topic == seen.role_of(message).topic
+        && loss.at >= message.sent_at)
+      return allowance::deleted_topic;
+  return std::nullopt;
+}
+
 } // namespace
 
 verdict nothing_acknowledged_is_lost(const evidence& seen) {
@@ -103,9 +115,21 @@ verdict nothing_acknowledged_is_lost(const evidence& seen) {
   std::int64_t acknowledged = 0;
   std::int64_t excused = 0;
   for (const auto& message : seen.messages) {
-    if (message.outcome != send_outcome::acknowledged || message.queue == unknown) continue;
+    if (message.outcome != send_outcome::acknowledged
+        || (message.queue == unknown && message.offset < 0))
+      continue;
     ++acknowledged;
-    if (!message.is_at_place) missing.push_back(&message);
+    if (message.is_at_place) continue;
+    if (message.queue != unknown)
+      missing.push_back(&message);
+    else if (lost.excuses(seen.of, reason_to_be_nowhere(seen, message)))
+      ++excused;
+    else
+      lost.add(message.told_at, seen.processes[message.sender], [&] {
+        return "message " + std::string{message.name} + " was acknowledged at "
+               + moment_text(message.told_at) + " and is in no queue at offset "
+               + std::to_string(message.offset);
+      });
   }
   if (!missing.empty()) {
     const auto all = std::ssize(missing);
@@ -120,7 +144,7 @@ verdict nothing_acknowledged_is_lost(const evidence& seen) {
     for (const auto& loss : seen.losses)
       if (loss.what == deed::damage_disk && !seen.has_slaves(loss.broker))
         excuse_damaged(seen, loss, missing, lost);
-    excused = all - std::ssize(missing);
+    excused += all - std::ssize(missing);
   }
   for (const auto* message : missing)
     lost.add(message->told_at, seen.queue(message->queue).broker,

@@ -54,6 +54,14 @@ verdict queues_are_consumed_in_order(const evidence& seen);
 /// O3: nobody works on a queue while another member still does.
 verdict no_queue_has_two_owners(const evidence& seen);
 
+// -- message groups and pops, fifo_checks.cpp -----------------------------------------------------
+
+/// A FIFO consumer gets no message before its group has consumed all that were confirmed earlier in
+/// that message group, on whichever queue. No allowance applies.
+verdict message_groups_keep_their_order(const evidence& seen);
+/// A receive that begins after an acknowledgement was confirmed does not get that message.
+verdict acknowledged_pops_are_final(const evidence& seen);
+
 // -- broker names with slaves, copy_promises.cpp --------------------------------------------------
 
 /// D6, D20: with SYNC_MASTER a slave has what is acknowledged, or the answer says that none has.

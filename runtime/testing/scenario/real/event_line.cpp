@@ -13,11 +13,12 @@ namespace cafmq::scenario {
 namespace {
 
 /// In the order of `happening`.
-constexpr std::array<std::string_view, 23> happening_names{
-  "started", "stopped",      "killed",  "lostPower", "frozen",      "thawed",   "stepDone", "said",
-  "sent",    "acknowledged", "refused", "inDoubt",   "begun",       "consumed", "failed",   "took",
-  "gave",    "leads",        "follows", "standsIn",  "overstepped", "copied",   "returned"};
-static_assert(happening_names.size() == static_cast<std::size_t>(happening::returned) + 1);
+constexpr std::array<std::string_view, 24> happening_names{
+  "started",  "stopped",  "killed",      "lostPower",    "frozen",   "thawed",
+  "stepDone", "said",     "sent",        "acknowledged", "refused",  "inDoubt",
+  "begun",    "consumed", "failed",      "took",         "gave",     "leads",
+  "follows",  "standsIn", "overstepped", "copied",       "returned", "settled"};
+static_assert(happening_names.size() == static_cast<std::size_t>(happening::settled) + 1);
 
 void add_field(std::string& line, std::string_view text) {
   line += '\t';

@@ -35,6 +35,13 @@ std::string needs_virtual_time(const step& what) {
 caf::error check(const story& of) {
   if (of.controllers > 0 || broker_names(of).size() < of.brokers.size())
     return no_such_deed("slaves and controllers only work in virtual time; omit --real");
+  const auto has_message_groups = [](const client_role& one) {
+    const auto* sender = std::get_if<sender_role>(&one.does);
+    return sender != nullptr && sender->message_groups > 0;
+  };
+  if (has_sdk_clients(of) || std::ranges::any_of(of.clients, has_message_groups)
+      || std::ranges::any_of(of.topics, [](const topic_role& one) { return !one.type.empty(); }))
+    return no_such_deed("sdk, messageGroups and type only work in virtual time; omit --real");
   if (of.proxies) return no_such_deed("proxies only work in virtual time; omit --real");
   for (const auto& one : of.steps)
     if (const auto why = needs_virtual_time(one); !why.empty())

@@ -53,6 +53,9 @@ std::string sentence(const event& what) {
              + what.place.broker;
     case happening::copied:
       return who + " has its master's log before position " + std::to_string(what.position);
+    case happening::settled:
+      return who + " acknowledged offset " + std::to_string(what.place.offset) + " of "
+             + queue_words(what.place);
     case happening::returned:
       return who + " confirmed the retry at position " + std::to_string(what.position);
   }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messages/admin.hpp"
+#include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/unread_queues.hpp"
 
@@ -39,6 +40,8 @@ caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
   topic_config config;
   config.topic = {topic};
   config.read_queues = config.write_queues = queues;
+  if (auto type = type_of_topic(story_, topic); !type.empty())
+    config.attributes[message_type_attribute] = std::move(type);
   if (how == reach::cluster) config.attributes[whole_cluster_attribute] = "true";
   return set_queues(broker, std::move(config));
 }

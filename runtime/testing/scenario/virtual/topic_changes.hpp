@@ -16,8 +16,8 @@ public:
   /// The process that is the master of a broker name now; empty: none.
   using master_finder = std::function<std::string(const std::string& broker)>;
 
-  topic_changes(simulation::simulated_cluster& cluster, master_finder master_of)
-      : cluster_(cluster), master_of_(std::move(master_of)) {}
+  topic_changes(simulation::simulated_cluster& cluster, const story& of, master_finder master_of)
+      : cluster_(cluster), story_(of), master_of_(std::move(master_of)) {}
 
   enum class reach {
     broker,  ///< it stays where it is put
@@ -45,6 +45,7 @@ private:
   bool is_shrunk(const shrinking_topic& one);
 
   simulation::simulated_cluster& cluster_;
+  const story& story_;
   master_finder master_of_;
   std::vector<shrinking_topic> shrinking_;
 };

@@ -6,6 +6,9 @@
 #include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "config/config_reader.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/testing/scenario/sdk/sdk_client.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
 // The clients of a story on virtual time.
@@ -19,6 +22,18 @@ constexpr std::uint32_t loopback = 0x7F000001;
 subscription subscription_of(const member_role& role) {
   if (role.filter.empty()) return {{role.topic}, role.tags, 0};
   return {{role.topic}, role.filter, 0, expression_type::sql92};
+}
+
+/// Those that the producers of `topic` use.
+std::vector<std::string> lite_topics_of(const story& of, const std::string& topic) {
+  std::vector<std::string> names;
+  if (type_of_topic(of, topic) != "LITE") return names;
+  for (const auto& client : of.clients)
+    if (const auto* sender = std::get_if<sender_role>(&client.does);
+        sender && sender->topic == topic)
+      for (std::int32_t number = 0; number < sender->message_groups; ++number)
+        names.push_back(message_group_of(client.name, *sender, number));
+  return names;
 }
 
 } // namespace
@@ -43,12 +58,49 @@ caf::error virtual_performance::add_clients() {
   return {};
 }
 
+/// For gRPC consumers, FIFO and lite topics are settings of the group.
+caf::error virtual_performance::configure_groups() {
+  std::map<std::string, configure_group> changes;
+  for (const auto& client : story_.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does); member && uses_grpc(client)) {
+      auto& change = changes[member->group];
+      change.group.value = member->group;
+      if (member->in_order) change.consume_orderly = 1;
+      if (!lite_topics_of(story_, member->topic).empty())
+        change.attributes[lite_parent_attribute] = member->topic;
+    }
+  for (const auto& change : changes)
+    for (const auto& broker : broker_names(story_))
+      if (const auto master = master_of(broker); !master.empty())
+        if (const auto done = cluster_.system.await<group_updated>(
+              cluster_.broker(master), change.second, std::chrono::seconds{5});
+            !done)
+          return done.error();
+  return {};
+}
+
+void virtual_performance::start_sdk(const std::string& name, running_client& client) {
+  const auto topic = std::visit([](const auto& role) { return role.topic; }, client.role.does);
+  client.sent->open = 0; // its former life is over
+  client.sdk = cluster_.inside(name, [&] {
+    return spawn_sdk_client(
+      cluster_.system.system(),
+      {client.role, name + "@" + std::to_string(client.lives), cluster_.spawn_dialer(name),
+       cluster_.name_servers(), lite_topics_of(story_, topic), client.sent, cluster_.clock(name),
+       cluster_.system.random(), [this](event what) { tell(std::move(what)); }});
+  });
+}
+
 caf::error virtual_performance::start_client(const std::string& name, running_client& client) {
   auto defaults = standalone_settings();
   defaults.consumer.from = consume_from::first_offset; // a story may say otherwise
   auto values = configured(std::move(defaults), name, client.role.settings);
   if (!values) return values.error();
   ++client.lives;
+  if (!client.role.sdk.empty()) {
+    start_sdk(name, client);
+    return {};
+  }
   client.id = cluster_.id_of(name).value;
   // Native clients are told the interval by their brokers.
   if (uses_remoting(client.role)) client.heartbeat = values->client.heartbeat_broker_interval;

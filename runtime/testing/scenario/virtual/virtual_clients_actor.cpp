@@ -125,7 +125,8 @@ void send_next(sender_pointer self) {
   if (batch.empty()) return;
   progress.open += static_cast<std::int64_t>(batch.size());
   report(state, happening::sent, names, {});
-  const auto key = state.role.in_order ? state.client : std::string{};
+  const auto key =
+    state.role.in_order && state.role.message_groups == 0 ? state.client : std::string{};
   auto failed = [self, names](const caf::error& why) {
     const bool is_unknown = code_of(why) == errc::outcome_unknown;
     report(self->state, is_unknown ? happening::in_doubt : happening::refused, names,
@@ -192,17 +193,6 @@ struct listener_state {
 };
 
 using listener_pointer = listener_inbox::stateful_pointer<listener_state>;
-
-bool is_rejected(const member_role& role, std::string_view message) {
-  return role.rejects_every > 0 && number_of(message) % role.rejects_every == 0;
-}
-
-/// Whether this try of a message is to fail: the first one of every n-th message.
-bool fails(const member_role& role, std::string_view message, std::int32_t failures) {
-  if (is_rejected(role, message)) return true;
-  if (role.fails_every == 0 || failures > 0) return false;
-  return number_of(message) % role.fails_every == role.fails_every - 1;
-}
 
 /// Who has asked gets an answer.
 void reply(const producer_handle& answers, const received_message& question,

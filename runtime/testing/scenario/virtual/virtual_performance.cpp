@@ -116,9 +116,11 @@ caf::error virtual_performance::open(const story& of) {
   const log::redirection logging{log_};
   story_ = of;
   cluster_.has_proxies = of.proxies;
+  cluster_.has_sdk_clients = has_sdk_clients(of);
   begun_ = cluster_.system.now();
   for (const auto step : {&virtual_performance::add_nodes, &virtual_performance::add_clients,
-                          &virtual_performance::start_nodes, &virtual_performance::make_topics})
+                          &virtual_performance::start_nodes, &virtual_performance::make_topics,
+                          &virtual_performance::configure_groups})
     if (auto problem = (this->*step)()) return problem;
   cluster_.system.advance(10ms);
   for (const auto& client : story_.clients)
@@ -448,6 +450,8 @@ std::string virtual_performance::describe() {
       result += silence;
     else if (client.consumer)
       result += description_of(cluster_.system, client.consumer, name);
+    else if (std::holds_alternative<member_role>(client.role.does))
+      result += name + " pops with the " + client.role.sdk + " SDK\n";
     else
       result += name + " has sent " + std::to_string(client.sent->next) + " messages; "
                 + std::to_string(client.sent->open) + " have no outcome yet\n";

@@ -93,6 +93,7 @@ private:
     caf::actor sender{};
     producer_handle producer{};
     consumer_handle consumer{};
+    caf::actor sdk{};     ///< in place of all the others
     caf::actor popping{}; ///< the program that uses `consumer`, where it pops
     std::chrono::milliseconds heartbeat = client_config{}.heartbeat_broker_interval;
     std::uint32_t lives = 0;
@@ -103,6 +104,7 @@ private:
   caf::error add_clients();
   caf::error start_nodes();
   caf::error make_topics();
+  caf::error configure_groups();
   /// Lets time pass until there is no `problem` any more.
   caf::error await(const std::function<std::string()>& problem);
   int index_of(const step& what) const;
@@ -111,6 +113,7 @@ private:
   producer_handle make_producer(const std::string& name, const running_client& client,
                                 const producer_config& config);
   void start_sender(const std::string& name, running_client& client, const producer_config& config);
+  void start_sdk(const std::string& name, running_client& client);
   caf::error start_popping(const std::string& name, running_client& client,
                            const consumer_config& config);
   caf::error start_member(const std::string& name, running_client& client, consumer_config config);
@@ -169,11 +172,12 @@ private:
   caf::error set_controllers(const std::vector<std::string>& controllers);
 
   simulation::simulated_cluster cluster_;
-  topic_changes topics_{cluster_, [this](const std::string& broker) { return master_of(broker); }};
+  story story_;
+  topic_changes topics_{cluster_, story_,
+                        [this](const std::string& broker) { return master_of(broker); }};
   duty_watch duties_;
   random_source random_;
   std::shared_ptr<const log::sink> log_;
-  story story_;
   std::map<std::string, running_client> clients_;
   std::vector<std::string> processes_; // all of the story
   std::vector<waiting_step> points_;

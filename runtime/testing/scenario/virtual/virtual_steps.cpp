@@ -3,6 +3,7 @@
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "actors/support/log_redirection.hpp"
+#include "runtime/testing/scenario/sdk/sdk_client.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/disk_wounds.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
@@ -79,6 +80,10 @@ caf::error virtual_performance::carry_out(const step& what) {
       for (const auto& group : what.who)
         replay(group);
       break;
+    case deed::lose_response:
+      for (const auto& name : what.who)
+        if (cluster_.runs(name)) cluster_.system.send(clients_.at(name).sdk, lose_response{});
+      break;
     case deed::move_clock:
       records_.look();
       for (const auto& name : what.who)
@@ -148,7 +153,9 @@ void virtual_performance::stop(const std::string& name) {
   };
   cluster_.freeze(name, false);
   auto& client = found->second;
-  if (client.popping)
+  if (client.sdk)
+    cluster_.system.request_then(client.sdk, close_consumer{}, end);
+  else if (client.popping)
     cluster_.system.request_then(client.popping, close_consumer{}, end);
   else if (client.consumer)
     cluster_.system.request_then(client.consumer, close_consumer{}, end);

@@ -1,0 +1,199 @@
+#include "runtime/testing/scenario/explore/grpc_scenario.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/testing/scenario/explore/strict_scenario.hpp"
+#include "runtime/testing/scenario/story_check.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+using std::chrono::milliseconds;
+
+class grpc_generator {
+public:
+  explicit grpc_generator(std::uint64_t seed) : random_(seed * 43) {
+    story_.says = "Generated from seed " + std::to_string(seed) + " of the family grpc.";
+  }
+
+  story generate() {
+    add_cluster();
+    // Replicas cost CPU time for each simulated second.
+    const bool is_long = story_.controllers == 0 && random_.chance(50);
+    story_.lasts =
+      milliseconds{is_long ? random_.between(35'000, 70'000) : random_.between(3'000, 10'000)};
+    is_slow_ = is_long && random_.chance(15);
+    add_producers();
+    add_group("billing", !topic().type.empty());
+    if (random_.chance(25)) add_group("shipping", !topic().type.empty() && random_.chance(50));
+    if (topic().type != "LITE")
+      for (auto left = random_.one_of({0, 0, 1, 2}); left > 0; --left)
+        add_change(next_time());
+    for (auto left = random_.between(is_slow_ ? 0 : 1, is_slow_ ? 2 : 5); left > 0; --left)
+      add_fault(next_time());
+    std::ranges::stable_sort(story_.steps, {}, &step::at);
+    return without_senseless_steps(std::move(story_));
+  }
+
+private:
+  const topic_role& topic() const { return story_.topics.front(); }
+
+  void add_cluster() {
+    if (random_.chance(70)) story_.name_servers = {"name-server-1", "name-server-2"};
+    story_.proxies = random_.chance(50);
+    story_.topics.push_back({"orders", random_.one_of({1, 2, 4})});
+    story_.topics.back().type = random_.one_of({"FIFO", "FIFO", "FIFO", "FIFO", "LITE", ""});
+    const bool is_replicated = random_.chance(15);
+    story_.brokers = {{"broker-a"}, {"broker-b"}, {"broker-c"}};
+    story_.brokers.resize(is_replicated ? random_.one_of({1U, 2U})
+                                        : random_.one_of({1U, 2U, 2U, 2U, 3U}));
+    // A lite topic moves while one of several brokers is not registered: docs/limits.md.
+    if (topic().type == "LITE") story_.brokers.resize(1);
+    for (auto& broker : story_.brokers)
+      broker.settings = {"flushDiskType=SYNC_FLUSH", "registerNameServerPeriod=10000",
+                         "mappedFileSizeCommitLog=65536", "drainGracePeriod=2000"};
+    if (is_replicated) {
+      add_strict_replicas(story_, random_);
+      story_.controllers = 1;
+    }
+  }
+
+  void add_producers() {
+    for (const auto* name : {"shop", "till"}) {
+      sender_role does{.topic = topic().name, .in_order = !topic().type.empty()};
+      does.messages = is_slow_ ? 4 : random_.one_of({15, 40});
+      if (does.in_order) does.message_groups = random_.one_of({1, 3, 7});
+      does.every = story_.lasts * random_.one_of({30, 90}) / (100 * does.messages);
+      const bool is_native =
+        !story_.clients.empty() && topic().type != "LITE" && random_.chance(50);
+      story_.clients.push_back({name, {}, does, is_native ? "" : "grpc"});
+      if (random_.chance(50)) return;
+    }
+  }
+
+  /// Some groups mix the kinds of consumer. Slow listeners need renewals, and late ones meet a
+  /// backlog.
+  void add_group(const std::string& group, bool in_order) {
+    enum kind : std::uint8_t { push, simple, remoting_pop, native_pop };
+    const auto any_kind = [&] {
+      return topic().type == "LITE" || is_slow_
+               ? random_.one_of({push, push, simple})
+               : random_.one_of(
+                 {push, push, push, simple, simple, remoting_pop, remoting_pop, native_pop});
+    };
+    const auto usual = any_kind();
+    const bool is_mixed = random_.chance(25), is_late = random_.chance(30);
+    for (auto number = random_.between(1, 3); number > 0; --number) {
+      const auto own = is_mixed ? any_kind() : usual;
+      member_role does{.group = group, .topic = topic().name, .in_order = in_order};
+      if (own != push) does.pops = milliseconds{random_.one_of({2'000, 10'000})};
+      does.takes = is_slow_ ? 35s : milliseconds{random_.one_of({0, 1, 50, 400})};
+      if (own == native_pop) does.takes /= 4; // it does not extend the invisible time
+      if (!is_slow_ && random_.chance(35)) does.fails_every = random_.one_of({3, 8});
+      const auto name = group + "-" + std::to_string(number);
+      story_.clients.push_back({name,
+                                {},
+                                does,
+                                own == native_pop     ? ""
+                                : own == remoting_pop ? "remoting"
+                                                      : "grpc"});
+      if (is_late) add({.at = next_time(), .what = deed::start, .who = {name}});
+    }
+  }
+
+  /// Each moves message groups to other queues. The number of queues grows with the time.
+  void add_change(story_time at) {
+    const auto brokers = broker_names(story_);
+    const bool has_spare = brokers.size() > 1 && !has_step(story_, {deed::drain})
+                           && is_there_at_first(story_, brokers.back());
+    const auto choice = has_spare ? random_.between(0, story_.controllers > 0 ? 1 : 2) : 0;
+    const auto queues = topic().queues + 1 + static_cast<std::int32_t>(4 * at / story_.lasts);
+    if (choice == 0)
+      return add({.at = at, .what = deed::change_topic, .topic = topic().name, .queues = queues});
+    if (choice == 2) return add({.at = at, .what = deed::start, .who = {brokers.back()}});
+    const step drain{.at = at, .what = deed::drain, .who = {random_.one_of(brokers)}};
+    random_.chance(30) ? add_outage(drain, deed::cancel_drain) : add(drain);
+  }
+
+  // -- faults -------------------------------------------------------------------------------------
+  story_time next_time() {
+    if (story_.steps.empty() || random_.chance(60))
+      return milliseconds{random_.between(50, story_.lasts.count() * 7 / 10)};
+    const auto other = random_.one_of(story_.steps).at;
+    return other + milliseconds{random_.between(0, 40)};
+  }
+
+  /// Up to and beyond the timeouts of a call, of a long poll, and of a renewed message.
+  story_time outage() {
+    const auto longest = random_.one_of({30, 1'000, 6'000, 28'000, 45'000});
+    return milliseconds{random_.between(longest / 2, longest)};
+  }
+
+  void add(step what) {
+    if (what.at < story_.lasts) story_.steps.push_back(std::move(what));
+  }
+
+  void add_outage(const step& fault, deed repair) {
+    add(fault);
+    add({.at = fault.at + outage(), .what = repair, .who = fault.who});
+  }
+
+  void interrupt(story_time at, const std::string& process) {
+    step fault{
+      .at = at, .what = random_.one_of({deed::kill, deed::stop, deed::freeze}), .who = {process}};
+    if (fault.what == deed::kill && !broker_name_of(story_, process).empty()) {
+      if (random_.chance(25)) fault.what = deed::power_cut;
+      if (random_.chance(40)) fault.point = log_point{log_moment::after_sync, process};
+    }
+    add_outage(fault, fault.what == deed::freeze ? deed::thaw : deed::start);
+  }
+
+  /// In one direction, it holds only the responses.
+  void disturb_links(story_time at, const std::vector<std::string>& servers,
+                     const std::string& client) {
+    step fault{.at = at, .what = random_.one_of({deed::cut, deed::cut, deed::delay})};
+    fault.one_way = random_.chance(50);
+    if (fault.what == deed::delay) fault.by = milliseconds{random_.one_of({20, 400, 2'000})};
+    for (const auto& server : servers) {
+      fault.who = {server, client};
+      add_outage(fault, deed::heal);
+    }
+  }
+
+  void add_fault(story_time at) {
+    const auto& client = random_.one_of(story_.clients);
+    const auto& server = random_.one_of(story_.name_servers);
+    const auto& replica = random_.one_of(story_.brokers);
+    const auto& broker = random_.chance(70) ? broker_name_of(replica) : replica.name;
+    const bool has_proxy = uses_grpc(client) || (story_.proxies && !client.sdk.empty());
+    switch (random_.between(0, story_.controllers > 0 ? 8 : 6)) {
+      case 0: return interrupt(at, client.name);
+      case 1: return interrupt(at, server);
+      case 2: return disturb_links(at, {broker}, server);
+      case 3:
+        if (!client.sdk.empty())
+          return add({.at = at, .what = deed::lose_response, .who = {client.name}});
+        [[fallthrough]];
+      case 4:
+      case 5:
+        return disturb_links(at, has_proxy ? story_.name_servers : std::vector{broker},
+                             client.name);
+      case 6:
+      case 7: return interrupt(at, broker);
+      default: return add({.at = at, .what = deed::promote, .who = {replica.name}});
+    }
+  }
+
+  dice random_;
+  story story_;
+  bool is_slow_ = false; ///< a listener takes longer than any invisible time
+};
+
+} // namespace
+
+story invent_grpc(std::uint64_t seed) { return grpc_generator{seed}.generate(); }
+
+} // namespace cafmq::scenario

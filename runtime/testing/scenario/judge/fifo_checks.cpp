@@ -1,0 +1,120 @@
+// The checks for message groups and acknowledgements.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+const member_role* consumer_of(const story& of, const event& what) {
+  const auto client = std::ranges::find(of.clients, what.who, &client_role::name);
+  return client == of.clients.end() ? nullptr : std::get_if<member_role>(&client->does);
+}
+
+/// Whether a FIFO consumer must finish it before the later ones of its message group. Other checks
+/// report one that is never consumed, and a resent dead letter has left its place.
+bool blocks_successors(const message_fate& message, const audience& group,
+                       const audience::delivery& delivery) {
+  return message.outcome == send_outcome::acknowledged && message.is_confirmed()
+         && delivery.done_at.count() >= 0
+         && std::ranges::none_of(message.audit, [&](const audit_entry* one) {
+              return one->what == audit_entry::kind::resent && one->who == group.group;
+            });
+}
+
+/// Returns the number of deliveries that it has checked.
+std::int64_t check_order(const evidence& seen, const audience& group, finding& overtaken) {
+  std::vector<std::string> group_of;
+  std::map<std::string, std::set<std::int32_t>> unfinished; // numbered as they were sent
+  for (const auto& one : seen.messages) {
+    const auto number = group_of.size();
+    group_of.push_back(message_group_of(std::string{seen.processes[one.sender]}, seen.role_of(one),
+                                        number_of(one.name)));
+    if (blocks_successors(one, group, group.deliveries[number]))
+      unfinished[group_of.back()].insert(static_cast<std::int32_t>(number));
+  }
+  std::int64_t checked = 0;
+  for (const auto& one : seen.events) {
+    const auto client = static_cast<std::size_t>(one.process);
+    if (one.message == unknown || client >= seen.audience_of.size()
+        || seen.audience_of[client] != &group - seen.audiences.data())
+      continue;
+    const auto& consumer = seen.of.clients[client];
+    const auto& name = group_of[static_cast<std::size_t>(one.message)];
+    auto& open = unfinished[name];
+    if (one.what == happening::consumed) open.erase(one.message);
+    // A listener with batches begins several messages of a message group at once.
+    const bool has_batches = !setting(consumer.settings, "consumeMessageBatchMaxSize").empty();
+    if (name.empty() || !std::get<member_role>(consumer.does).in_order
+        || one.what != (has_batches ? happening::consumed : happening::begun))
+      continue;
+    ++checked;
+    if (!open.empty() && *open.begin() < one.message)
+      overtaken.add(one.at, consumer.name, [&] {
+        return consumer.name + " got message " + std::string{seen.message(one.message).name}
+               + " at " + moment_text(one.at) + ", before "
+               + std::string{seen.message(*open.begin()).name} + " of message group " + name
+               + " was consumed";
+      });
+  }
+  return checked;
+}
+
+/// Pops and acknowledgements are saved within seconds, so a crash or a change of the master after
+/// the pop can undo both. An operator can set the group back.
+bool may_forget(const evidence& seen, const event& settled, story_time until) {
+  const auto interrupts = [&](const event& one) {
+    const bool is_change = one.what == happening::killed || one.what == happening::lost_power
+                           || one.what == happening::leads || one.what == happening::stands_in;
+    return is_change && one.at >= settled.at - settled.waited && one.at <= until
+           && broker_name_of(seen.of, one.who) == settled.place.broker;
+  };
+  const auto sets_back = [&](const step& one) {
+    return one.at <= until
+           && (one.what == deed::replay || one.what == deed::delete_topic
+               || one.what == deed::fill_disk || loses_metadata(one.what));
+  };
+  return std::ranges::any_of(seen.run.events, interrupts)
+         || std::ranges::any_of(seen.of.steps, sets_back);
+}
+
+} // namespace
+
+verdict message_groups_keep_their_order(const evidence& seen) {
+  finding overtaken;
+  std::int64_t checked = 0;
+  for (const auto& group : seen.audiences)
+    checked += check_order(seen, group, overtaken);
+  return overtaken.as("message groups keep their order", std::to_string(checked) + " deliveries");
+}
+
+verdict acknowledged_pops_are_final(const evidence& seen) {
+  finding repeated;
+  std::map<std::pair<std::string_view, message_place>, const event*> settled; // the last time
+  for (const auto& one : seen.run.events) {
+    const bool is_relevant = one.what == happening::settled || one.waited.count() > 0;
+    const auto* consumer = is_relevant ? consumer_of(seen.of, one) : nullptr;
+    if (consumer == nullptr) continue;
+    auto& last = settled[{consumer->group, one.place}];
+    if (one.what == happening::settled) last = &one;
+    // The response to an earlier request may have been on its way.
+    if (last == nullptr || one.at - one.waited <= last->at) continue;
+    if (may_forget(seen, *last, one.at)
+        && repeated.excuses(seen.of, allowance::redelivery_after_fault))
+      continue;
+    repeated.add(one.at, one.who, [&] {
+      return one.who + " got message " + one.message + " at " + moment_text(one.at)
+             + ", although the acknowledgement of " + last->who + " was confirmed at "
+             + moment_text(last->at);
+    });
+  }
+  return repeated.as("an acknowledged message does not come again");
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,96 @@
+#include "runtime/testing/scenario/sdk/grpc_channel.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
+namespace cafmq::scenario::sdk {
+
+namespace {
+
+pb::Settings producer_settings(const sender_role& role) {
+  pb::Settings settings;
+  settings.set_client_type(pb::PRODUCER);
+  settings.mutable_publishing()->add_topics()->set_name(role.topic);
+  return settings;
+}
+
+/// It repeats a failed send at once with the same message id, as often as the settings say. Each
+/// failed attempt is in the history.
+class grpc_producer final : public application {
+public:
+  explicit grpc_producer(process& host)
+      : host_(host), role_(std::get<sender_role>(host.parts.role.does)),
+        progress_(*host.parts.progress),
+        channel_(host, producer_settings(role_), [this] { send_next(); }) {}
+
+  void shut_down(const callback& done) override {
+    is_stopping_ = true;
+    if (progress_.open == 0) return channel_.terminate(done);
+    host_.after(std::chrono::milliseconds{50}, [=, this] { shut_down(done); });
+  }
+
+private:
+  void send_next() {
+    if (progress_.is_done || is_stopping_) return;
+    const auto number = progress_.next++;
+    progress_.is_done = progress_.next == role_.messages;
+    ++progress_.open;
+    report(happening::sent, number);
+    send(number, 1);
+    if (!role_.in_order) host_.after(role_.every, [this] { send_next(); });
+  }
+
+  pb::SendMessageRequest request_for(std::int64_t number) const {
+    const auto& name = host_.parts.role.name;
+    pb::SendMessageRequest request;
+    auto& one = *request.add_messages();
+    one.mutable_topic()->set_name(role_.topic);
+    one.set_body(message_body(name, number, role_.body_bytes));
+    auto& own = *one.mutable_system_properties();
+    own.set_message_id(name + "-" + std::to_string(number));
+    gateway::grpc::write(*own.mutable_born_timestamp(), host_.parts.clock());
+    if (role_.message_groups == 0) return request;
+    const auto group = message_group_of(name, role_, number);
+    host_.parts.lite_topics.empty() ? own.set_message_group(group) : own.set_lite_topic(group);
+    return request;
+  }
+
+  void send(std::int64_t number, std::int32_t attempt) {
+    const auto ended = [=, this](const pb::SendMessageResponse& response) {
+      if (response.status().code() == pb::OK) {
+        report(happening::acknowledged, number, {}, response.entries(0).offset());
+      } else {
+        report(happening::in_doubt, number,
+               response.has_status() ? response.status().message() : "no response");
+        if (attempt < channel_.settings().backoff_policy().max_attempts())
+          return send(number, attempt + 1);
+      }
+      --progress_.open;
+      if (role_.in_order) host_.after(role_.every, [this] { send_next(); });
+    };
+    channel_.ask<pb::SendMessageResponse>("SendMessage", request_for(number), ended);
+  }
+
+  /// A receipt names an offset, but no queue.
+  void report(happening what, std::int64_t number, const std::string& why = {},
+              std::int64_t offset = -1) const {
+    host_.report({{},
+                  what,
+                  {},
+                  message_body(host_.parts.role.name, number, 0),
+                  {.topic = role_.topic, .offset = offset},
+                  why});
+  }
+
+  process& host_;
+  const sender_role& role_;
+  sender_progress& progress_;
+  grpc_channel channel_;
+  bool is_stopping_ = false;
+};
+
+} // namespace
+
+std::unique_ptr<application> make_grpc_producer(process& host) {
+  return std::make_unique<grpc_producer>(host);
+}
+
+} // namespace cafmq::scenario::sdk
