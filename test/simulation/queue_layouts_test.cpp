@@ -98,10 +98,12 @@ struct layout_stage : producing_stage {
     return found.count;
   }
   void consume_all() {
-    for (int idle = 0; idle < 3; ++idle)
+    for (int idle = 0; idle < 3; ++idle) {
+      system.advance(10ms); // the brokers ask each other over the network
       for (auto name = brokers.rbegin(); name != brokers.rend(); ++name)
         while (runs(*name) && pop_at(*name) > 0)
           idle = 0;
+    }
     CHECK(consumed == ended->stored.size());
   }
   std::string disagreement_at(const std::string& name) {
@@ -183,6 +185,7 @@ TEST_CASE_FIXTURE(layout_stage, "O8: nothing waits for a broker whose drain is c
   REQUIRE(is_complete());
   kill("b");
   set_queues("a", 3);
+  system.advance(1s);
   CHECK(store_round() == groups);
   CHECK(
     std::ranges::any_of(ended->stored, [](const auto& one) { return one.queue().id.value == 2; }));
@@ -192,6 +195,7 @@ TEST_CASE_FIXTURE(layout_stage, "O8: nothing waits for a broker whose drain is c
 TEST_CASE_FIXTURE(layout_stage, "O8: a pull waits at a barrier only if its group locks queues") {
   CHECK(store_round() == groups);
   set_queues("a", 2);
+  system.advance(1s); // so that no send of the next round is stored before the change
   CHECK(store_round() == groups);
   const local_queue former{{"orders"}, {0}}, added{{"orders"}, {1}};
   pull_messages pull;
