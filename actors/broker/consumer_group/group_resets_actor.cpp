@@ -9,6 +9,7 @@
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/rules/confirmation.hpp"
+#include "actors/rules/queue_allocation.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
@@ -62,6 +63,13 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
   if (state.membership.model() == message_model::broadcasting)
     return move_broadcasters(self, request);
   if (request.positions.empty()) return offsets_committed{};
+  // Such a native consumer owns no queue, so it would not hear of the reset, and commit over it.
+  for (const auto& [client, member] : state.membership.members())
+    if (!has_a_say(member.sharing) && !is_choosing(state, client))
+      return make_error(errc::no_permission,
+                        "group " + request.group.value + " was not reset, because its consumer "
+                          + client.value
+                          + " assigns its queues itself; stop it first, or let it seek");
   for (const auto& position : request.positions)
     state.resets.insert_or_assign(position.queue, position.offset);
   const auto lite_queues = lite::known_queues(state);

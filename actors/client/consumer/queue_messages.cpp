@@ -258,10 +258,13 @@ void queue_consumer::consumed(const delivery& what, const consumed_parts& result
   else
     finish_parts(what, result, now);
   if (state_ == leaving && tries_last_) {
-    if (result.untried == no_offset)
+    // No broker takes the failed messages of a consumer that assigns its queues.
+    const bool still_fails =
+      what.redelivered && !result.failed.empty() && !context_.shares_queues();
+    if (result.untried == no_offset && !still_fails)
       redeliver(time_point::max(), out);
     else
-      end_last_tries(out); // the listener wants no more
+      end_last_tries(out); // the listener wants no more, or cannot do it
   }
   go_on(now, out);
 }
