@@ -10,6 +10,11 @@ std::size_t memory_budget::default_bytes(std::int64_t usable_memory_bytes) {
   return static_cast<std::size_t>(std::clamp(usable_memory_bytes / 8, least, most));
 }
 
+std::size_t memory_budget::connections_for(std::size_t bytes_max,
+                                           std::int64_t usable_memory_bytes) {
+  return std::max(bytes_max, static_cast<std::size_t>(usable_memory_bytes / 8)) / step_bytes;
+}
+
 void memory_budget::count(memory_account& account, std::size_t bytes) {
   used_bytes_ += bytes - std::exchange(account.counted_bytes_, bytes);
   if (bytes == 0)
@@ -50,7 +55,29 @@ void memory_budget::update(memory_account& changed) {
 }
 
 /// Another thread may be evicting it.
-memory_account::~memory_account() { budget_->update(*this); }
+memory_account::~memory_account() {
+  budget_->update(*this);
+  const std::lock_guard lock{budget_->mutex_};
+  budget_->connections_.remove(id_);
+  budget_->displacers_.erase(id_);
+}
+
+void memory_account::count_connection(const std::string& host, std::function<void()> displace) {
+  std::unique_lock lock{budget_->mutex_};
+  budget_->displacers_.emplace(id_, std::move(displace));
+  const auto victim = budget_->connections_.add(id_, host);
+  if (!victim) return;
+  const auto displaced = budget_->displacers_.extract(*victim);
+  lock.unlock();
+  displaced.mapped()();
+}
+
+void memory_account::mark_authenticated() {
+  if (is_authenticated_.load(std::memory_order_relaxed)) return;
+  const std::lock_guard lock{budget_->mutex_};
+  is_authenticated_ = true;
+  budget_->connections_.mark_authenticated(id_);
+}
 
 void memory_account::replace(std::size_t before, std::size_t after) {
   const auto old = bytes_.fetch_add(after - before);

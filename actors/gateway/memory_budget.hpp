@@ -7,7 +7,10 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <utility>
+
+#include "actors/gateway/connection_limit.hpp"
 
 namespace cafmq::gateway {
 
@@ -19,15 +22,19 @@ class memory_account;
 /// that never completes its requests stop the others.
 class memory_budget {
 public:
-  /// Accounts count in whole steps, so light connections take no lock and are never evicted.
+  /// Accounts count in whole steps, so light connections take no lock. Their number is limited.
   static constexpr std::size_t step_bytes = std::size_t{32} * 1024;
 
-  explicit memory_budget(std::size_t bytes_max = SIZE_MAX) : bytes_max_(bytes_max) {}
+  explicit memory_budget(std::size_t bytes_max = SIZE_MAX, std::size_t connections_max = SIZE_MAX)
+      : bytes_max_(bytes_max), connections_(connections_max) {}
 
   /// For node.clientMemoryBytes=0. A request is copied a few times on its way to the log.
   static std::size_t default_bytes(std::int64_t usable_memory_bytes);
+  /// A step of the budget for each, or of an eighth of the memory if that is more.
+  static std::size_t connections_for(std::size_t bytes_max, std::int64_t usable_memory_bytes);
 
   std::size_t bytes_max() const { return bytes_max_; }
+  std::size_t connections_max() const { return connections_.count_max(); }
   std::size_t used_bytes() const { return used_bytes_; }
   /// Connections should slow down.
   bool is_tight() const { return used_bytes_ > bytes_max_ / 2; }
@@ -44,6 +51,8 @@ private:
   std::atomic<std::uint64_t> last_id_ = 0;
   std::mutex mutex_;
   std::map<std::uint64_t, memory_account*> counted_; ///< those with a step or more, oldest first
+  connection_limit connections_;
+  std::map<std::uint64_t, std::function<void()>> displacers_; ///< of `connections_`
 };
 
 /// What one connection and its session hold: the sum of their leases. Thread-safe.
@@ -56,8 +65,11 @@ public:
   memory_account(const memory_account&) = delete;
   memory_account& operator=(const memory_account&) = delete;
 
+  /// Counts it as a connection. `displace` closes it if there are too many: at most once, in any
+  /// thread, and maybe before this call returns.
+  void count_connection(const std::string& host, std::function<void()> displace);
   /// Other connections are evicted first, while they hold more than a quarter of the budget.
-  void mark_authenticated() { is_authenticated_.store(true, std::memory_order_relaxed); }
+  void mark_authenticated();
   /// Its owner must start no more work.
   bool is_evicted() const { return is_evicted_; }
 

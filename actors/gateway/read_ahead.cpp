@@ -82,6 +82,11 @@ read_ahead::part read_ahead::take(const group_queue& whose, const pull_messages&
     return result;
   }
   from.begin += bytes;
+  from.found.charge = nullptr;
+  if (bytes == all.size()) { // it may be one large message
+    from.found.records = {};
+    from.begin = 0;
+  }
   from.next = result.from.next;
   from.used = now;
   rests_.insert_or_assign(whose, std::move(from));

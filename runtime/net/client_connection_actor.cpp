@@ -31,11 +31,13 @@ namespace cafmq {
 
 // To a connection.
 struct connection_evicted {};
+struct connection_displaced {};
 struct permit_returned {};
 
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::connection_evicted)
+CAFMQ_LOCAL_MESSAGE(cafmq::connection_displaced)
 CAFMQ_LOCAL_MESSAGE(cafmq::permit_returned)
 
 namespace cafmq {
@@ -78,6 +80,7 @@ struct client_connection_state {
   bool has_spoken = false;
   std::optional<bool> is_grpc; ///< by the first byte, after decryption
   std::size_t read_bytes = read_bytes_min;
+  std::size_t heartbeat_bytes = 0; ///< the largest; a session may keep one to repeat it
   std::size_t open_bytes = 0;
   std::size_t unread_bytes = 0;
   bool is_halted = false;
@@ -136,6 +139,12 @@ void evict(connection_pointer self) {
                      + " bytes (node.clientMemoryBytes), and it is among the largest");
 }
 
+void displace(connection_pointer self) {
+  disconnect(self, "it is not authenticated, and the node has too many connections; the limit is "
+                     + std::to_string(self->state.terms->memory->connections_max())
+                     + " (node.clientMemoryBytes)");
+}
+
 /// A function for any thread, which does not keep the connection alive.
 template <class Message>
 auto notifier(connection_pointer self) {
@@ -165,7 +174,8 @@ void grant_permits(connection_pointer self) {
 /// Reads on when there is room for what comes, and not before.
 void adjust_reading(connection_pointer self) {
   auto& state = self->state;
-  if (!state.memory.resize(state.cutter.waiting() + state.open_bytes + state.unread_bytes))
+  if (!state.memory.resize(state.cutter.waiting() + state.open_bytes + state.unread_bytes
+                           + state.read_bytes + state.heartbeat_bytes))
     return evict(self);
   grant_permits(self);
   const auto room = state.terms->memory->is_tight() ? tight_open_bytes_max : open_bytes_max;
@@ -303,6 +313,7 @@ void take_frames(connection_pointer self, std::vector<char> frames) {
   auto& state = self->state;
   auto screened = gateway::screen_requests(std::move(frames));
   if (!screened) return disconnect_unreadable(self, screened.error());
+  state.heartbeat_bytes = std::max(state.heartbeat_bytes, screened->heartbeat_bytes);
   for (auto& part : screened->admitted) {
     if (!state.tls && state.terms->tls->must_encrypt()) {
       refuse_clear_text(self, part.frames);
@@ -322,6 +333,14 @@ void take_frames(connection_pointer self, std::vector<char> frames) {
   take_output(self, refusals);
 }
 
+/// The buffer grows with what has arrived, not with what a frame announces.
+void size_next_read(connection_pointer self, std::size_t received, std::size_t most) {
+  auto& size = self->state.read_bytes;
+  if (received >= size) size *= 2;
+  size = std::min(size, received < size / 8 ? read_bytes_max : most);
+  self->configure_read(self->state.socket, io::receive_policy::at_most(size));
+}
+
 void take_bytes(connection_pointer self, const std::vector<char>& received) {
   auto& state = self->state;
   state.is_heard = true;
@@ -329,19 +348,13 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   if (!understand(self, received, said)) return hang_up(self);
   if (!state.is_grpc && !said.empty()) state.is_grpc = said.front() == gateway::grpc::first_byte;
   if (state.is_grpc.value_or(false)) {
-    if (received.size() >= state.read_bytes && state.read_bytes < large_read_bytes)
-      self->configure_read(state.socket, io::receive_policy::at_most(state.read_bytes *= 2));
+    size_next_read(self, received.size(), large_read_bytes);
     return take_grpc_bytes(self, std::move(said));
   }
   auto frames = state.cutter.take(said);
   if (!frames) return disconnect_unreadable(self, frames.error());
   const bool is_large = state.cutter.missing() > read_bytes_max;
-  if (received.size() >= state.read_bytes && state.read_bytes < read_bytes_max)
-    state.read_bytes *= 2;
-  // The buffer grows with what has arrived, not with what a frame announces.
-  const auto wanted = is_large ? 2 * state.cutter.waiting() : 0;
-  self->configure_read(state.socket, io::receive_policy::at_most(
-                                       std::clamp(wanted, state.read_bytes, large_read_bytes)));
+  size_next_read(self, received.size(), is_large ? large_read_bytes : read_bytes_max);
   if (frames->empty()) return adjust_reading(self);
   take_frames(self, std::move(*frames));
 }
@@ -373,6 +386,7 @@ void take_start(connection_pointer self, std::vector<char>& start,
 
 void take_output(connection_pointer self, client_output& output) {
   auto& state = self->state;
+  output.charge = nullptr;
   state.open_bytes -= std::min(state.open_bytes, output.settled_bytes);
   if (!output.frames.empty()) {
     const auto unread = state.unread_bytes += output.frames.size();
@@ -391,10 +405,7 @@ void take_output(connection_pointer self, client_output& output) {
       buffer.insert(buffer.end(), output.frames.begin(), output.frames.end());
     state.unread_bytes = 0; // what cannot be written at once stays in the buffer, or is told of
     self->flush(state.socket);
-    if (!buffer.empty())
-      state.unread_bytes = unread;
-    else if (buffer.capacity() > tight_open_bytes_max)
-      buffer = std::vector<char>{};
+    if (!buffer.empty()) state.unread_bytes = unread;
   }
   if (output.is_last) return hang_up(self);
   adjust_reading(self);
@@ -411,16 +422,20 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
   state.peer = peer_of(static_cast<int>(socket.id()));
   state.account = std::make_shared<gateway::memory_account>(state.terms->memory,
                                                             notifier<connection_evicted>(self));
+  state.account->count_connection(state.peer.host, notifier<connection_displaced>(self));
   state.memory = gateway::memory_lease{state.account};
   self->set_down_handler([=](const caf::down_msg&) { hang_up(self); });
   self->ack_writes(socket, true);
   self->configure_read(socket, io::receive_policy::at_most(state.read_bytes));
   return {
-    [=](const io::new_data_msg& news) {
+    [=](io::new_data_msg& news) {
       auto& start = self->state.start;
       start ? take_start(self, *start, news.buf) : take_bytes(self, news.buf);
+      // CAF reads into this buffer again, and never shrinks it.
+      if (news.buf.capacity() > 2 * self->state.read_bytes) news.buf = std::vector<char>{};
     },
     [=](connection_evicted) { evict(self); },
+    [=](connection_displaced) { displace(self); },
     [=](permit_returned) {
       --self->state.permits;
       grant_permits(self);

@@ -112,6 +112,15 @@ private:
   std::size_t turn_bytes_ = 0;
 };
 
+// CAF keeps the buffer that it has written last, at its full capacity and in a private member. An
+// explicit instantiation may name that member.
+std::vector<char>& active_write_buffer(network::stream& of);
+template <auto Member>
+struct write_buffer_access {
+  friend std::vector<char>& active_write_buffer(network::stream& of) { return of.*Member; }
+};
+template struct write_buffer_access<&network::stream::wr_buf_>;
+
 class link_stream : public network::stream {
 public:
   link_stream(network::default_multiplexer& backend, network::native_socket socket, writing when)
@@ -126,6 +135,7 @@ public:
       flushes_ = 0;
     }
     handle_event_impl(what, policy_);
+    if (what == network::operation::write && when_ == writing::at_once) release_buffers();
   }
 
   read_ahead& policy() { return policy_; }
@@ -146,6 +156,13 @@ public:
   }
 
 private:
+  /// A node may have thousands of idle clients, and each has had a large response at some time.
+  void release_buffers() {
+    constexpr std::size_t kept_bytes_max = 4'096;
+    for (auto* buffer : {&wr_buf(), &active_write_buffer(*this)})
+      if (buffer->empty() && buffer->capacity() > kept_bytes_max) *buffer = std::vector<char>{};
+  }
+
   bool is_pause() {
     if (flushes_ > 1 || gathered_ > 1) return false;
     const auto now = std::chrono::steady_clock::now();

@@ -69,11 +69,15 @@ certificate_ptr shared_certificate(X509* certificate) {
   return {certificate, X509_free};
 }
 
-std::size_t client_memory_of(const node_config& config) {
-  if (config.client_memory_bytes > 0) return static_cast<std::size_t>(config.client_memory_bytes);
+std::shared_ptr<gateway::memory_budget> client_memory_of(const node_config& config) {
+  using gateway::memory_budget;
   auto usable = static_cast<rlim_t>(usable_memory_bytes());
   if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0) usable = std::min(usable, data.rlim_cur);
-  return gateway::memory_budget::default_bytes(static_cast<std::int64_t>(usable));
+  const auto memory = static_cast<std::int64_t>(usable);
+  const auto bytes = config.client_memory_bytes > 0
+                       ? static_cast<std::size_t>(config.client_memory_bytes)
+                       : memory_budget::default_bytes(memory);
+  return std::make_shared<memory_budget>(bytes, memory_budget::connections_for(bytes, memory));
 }
 
 } // namespace
@@ -83,7 +87,7 @@ caf::expected<std::shared_ptr<tls_terms>> tls_terms::make(const node_config& con
   terms->mode_ = config.tls_server_mode;
   terms->verifies_clients_ = !config.tls_server_trust_cert_path.empty();
   terms->policy_ = peer_policy{config};
-  terms->client_memory_ = std::make_shared<gateway::memory_budget>(client_memory_of(config));
+  terms->client_memory_ = client_memory_of(config);
   if (terms->may_encrypt() && (!config.tls_server_cert_path.empty() || terms->verifies_clients_)) {
     // Files that serve both purposes are replaced for both or for none.
     const auto& native = config.cluster_tls;
@@ -188,6 +192,9 @@ bool tls_session::receive(std::string_view bytes, std::vector<char>& plain,
 bool tls_session::send(std::string_view plain, std::vector<char>& out) {
   wire_.in = {};
   wire_.out = &out;
+  constexpr std::size_t record_overhead = 64;
+  if (out.empty())
+    out.reserve(plain.size() + (plain.size() / SSL3_RT_MAX_PLAIN_LENGTH + 1) * record_overhead);
   forget_errors();
   std::size_t written = 0;
   return plain.empty() || SSL_write_ex(session_, plain.data(), plain.size(), &written) == 1;

@@ -76,17 +76,26 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
   return loaded;
 }
 
-auto resident_reads(const std::shared_ptr<const store_view>& view) {
-  return [view](const pull_messages& pull) { return view->read_resident(pull); };
+/// Without room in `responses`, a pull that would find messages waits at the cold reader.
+auto resident_reads(const std::shared_ptr<const store_view>& view,
+                    const read_budget& responses = {}) {
+  return [=](const pull_messages& pull) -> std::optional<pulled_messages> {
+    if (responses.is_exhausted() && pull.from.value >= 0
+        && pull.from < view->shown_max({pull.topic, pull.queue}))
+      return std::nullopt;
+    auto found = view->read_resident(pull);
+    if (found) found->charge = responses.charge(found->records.size());
+    return found;
+  };
 }
 
 auto queue_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const broker_parts& of, caf::execution_unit* home,
-                 const std::shared_ptr<const pull_readers>& readers) {
+                 const std::shared_ptr<const pull_readers>& readers, const read_budget& responses) {
   return [=, log = of.commit_log, cold = of.cold_reader, counters = of.counters](
            caf::actor_system& in, const local_queue& queue, wall_time_ms topic_created) {
     return spawn_message_queue(in, config,
-                               {queue, resident_reads(view), log, cold, counters, home,
+                               {queue, resident_reads(view, responses), log, cold, counters, home,
                                 topic_created, readers,
                                 [view, queue] { return view->shown_max(queue); }});
   };
@@ -94,7 +103,7 @@ auto queue_maker(const broker_config& config, const std::shared_ptr<const store_
 
 /// Remembers in `owned` whom it has started.
 auto group_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
-                 const log_past& past, const broker_parts& of,
+                 const log_past& past, const broker_parts& of, const read_budgets& reads,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
           counters = of.counters, takeover = of.lossy_takeover](
@@ -110,9 +119,8 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
        std::move(stored.owners), std::move(stored.popped), given,
        [view](const local_queue& queue) { return view->retention(queue); },
        [counters](const topic_name& topic) { return counters->read_queues.of(topic); }, *takeover,
-       [view](const topic_name& topic) {
-         return view->deletions().log_ends.contains(topic.value);
-       }});
+       [view](const topic_name& topic) { return view->deletions().log_ends.contains(topic.value); },
+       reads});
     owned->push_back(group_actor.address());
     return group_actor;
   };
@@ -308,10 +316,12 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   metadata_store_ = spawn_metadata_store(system, ports.where, loaded);
   caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
                  use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
-  cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request);
+  cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request,
+                                   ports.reads.responses);
   if (!ports.readers.empty())
     readers_ = std::make_shared<const pull_readers>(
-      system, ports.readers, pull_reader_parts{resident_reads(view), cold_reader_, counters});
+      system, ports.readers,
+      pull_reader_parts{resident_reads(view, ports.reads.responses), cold_reader_, counters});
   log_source_ = spawn_log_source(system, config,
                                  {view, commit_log_, cold_reader_, metadata_store_,
                                   loaded.identity.members, ports.disk_home, live});
@@ -341,8 +351,9 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.topics_version = loaded.tables.topics_version();
   parts.topics = loaded.tables.topics();
   parts.groups = loaded.tables.groups();
-  parts.make_queue = queue_maker(config, view, parts, ports.disk_home, readers_);
-  parts.make_consumer_group = group_maker(config, view, past, parts, owned_);
+  parts.make_queue =
+    queue_maker(config, view, parts, ports.disk_home, readers_, ports.reads.responses);
+  parts.make_consumer_group = group_maker(config, view, past, parts, ports.reads, owned_);
   add_stored_queues(view, parts);
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);

@@ -17,6 +17,7 @@
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/read_budget.hpp"
 #include "actors/broker/store/store_directory.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
@@ -58,6 +59,7 @@ struct broker_ports {
   /// Takes the place of `home` for the actors that read the store; null: the workers.
   caf::execution_unit* disk_home = nullptr;
   std::vector<reader_place> readers{}; ///< empty: the queues read the log themselves
+  read_budgets reads{};
 };
 
 /// The actors of a broker, wired. A node, an embedded node and a simulated cluster all build their

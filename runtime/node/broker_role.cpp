@@ -177,6 +177,10 @@ std::vector<reader_place> reader_places(caf::actor_system& system) {
   return result;
 }
 
+read_budgets read_budgets_of(const gateway::memory_budget& clients) {
+  return {read_budget{clients.bytes_max() / 4}, read_budget{clients.bytes_max() / 2}};
+}
+
 /// So that the store can go back to Apache's broker.
 void hand_back_timers(const std::string& root) {
   const auto hidden = write_apache_timers(root, system_wall_clock()());
@@ -263,7 +267,8 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .configured = configured,
      .on_change = log_level_follower(configured),
      .disk_home = disk_home_of(system.middleman().backend()),
-     .readers = reader_places(system)});
+     .readers = reader_places(system),
+     .reads = read_budgets_of(*terms.tls->client_memory())});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);
@@ -294,7 +299,8 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                       terms.client_settings,
                                       sessions,
                                       forwarding,
-                                      home_at_sockets(system)});
+                                      home_at_sockets(system),
+                                      terms.tls->client_memory()});
   inside.clients = make_client_port(system, terms.tls, sessions);
   const auto opened = publish(system, broker, config.bind_address, inside.port,
                               {inside.clients.take, terms.link}, broker_capabilities);

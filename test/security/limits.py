@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Sends each operation with each field at and beyond its limit to a secured node of 512 MiB: limits.py [PROGRAM]
+"""Sends each operation with each field at and beyond its limit to a secured node of 512 MiB: limits.py [PROGRAM [STEP...]]
 
 Operations and fields are read from the sources, so new ones are covered. A permitted client sends all the while."""
 
@@ -8,6 +8,8 @@ import contextlib
 import gzip
 import json
 import re
+import resource
+import ssl
 import struct
 import sys
 import threading
@@ -22,6 +24,7 @@ from secured_cluster import BROKER, NAMES, OK, PROXY, ROOT, SCHEMA, Cluster, Grp
 
 KIB, MIB = 1 << 10, 1 << 20
 MEMORY_MAX = 512 * MIB
+CONNECTIONS_MAX = 2_048  # with that memory
 SECONDS_MAX = 10  # of any response
 LOG_BYTES_PER_SECOND_MAX = 4 * KIB
 USERS = ("", "nobody", "tenant")
@@ -197,6 +200,86 @@ class Checks:
         for code in (11, 33):
             self.flood(BROKER, b"".join(wire.remoting_frame("tenant", code, large, opaque=i) for i in range(300)), 2)
 
+    def read_all(self, port: int, requests: list[tuple[int, Json]], connections: int) -> None:
+        """The requests are spread over the connections and sent at once. Each is answered, or its connection is closed."""
+        def run(client: Remoting, own: list[tuple[int, Json]]) -> int:
+            received = 0
+            with contextlib.suppress(ConnectionError, ssl.SSLError):
+                client.connection.sendall(b"".join(wire.remoting_frame("tenant", *one, opaque=i) for i, one in enumerate(own)))
+                for _ in own:
+                    got = client.response()
+                    expect(got["code"] == 0, got)
+                    received += len(got["body"])
+            return received
+
+        with ThreadPoolExecutor(connections) as pool:
+            parts = pool.map(run, [self.remoting(port) for _ in range(connections)], [requests[i::connections] for i in range(connections)])
+            expect(sum(parts) > MIB, f"request {requests[0][0]} has returned no message")
+        self.requests += len(requests)
+
+    def many_readers(self) -> None:
+        """Each kind of request asks for more than the node's memory in total."""
+        self.cluster.cafmq("topic create scratch-large --queues 4")
+        client = self.remoting()
+
+        def send(queue: int) -> None:
+            fields = wire.send_fields("scratch-large") | {"e": str(queue), "i": "KEYS\1same\2"}
+            expect(self.ask(self.remoting(), 310, fields, bytes(2 * MIB))["code"] == 0, "a large send")
+
+        large = FIELDS | {"topic": "scratch-large", "sysFlag": "6", "suspendTimeoutMillis": "20000", "invisibleTime": "600000"}
+        groups = [large | {"consumerGroup": f"scratch{i}"} for i in range(300)]
+        for offset, port in enumerate((BROKER, PROXY)):  # one message wakes them all
+            waiting = self.remoting(port)
+            waiting.connection.sendall(b"".join(wire.remoting_frame("tenant", 11, one | {"queueOffset": str(offset)}, opaque=2 + i)
+                                                for i, one in enumerate(groups)))
+            expect(self.ask(waiting, 30, large)["extFields"].get("offset") == str(offset), "the pulls do not wait")
+            send(0)
+            self.read_all(port, [(11, one) for one in groups], 100)
+        for i in range(64):
+            send(i % 4)
+        pops = [(200050, one | {"queueId": "-1", "pollTime": "20000"}) for one in groups]
+        for pop in pops[:100]:  # each leaves three messages that its group has read ahead
+            expect(len(self.ask(client, *pop)["body"]) > 2 * MIB, "a pop")
+        self.read_all(BROKER, pops, 100)
+        query = 12, large | {"key": "same", "maxNum": "64", "endTimestamp": str(1 << 62)}
+        expect(11 * MIB < len(self.ask(client, *query)["body"]) < 16 * MIB, "a key query must fit a frame")
+        self.read_all(BROKER, [query] * 100, 50)
+        receivers = [self.grpc() for _ in range(10)]
+        for i in range(300):
+            receivers[i % 10].headers["x-mq-client-id"] = f"receiver{i % 10}"
+            receivers[i % 10].start("ReceiveMessage", wire.encode("ReceiveMessageRequest", {
+                "group": {"name": f"scratch{i}"}, "message_queue": {"topic": {"name": "scratch-large"}}, "batch_size": 32,
+                "invisible_duration": {"seconds": 600}}))
+        for receiver in receivers:
+            receiver.flush()
+        time.sleep(5)
+        idle = []
+        for _ in range(300):  # none may keep the buffer of its response
+            idle.append(self.remoting())
+            expect(len(self.ask(idle[-1], 11, large)["body"]) > 2 * MIB, "a pull")
+
+    def proxied_memberships(self) -> None:
+        """Small heartbeats for many groups, and large ones that the proxy keeps for the next master."""
+        for count, content in ((6, {"producerDataSet": [{"groupName": f"p{i}"} for i in range(4_000)]}), (150, {"other": "x" * 4000 * KIB})):
+            clients = [self.remoting(PROXY) for _ in range(count)]
+            for i, client in enumerate(clients):
+                with contextlib.suppress(ConnectionError, ssl.SSLError):
+                    self.ask(client, 34, {}, json.dumps(content | {"clientID": f"c{i}"}).encode())
+            self.cluster.await_log("the proxied client at")
+
+    def many_connections(self) -> None:
+        """A stranger opens three times the limit. It displaces neither users nor the strangers at other addresses."""
+        other = self.remoting(NAMES, "")
+        with contextlib.ExitStack() as stack:
+            for i in range(3 * CONNECTIONS_MAX):
+                connection = stack.enter_context(self.cluster.connect((BROKER, NAMES, PROXY)[i % 3], source="127.0.0.2"))
+                if i % 3 == 1:
+                    self.ask(Grpc(connection, ""), "Heartbeat", {})
+                else:
+                    connection.sendall(wire.remoting_frame("", 310, {}, bytes(15 * KIB))[:-1])
+            self.cluster.await_log(f"too many connections; the limit is {CONNECTIONS_MAX}")
+            expect(self.ask(other, 105, FIELDS)["code"] == self.ask(self.remoting(), 30, FIELDS)["code"] == 0, "the others")
+
 
 def grown_json(value: Any, size: int) -> Iterator[Any]:
     """`value` with one text or list as large as a body allows."""
@@ -236,6 +319,7 @@ def send_until(checks: Checks, done: threading.Event) -> None:
 
 
 def main() -> None:
+    resource.setrlimit(resource.RLIMIT_NOFILE, (4 * CONNECTIONS_MAX,) * 2)
     # Thread stacks count towards the cap, so their number must not depend on the machine.
     settings = {"node": {"ioThreads": 2, "schedulerThreads": 2}, "namesrv": {"proxyListenPort": PROXY},
                 "broker": {"brokerName": "broker-a"}, "store": wire.STORE}
@@ -249,8 +333,10 @@ def main() -> None:
         checks, permitted, done = Checks(cluster), Checks(cluster), threading.Event()
         sender = pool.submit(send_until, permitted, done)
         try:
-            for step in (checks.header_fields, checks.bodies, checks.native_requests, checks.products, checks.grpc_fields,
-                         checks.incomplete_requests, checks.small_requests_for_much_work):
+            for step in [getattr(checks, name) for name in sys.argv[2:]] or (
+                    checks.header_fields, checks.bodies, checks.native_requests, checks.products, checks.grpc_fields,
+                    checks.incomplete_requests, checks.small_requests_for_much_work, checks.many_readers, checks.proxied_memberships,
+                    checks.many_connections):
                 began, before = time.monotonic(), cluster.log.stat().st_size
                 step()
                 seconds, logged = time.monotonic() - began, cluster.log.stat().st_size - before

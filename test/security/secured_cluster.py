@@ -102,13 +102,16 @@ class Remoting:
 
     def call(self, code: int, fields: dict[str, str], body: bytes = b"") -> Json:
         self.connection.sendall(remoting_frame(self.user, code, fields, body))
+        return self.response()
+
+    def response(self) -> Json:
         while len(prefix := self._input.read(8)) == 8:
             size, header_size = struct.unpack(">II", prefix)
             header: Json = json.loads(self._input.read(header_size))
             header["body"] = self._input.read(size - 4 - header_size)
             if header["flag"] & 1:
                 return {"remark": ""} | header
-        raise ConnectionError(f"the server closed the connection at request {code}")
+        raise ConnectionError("the server closed the connection")
 
 
 def read_schema() -> dict[str, dict[str, tuple[str, int, bool]]]:

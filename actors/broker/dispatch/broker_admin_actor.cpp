@@ -36,7 +36,7 @@ struct key_search {
   }
   void add(const found_messages& found) {
     count += found.count;
-    if (count > query.count_max)
+    if (count > query.count_max || (found.count > 0 && records.size() >= key_query_bytes_max))
       return fail(
         make_error(errc::invalid_parameter, "too many messages have this key; name a topic"));
     const auto more = found.records.span();

@@ -6,6 +6,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -14,9 +15,20 @@
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/log_reader.hpp"
 #include "actors/broker/store/slow_requests.hpp"
+#include "actors/support/fair_queue.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/filter/property_filter.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
+
+namespace cafmq {
+
+/// A reminder to the cold reader: the budget may have room again.
+struct resume_reads {};
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::resume_reads)
 
 namespace cafmq {
 
@@ -28,8 +40,8 @@ caf::result<T> reply(caf::expected<T> answer) {
   return std::move(*answer);
 }
 
-using cold_reader_inbox =
-  extended_handle<cold_reader_handle, void(offer_restoring), damage_restored(restore_log_end)>;
+using cold_reader_inbox = extended_handle<cold_reader_handle, void(offer_restoring),
+                                          damage_restored(restore_log_end), void(resume_reads)>;
 
 using filter_ptr = std::shared_ptr<const property_filter>;
 
@@ -39,9 +51,51 @@ struct cold_reader_state {
   std::map<std::string, filter_ptr> filters; ///< by their expressions, so that each is read once
   std::shared_ptr<broker_counters> counters; ///< null: not counted
   slow_requests slow_pulls;
+  read_budget responses;
+  fair_queue<caf::actor_id, std::function<void()>> waiting; ///< for `responses`, by sender
 };
 
 using cold_reader_pointer = cold_reader_inbox::stateful_pointer<cold_reader_state>;
+
+template <class T>
+void deliver_read(cold_reader_pointer self, caf::typed_response_promise<T>& promise,
+                  caf::expected<T> found) {
+  if (found)
+    promise.deliver(self->state.responses.charged(std::move(*found)));
+  else
+    promise.deliver(std::move(found.error()));
+}
+
+/// Calls `read(promise)` when the budget has room.
+template <class T, class Read>
+caf::result<T> when_admitted(cold_reader_pointer self, Read read) {
+  constexpr std::size_t waiting_max = 32'768;
+  auto& waiting = self->state.waiting;
+  const caf::actor_id sender = self->current_sender() ? self->current_sender()->id() : 0;
+  if (waiting.size() >= waiting_max && waiting.contains(sender))
+    return make_error(
+      errc::system_busy,
+      std::to_string(waiting_max)
+        + " reads wait for memory (node.clientMemoryBytes), which is the limit; try again");
+  caf::typed_response_promise<T> promise = self->make_response_promise<T>();
+  if (waiting.empty() && !self->state.responses.is_exhausted()) {
+    read(promise);
+    return promise;
+  }
+  if (waiting.empty()) self->send(self, resume_reads{});
+  waiting.push(sender, [promise, later = std::move(read)]() mutable { later(promise); });
+  return promise;
+}
+
+/// One read at a time, so that replication and new senders are served in between. It polls, because
+/// a charge ends in any thread, also while the actor system shuts down.
+void resume_waiting(cold_reader_pointer self) {
+  auto& state = self->state;
+  if (state.responses.is_exhausted())
+    return self->delayed_send(self, std::chrono::milliseconds{1}, resume_reads{});
+  state.waiting.pop()();
+  if (!state.waiting.empty()) self->send(self, resume_reads{});
+}
 
 /// Null: the pull wants messages whatever their properties are.
 caf::expected<filter_ptr> filter_of(cold_reader_pointer self, const pull_messages& pull) {
@@ -57,8 +111,8 @@ caf::expected<filter_ptr> filter_of(cold_reader_pointer self, const pull_message
 }
 
 /// What lies before the first damaged message; `why` where that is the next one.
-void deliver_sound(const store_view& view, pull_messages pull, const filter_ptr& filter,
-                   queue_offset damaged, caf::error why,
+void deliver_sound(cold_reader_pointer self, const store_view& view, pull_messages pull,
+                   const filter_ptr& filter, queue_offset damaged, caf::error why,
                    caf::typed_response_promise<pulled_messages>& promise) {
   const auto before = damaged.value - pull.from.value;
   if (before <= 0) {
@@ -66,10 +120,7 @@ void deliver_sound(const store_view& view, pull_messages pull, const filter_ptr&
     return;
   }
   pull.count_max = static_cast<std::int32_t>(std::min<std::int64_t>(pull.count_max, before));
-  if (auto sound = view.read(pull, filter.get()))
-    promise.deliver(std::move(*sound));
-  else
-    promise.deliver(std::move(sound.error()));
+  deliver_read(self, promise, view.read(pull, filter.get()));
 }
 
 /// Reads, and tells when the disk was slow.
@@ -92,46 +143,48 @@ caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& 
 }
 
 /// Another member may have sound copies of what the disk has damaged here.
-caf::result<pulled_messages> take_pull(cold_reader_pointer self,
-                                       const std::shared_ptr<const store_view>& view,
-                                       const pull_messages& pull) {
+void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
+               const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise) {
   const auto filter = filter_of(self, pull);
-  if (!filter) return filter.error();
+  if (!filter) return deliver_read<pulled_messages>(self, promise, filter.error());
   auto found = read(self, *view, pull, *filter);
   const auto& restorer = self->state.restorer;
   if (const auto& counters = self->state.counters; found && counters)
     counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get(),
                            self->clock().now());
-  if (!found || found->damaged.empty() || !restorer) return reply(std::move(found));
-  auto promise = self->make_response_promise<pulled_messages>();
+  if (!found || found->damaged.empty() || !restorer)
+    return deliver_read(self, promise, std::move(found));
   self->request(restorer, caf::infinite, restore_damage{})
     .then(
       [=](damage_restored) mutable {
-        if (auto again = view->read(pull, filter->get()))
-          promise.deliver(std::move(*again));
-        else
-          promise.deliver(std::move(again.error()));
+        deliver_read(self, promise, view->read(pull, filter->get()));
       },
       [=, damaged = std::move(*found)](caf::error& why) mutable {
         if (code_of(why) == errc::service_not_available) {
-          deliver_sound(*view, pull, *filter, damaged.damaged.front(), std::move(why), promise);
+          deliver_sound(self, *view, pull, *filter, damaged.damaged.front(), std::move(why),
+                        promise);
           return;
         }
         self->state.restorer = nullptr; // it has ended
         promise.deliver(std::move(damaged));
       });
-  return promise;
 }
 
 cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
                                                    const std::shared_ptr<const store_view>& view,
                                                    std::shared_ptr<broker_counters> counters,
-                                                   std::chrono::milliseconds slow_request) {
+                                                   std::chrono::milliseconds slow_request,
+                                                   read_budget responses) {
   make_safe(self);
+  self->state.responses = std::move(responses);
   self->state.counters = std::move(counters);
   self->state.slow_pulls = slow_requests{slow_request};
   return {
-    [=](const pull_messages& pull) { return take_pull(self, view, pull); },
+    [=](const pull_messages& pull) {
+      return when_admitted<pulled_messages>(
+        self, [=](auto& promise) { take_pull(self, view, pull, promise); });
+    },
+    [=](resume_reads) { resume_waiting(self); },
     [=](const get_queue_bounds& question) {
       return view->bounds({question.topic, question.queue});
     },
@@ -139,8 +192,15 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
       return found_offset{
         view->search({question.topic, question.queue}, question.timestamp, question.boundary)};
     },
-    [=](const view_message& question) { return reply(view->view_message(question.position)); },
-    [=](const query_messages& question) { return reply(view->query(question)); },
+    [=](const view_message& question) {
+      return when_admitted<found_messages>(self, [=](auto& promise) {
+        deliver_read(self, promise, view->view_message(question.position));
+      });
+    },
+    [=](const query_messages& question) {
+      return when_admitted<found_messages>(
+        self, [=](auto& promise) { deliver_read(self, promise, view->query(question)); });
+    },
     [=](const get_store_times& question) {
       store_times answer;
       for (const auto& message : question.messages)
@@ -172,12 +232,14 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
 cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
                                      std::shared_ptr<const store_view> view,
                                      std::shared_ptr<broker_counters> counters,
-                                     std::chrono::milliseconds slow_request) {
+                                     std::chrono::milliseconds slow_request,
+                                     read_budget responses) {
   return caf::actor_cast<cold_reader_handle>(
     where == placement::own_thread
       ? system.spawn<caf::detached>(cold_reader_actor, std::move(view), std::move(counters),
-                                    slow_request)
-      : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request));
+                                    slow_request, std::move(responses))
+      : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request,
+                     std::move(responses)));
 }
 
 } // namespace cafmq

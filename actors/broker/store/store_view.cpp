@@ -364,17 +364,17 @@ caf::expected<found_messages> store_view::query(const query_messages& query) con
         && time <= query.end)
       positions->insert(place, position);
   }
-  found_messages result;
+  std::vector<byte_block> newest_first;
+  std::size_t size = 0;
+  for (auto i = positions->rbegin(); i != positions->rend() && size < key_query_bytes_max; ++i)
+    if (const auto one = view_message(*i)) // else its segment has gone
+      size += newest_first.emplace_back(one->records).size();
   byte_block::bytes bytes;
-  for (auto position : *positions) {
-    auto one = view_message(position);
-    if (!one) continue; // its segment has gone
-    ++result.count;
-    auto record = one->records.span();
-    bytes.insert(bytes.end(), record.begin(), record.end());
-  }
-  result.records = byte_block{std::move(bytes)};
-  return result;
+  bytes.reserve(size);
+  for (auto i = newest_first.rbegin(); i != newest_first.rend(); ++i)
+    bytes.insert(bytes.end(), i->data(), i->data() + i->size());
+  return found_messages{static_cast<std::int32_t>(newest_first.size()),
+                        byte_block{std::move(bytes)}};
 }
 
 std::optional<std::chrono::milliseconds> store_view::retention(const local_queue& queue) const {

@@ -166,7 +166,9 @@ void pass(pointer self, state::call& to, const broker_name& broker,
                                find_property(record.properties, property::tags));
                            }),
                pop_outcome::done);
-  to.promise.deliver(received_batch{broker, content, expression.tags()});
+  received_batch batch{broker, content, expression.tags()};
+  batch.content.charge = nullptr; // the broker may be in this process
+  to.promise.deliver(std::move(batch));
 }
 
 pop_messages request_for(const state& state, const receive_messages& wanted) {

@@ -28,16 +28,25 @@ using remoting::response_code;
 
 void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
             std::string_view body) {
-  if (to.via && to.via->id() != self->state.parts->client.id()) {
+  auto& session = self->state;
+  const auto& account = session.parts->place.memory;
+  if (!body.empty() && account && account->is_evicted()) return; // its connection is being closed
+  // Mailboxes have no limit, so large output counts on its way to the connection.
+  constexpr std::size_t gathered_bytes_max = std::size_t{512} * 1024;
+  const auto send_counted = [&](const client_connection& connection, client_output output) {
+    auto lease = std::make_shared<memory_lease>(account);
+    lease->resize(output.frames.size());
+    output.charge = std::move(lease);
+    self->send(connection, std::move(output));
+  };
+  if (to.via && to.via->id() != session.parts->client.id()) {
     session_output other;
     other.answer(to, what, body);
-    return self->send(caf::actor_cast<client_connection>(to.via), other.take());
+    return send_counted(caf::actor_cast<client_connection>(to.via), other.take());
   }
-  if (self->state.output.answer(to, what, body)) self->send(self, send_output{});
-  // The connection counts it, and holds further requests back, only when it has it.
-  constexpr std::size_t gathered_body_bytes_max = std::size_t{512} * 1024;
-  if (body.size() > gathered_body_bytes_max)
-    self->send(self->state.parts->client, self->state.output.take());
+  if (session.output.answer(to, what, body)) self->send(self, send_output{});
+  if (session.output.waiting_bytes() > gathered_bytes_max)
+    send_counted(session.parts->client, session.output.take());
 }
 
 void refuse(session_pointer self, const answer_slip& to, const caf::error& why) {

@@ -161,6 +161,8 @@ caf::expected<screened_frames> screen_requests(std::vector<char> frames) {
     const auto request = reader.read(all.substr(at));
     if (!request) return request.error();
     const auto why = check_request(*request);
+    if (!why && remoting::request_code{request->code} == remoting::request_code::heart_beat)
+      result.heartbeat_bytes = std::max(result.heartbeat_bytes, size);
     if (!why && !screening::has_large_response(*request)) continue;
     admit(all.substr(begin, at - begin), std::exchange(count, 0) - 1, false);
     begin = at + size;

@@ -37,8 +37,9 @@ struct admitted_frames {
 
 struct screened_frames {
   std::vector<admitted_frames> admitted;
-  std::vector<char> responses; ///< to the other requests
-  caf::error refusal;          ///< of the last of those
+  std::vector<char> responses;     ///< to the other requests
+  caf::error refusal;              ///< of the last of those
+  std::size_t heartbeat_bytes = 0; ///< of the largest admitted one
 };
 
 /// Pre: `frames` are whole. Error: invalid_parameter, if a header is too long or cannot be read.

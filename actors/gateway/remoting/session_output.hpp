@@ -35,6 +35,7 @@ public:
     return !std::exchange(is_due_, true);
   }
   std::int32_t last_opaque() const { return last_opaque_; }
+  std::size_t waiting_bytes() const { return waiting_.frames.size(); }
 
   client_output take() {
     is_due_ = false;

@@ -1,6 +1,7 @@
 #include "actors/gateway/remoting/tunnel_host_actor.hpp"
 
 #include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -9,7 +10,9 @@
 
 #include "actors/gateway/broker_terms.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/tunnel_host.hpp"
@@ -20,11 +23,15 @@ namespace cafmq::gateway {
 /// The host to a new tunnel, before its first input.
 struct client_session_made {
   client_session session;
+  client_place place;
 };
+
+struct tunnel_evicted {};
 
 } // namespace cafmq::gateway
 
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_session_made)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::tunnel_evicted)
 
 namespace cafmq::gateway::tunnels {
 
@@ -45,15 +52,23 @@ struct tunnel_state {
   client_session session;
 };
 
-using tunnel_inbox = extended_handle<tunnel_handle, void(client_output), void(client_session_made)>;
+using tunnel_inbox = extended_handle<tunnel_handle, void(client_output), void(client_session_made),
+                                     void(tunnel_evicted)>;
 using tunnel_pointer = tunnel_inbox::stateful_pointer<tunnel_state>;
 
+void evict(tunnel_pointer self) {
+  const auto& place = self->state.place;
+  if (audit::may_warn(self->clock().now(), "tunnel from " + place.host, "evicted"))
+    log::warn("client-disconnected", "the proxied client at ", place.host, ":", place.port,
+              " is disconnected, because all clients together hold more than "
+              "node.clientMemoryBytes, and it is among the largest");
+  self->quit();
+}
+
 /// It is the connection of its session.
-tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer,
-                                         const client_place& place) {
+tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer) {
   make_safe(self);
   self->state.peer = peer;
-  self->state.place = place;
   self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
   self->monitor(peer);
   return {
@@ -64,12 +79,15 @@ tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_
       self->send(self->state.session, client_input{std::move(input.frames), std::move(origin)});
     },
     [=](close_tunnel) { self->quit(); },
+    [=](tunnel_evicted) { evict(self); },
     [=](client_output& output) {
       if (!output.frames.empty())
-        self->send(self->state.peer, tunnel_output{std::move(output.frames)});
+        self->send(self->state.peer,
+                   tunnel_output{std::move(output.frames), std::move(output.charge)});
     },
     [=](const client_session_made& made) {
       self->state.session = made.session;
+      self->state.place = made.place;
       self->monitor(made.session);
     },
   };
@@ -120,12 +138,16 @@ caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& r
   if (host.tunnels.size() >= tunnels_max)
     return make_error(errc::system_busy, "broker " + name + " serves " + std::to_string(tunnels_max)
                                            + " proxied clients");
-  const auto place = place_in(request);
+  auto place = place_in(request);
   if (auto terms = terms_of(name, host.parts.client_settings, place.transport); terms.refusal)
     return std::move(terms.refusal);
-  const auto made = spawn_in(host.parts.home, self->system(), tunnel_actor, peer, place);
+  const auto made = spawn_in(host.parts.home, self->system(), tunnel_actor, peer);
+  place.memory = std::make_shared<memory_account>(host.parts.memory, [address = made.address()] {
+    if (const auto evicted = caf::actor_cast<tunnel_inbox>(address))
+      caf::anon_send(evicted, tunnel_evicted{});
+  });
   self->send(made, client_session_made{
-                     host.parts.sessions(caf::actor_cast<client_connection>(made), place)});
+                     host.parts.sessions(caf::actor_cast<client_connection>(made), place), place});
   const auto tunnel = caf::actor_cast<tunnel_handle>(made);
   self->monitor(tunnel);
   host.tunnels.emplace(tunnel.id(), tunnel);

@@ -20,6 +20,7 @@ struct tunnel_host_parts {
   session_maker sessions;
   std::shared_ptr<forwarding_state> forwarding{}; ///< null: the broker has no controllers
   caf::execution_unit* home = nullptr;
+  std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>();
 };
 
 /// Gives each tunnel to this broker a session, and closes all tunnels when the broker stops serving

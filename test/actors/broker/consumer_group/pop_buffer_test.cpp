@@ -30,6 +30,31 @@ TEST_CASE_FIXTURE(blocked_queue, "pop_buffer: a backlog is saved as one offset, 
   CHECK(std::get<pop_changes>(read->at(0)).changed.at(0).progress == saved);
 }
 
+TEST_CASE_FIXTURE(blocked_queue, "pop_buffer: blocked messages that were dropped come in order") {
+  CHECK(queue.unused_bytes() > 0);
+  for (std::int64_t offset = 0; offset < 5; ++offset) {
+    queue.drop_blocked();
+    CHECK(queue.unused_bytes() == 0);
+    CHECK(pop(pop_order::one_by_one).empty());
+    CHECK(done(offset));
+    CHECK(pop(pop_order::one_by_one) == offsets{offset + 1});
+  }
+}
+
+TEST_CASE("pop_buffer: a few large messages fill it, and blocked ones make room") {
+  constexpr std::uint32_t half = pop_buffer::bytes_max / 2, order = 7;
+  pop_buffer buffer;
+  for (std::int64_t offset = 0; offset < 10; ++offset)
+    buffer.add({offset}, {{}, 0, offset < 2 ? half : 100, order});
+  buffer.make_room([](std::uint32_t) { return false; });
+  CHECK(buffer.is_full());
+  buffer.make_room([](std::uint32_t) { return true; });
+  CHECK(buffer.bytes() == half);
+  buffer.offer([](const auto&) { return pop_buffer::choice::take; });
+  CHECK(buffer.bytes() == 0);
+  CHECK(buffer.first() == queue_offset{1});
+}
+
 TEST_CASE_FIXTURE(blocked_queue, "pop_buffer: a release that ignores backlogs skips nothing") {
   auto saved = queue.progress({}, start, wall);
   saved.ahead = {};

@@ -140,6 +140,29 @@ TEST_CASE_FIXTURE(fixture, "C13 message_queue and store: a parked pull wakes on 
   CHECK(answer.get()->next == queue_offset{2});
 }
 
+TEST_CASE_FIXTURE(fixture, "cold_reader: reads wait for the budget, and their senders take turns") {
+  send({std::string(10'000, 'x')});
+  const read_budget budget{25'000};
+  const auto reader =
+    spawn_cold_reader(system.system(), placement::shared_thread, view, nullptr, 1s, budget);
+  auto elsewhere = budget.charge(25'000), rest = budget.charge(10'000);
+  auto other = system.spawn_probe();
+  auto first = system.request_from<pulled_messages>(consumer, reader, make_pull(0));
+  auto second = system.request_from<pulled_messages>(consumer, reader, make_pull(0));
+  auto viewed = system.request_from<found_messages>(other, reader, view_message{{0}});
+  system.advance(5ms);
+  CHECK_FALSE(first.done());
+  CHECK(system.ask<queue_bounds>(reader, get_queue_bounds{{"orders"}, {2}}));
+  elsewhere = nullptr;
+  system.advance(5ms);
+  CHECK(first.succeeded());
+  CHECK(viewed.succeeded());
+  CHECK_FALSE(second.done());
+  rest = nullptr;
+  system.advance(5ms);
+  CHECK(second.succeeded());
+}
+
 TEST_CASE_FIXTURE(fixture, "C9 message_queue and store: tags pass by their hash") {
   send({"1"}, "Aa");
   send({"2"}, "BB"); // the same hash; the client compares tags
