@@ -4,6 +4,7 @@
 
 #include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/receipt_handle.hpp"
+#include "actors/rules/property_limit.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
@@ -70,10 +71,7 @@ caf::error add_message(const envelope& from, const decoded_message& one, transla
   }
   append_property(properties, property::cluster, from.facts.cluster);
   append_broker_properties(properties);
-  if (properties.size() > properties_bytes_max)
-    return make_error(errc::message_illegal,
-                      "the properties of the message take " + std::to_string(properties.size())
-                        + " bytes; the limit is " + std::to_string(properties_bytes_max));
+  if (auto why = check_sent_properties(from.common.topic, properties.size())) return why;
   auto message = from.common;
   message.flag = flag;
   message.body = body;

@@ -5,6 +5,7 @@
 
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/property_limit.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
@@ -66,6 +67,21 @@ caf::error check_broadcasting(const group_settings* known, const group_name& gro
                     "group " + group.value + " may not broadcast (consumeBroadcastEnable)");
 }
 
+/// Native clients of earlier releases leave no room. Only large drafts are parsed, and the log
+/// refuses malformed ones.
+caf::error check_properties(const send_batch& batch) {
+  for (auto rest = batch.drafts.span(); rest.size() > sent_properties_bytes_max;) {
+    const auto size = static_cast<std::size_t>(std::max(record_size(rest), 0));
+    if (size == 0 || size > rest.size()) break;
+    if (size > sent_properties_bytes_max)
+      if (auto why =
+            check_sent_properties(batch.topic.value, check_record(rest).record.properties.size()))
+        return why;
+    rest = rest.subspan(size);
+  }
+  return {};
+}
+
 } // namespace
 
 caf::error check_send(const broker_config& config, const send_batch& batch) {
@@ -91,7 +107,7 @@ caf::error check_send(const broker_config& config, const send_batch& batch) {
   if (batch.count > 1 && is_retry_topic(batch.topic))
     return make_error(errc::message_illegal,
                       "topic " + batch.topic.value + " accepts only one message per request");
-  return {};
+  return check_properties(batch);
 }
 
 caf::error check_send_topic(const broker_config& config, const topic_config& topic,

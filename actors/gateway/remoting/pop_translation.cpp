@@ -28,7 +28,10 @@ void append_again(std::string& out, record_view record, std::int32_t delivery,
                   const receipt_handle& handle, const session_facts& facts) {
   auto properties = properties_without(
     record.properties, [](std::string_view name) { return name == receipt_property; });
-  append_property(properties, receipt_property, encode_handle(handle));
+  // An earlier release may have left no room. The client cannot acknowledge the message then.
+  if (const auto text = encode_handle(handle);
+      properties.size() + property_size(receipt_property, text) <= properties_bytes_max)
+    append_property(properties, receipt_property, text);
   record.reconsume_times += delivery - 1;
   append_with_properties(out, record, properties, facts);
 }

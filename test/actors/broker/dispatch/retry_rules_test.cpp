@@ -2,7 +2,10 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/broker/dispatch/retry_rules.hpp"
+#include "actors/rules/property_limit.hpp"
+#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 
@@ -113,6 +116,38 @@ TEST_CASE("retry_rules: what is no message is refused") {
   CHECK(code_for(nothing) == errc::message_illegal);
   auto large = returned(pulled("orders", {{"a", std::string(32'700, 'x')}}, 0), 1);
   CHECK(code_for(large) == errc::message_illegal);
+}
+
+TEST_CASE("retry_rules: the largest accepted properties fit a transaction and all retries") {
+  const std::string topic(topic_name_bytes_max, 't'), group(group_name_bytes_max, 'g');
+  const auto sent = [&](std::size_t bytes) {
+    send_batch batch;
+    batch.topic.value = topic;
+    batch.drafts = pulled(topic, {{"a", std::string(bytes - 3, 'x')}}, 0);
+    return batch;
+  };
+  CHECK(code_of(check_send({}, sent(sent_properties_bytes_max + 1))) == errc::message_illegal);
+  const auto largest = sent(sent_properties_bytes_max);
+  REQUIRE_FALSE(check_send({}, largest));
+  const auto delivered = [](std::span<const std::uint8_t> waiting) {
+    return byte_block{for_consumers(check_record(waiting).record).value().draft};
+  };
+  const auto half = half_of(check_record(largest.drafts.span()).record, {65'535}, group);
+  REQUIRE(half);
+  auto record = delivered(half_again(check_record(*half).record, INT32_MAX, {INT64_MAX}));
+  for (std::int32_t failures = 1; failures <= 17; ++failures) {
+    const return_messages failed{{group}, record, failures, 0, -1};
+    auto plan = plan_retry(failed, {});
+    if (failures % 2 == 0) plan = {plan.topic, 1, 0, 1'800'000'000'000}; // by a retry policy
+    const auto batches = retry_batches(failed, plan, {}, 10'000);
+    REQUIRE(batches);
+    const auto& drafts = batches->front().drafts;
+    record = is_dead_letter_topic(plan.topic) ? drafts : delivered(drafts.span());
+    const auto properties = check_record(record.span()).record.properties;
+    CHECK(find_property(properties, "RETRY_TOPIC") == topic);
+    constexpr std::size_t room_for_delivery = 384; // a receipt handle, or what a client adds
+    CHECK(properties.size() + room_for_delivery <= properties_bytes_max);
+  }
 }
 
 TEST_CASE("retry_rules: a message without room for its origin still becomes a dead letter") {
