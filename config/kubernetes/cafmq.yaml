@@ -49,6 +49,7 @@ data:
     {
       "console": {
         "bindAddress": "0.0.0.0",
+        "clusterUsers": true,
         "listenPort": 9880,
         "usersFile": "/etc/cafmq/console-users"
       },
@@ -282,7 +283,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: name-server, app.kubernetes.io/instance: cafmq-name-server}
       annotations:
-        checksum/configuration: "086ac0ffaf2f00b2" # a change restarts the pods, one at a time
+        checksum/configuration: "a152c7357513f36c" # a change restarts the pods, one at a time
     spec:
       automountServiceAccountToken: false # CafMQ does not use the Kubernetes API
       terminationGracePeriodSeconds: 30 # a node exits within 17

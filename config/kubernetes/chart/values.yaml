@@ -39,8 +39,9 @@ authentication:
   enabled: true
   secretName: cafmq-admin # its key "password" is that of the first user, admin
 
+# With authentication, the users of the cluster log in.
 console:
-  secretName: cafmq-console # optional; its key "console-users" is the users file
+  secretName: cafmq-console # optional; its key "console-users" is a file of further users
 
 monitoring:
   annotations: false # prometheus.io/scrape, port and path on each pod

@@ -36,7 +36,13 @@ controller:
   listenPort: 9878
   controllerPeers: {{ include "cafmq.addresses" (list . 9878) }}
   controllerStorePath: /var/lib/cafmq/controller
-console: {bindAddress: 0.0.0.0, listenPort: 9880, usersFile: /etc/cafmq/console-users}
+console:
+  bindAddress: 0.0.0.0
+  listenPort: 9880
+  usersFile: /etc/cafmq/console-users
+{{- if .authentication.enabled }}
+  clusterUsers: true
+{{- end }}
 {{- end }}
 
 {{- define "cafmq.brokerDefaults" -}}
