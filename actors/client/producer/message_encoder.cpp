@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "actors/rules/property_limit.hpp"
 #include "config/config_check.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -55,10 +56,7 @@ caf::expected<void> message_encoder::check_one(const message& m) const {
         + " cannot be stored: names and values must not be empty or contain the bytes 1 and 2");
     if (name != property::unique_key) properties_bytes += property_size(name, value);
   }
-  if (properties_bytes > properties_bytes_max)
-    return illegal("the properties of a message for " + m.topic.value + " take "
-                   + std::to_string(properties_bytes) + " bytes; the limit is "
-                   + std::to_string(properties_bytes_max));
+  if (auto why = check_sent_properties(m.topic.value, properties_bytes)) return why;
   return caf::unit;
 }
 

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/client/producer/message_encoder.hpp"
+#include "actors/rules/property_limit.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 
@@ -70,9 +71,9 @@ TEST_CASE("M9: one byte below each limit passes, one above is refused") {
   CHECK_FALSE(check_name(group_name{std::string(121, 'g')}));
   // UNIQ_KEY takes 8 + 32 + 2 bytes of the block, the property's name and separators 3 more.
   message m{{"orders"}, "x"};
-  m.set("p", std::string(properties_bytes_max - 42 - 3, 'v'));
+  m.set("p", std::string(sent_properties_bytes_max - 42 - 3, 'v'));
   CHECK(refusal(encoder.encode(m, 0)) == errc::none);
-  m.set("p", std::string(properties_bytes_max - 42 - 2, 'v'));
+  m.set("p", std::string(sent_properties_bytes_max - 42 - 2, 'v'));
   CHECK(refusal(encoder.encode(m, 0)) == errc::message_illegal);
   m.set("p", "a\x01"
              "b");
