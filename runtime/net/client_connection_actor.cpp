@@ -66,6 +66,7 @@ struct client_connection_state {
   static inline const char* name = "client_connection";
 
   io::connection_handle socket;
+  io::scribe_ptr scribe;
   peer_address peer;
   gateway::client_session session; ///< null until the first request
   remoting::frame_cutter cutter;
@@ -403,9 +404,8 @@ void take_output(connection_pointer self, client_output& output) {
       buffer = std::move(output.frames);
     else
       buffer.insert(buffer.end(), output.frames.begin(), output.frames.end());
-    state.unread_bytes = 0; // what cannot be written at once stays in the buffer, or is told of
     self->flush(state.socket);
-    if (!buffer.empty()) state.unread_bytes = unread;
+    if (buffer.empty()) state.unread_bytes = bytes_being_written(*state.scribe);
   }
   if (output.is_last) return hang_up(self);
   adjust_reading(self);
@@ -415,6 +415,7 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
                                 client_terms_ptr terms) {
   make_safe(self);
   const auto socket = scribe->hdl();
+  self->state.scribe = scribe;
   self->add_scribe(std::move(scribe)); // here, because the acceptor runs in another thread
   auto& state = self->state;
   state.terms = std::move(terms);

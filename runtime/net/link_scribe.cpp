@@ -188,6 +188,7 @@ public:
       : scribe(network::conn_hdl_from_socket(socket)), stream_(backend, socket, when) {}
 
   read_ahead& policy() { return stream_.policy(); }
+  std::size_t bytes_being_written() { return active_write_buffer(stream_).size(); }
 
   void configure_read(caf::io::receive_policy::config config) override {
     stream_.configure_read(config);
@@ -209,10 +210,11 @@ public:
     const auto found = network::remote_port_of_fd(stream_.fd());
     return found ? *found : std::uint16_t{0};
   }
-  /// Who writes at once only hears of what had to wait.
+  /// Not within `flush`: CAF would run the actor inside its own handler, which then goes on with a
+  /// dangling current message.
   void data_transferred(caf::execution_unit* context, std::size_t written,
                         std::size_t remaining) override {
-    if (remaining > 0 || !stream_.is_early()) scribe::data_transferred(context, written, remaining);
+    if (!stream_.is_early()) scribe::data_transferred(context, written, remaining);
   }
   void add_to_loop() override { stream_.activate(this); }
   void remove_from_loop() override { stream_.passivate(); }
@@ -235,6 +237,10 @@ caf::intrusive_ptr<link_scribe> new_link_scribe(network::multiplexer& backend,
 caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::native_socket socket,
                                      writing when) {
   return new_link_scribe(backend, socket, when);
+}
+
+std::size_t bytes_being_written(caf::io::scribe& link) {
+  return static_cast<link_scribe&>(link).bytes_being_written();
 }
 
 caf::io::scribe_ptr make_dialed_scribe(network::multiplexer& backend, network::native_socket socket,

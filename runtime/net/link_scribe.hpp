@@ -32,4 +32,8 @@ caf::io::scribe_ptr make_dialed_scribe(caf::io::network::multiplexer& backend,
 /// The same for a verified connection, whose socket and session it takes.
 caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_socket& verified);
 
+/// What `flush` has taken from the buffer and could not finish at once; 0: nothing.
+/// Pre: one of the functions above has made `link`.
+std::size_t bytes_being_written(caf::io::scribe& link);
+
 } // namespace cafmq
