@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <malloc.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/resource.h>
@@ -69,11 +70,21 @@ certificate_ptr shared_certificate(X509* certificate) {
   return {certificate, X509_free};
 }
 
+/// glibc keeps freed blocks of up to 32 MiB for the thread that has allocated them, so each thread
+/// could keep a whole budget. Returning them costs page faults for each large message.
+void return_large_blocks() {
+#ifdef __GLIBC__
+  ::mallopt(M_MMAP_THRESHOLD, 1024 * 1024);
+  ::mallopt(M_TRIM_THRESHOLD, 4 * 1024 * 1024);
+#endif
+}
+
 std::shared_ptr<gateway::memory_budget> client_memory_of(const node_config& config) {
   using gateway::memory_budget;
   auto usable = static_cast<rlim_t>(usable_memory_bytes());
   if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0) usable = std::min(usable, data.rlim_cur);
   const auto memory = static_cast<std::int64_t>(usable);
+  if (memory <= std::int64_t{1} << 30) return_large_blocks();
   const auto bytes = config.client_memory_bytes > 0
                        ? static_cast<std::size_t>(config.client_memory_bytes)
                        : memory_budget::default_bytes(memory);

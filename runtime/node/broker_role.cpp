@@ -120,7 +120,9 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
                                    const broker_config& config, std::uint16_t port,
                                    const std::optional<gateway::access_keeper>& access,
                                    const gateway::controller_access& controllers,
-                                   const std::shared_ptr<gateway::forwarding_state>& forwarding) {
+                                   const std::shared_ptr<gateway::forwarding_state>& forwarding,
+                                   const read_budget& responses,
+                                   const std::shared_ptr<gateway::memory_budget>& memory) {
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
@@ -159,7 +161,9 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
          .home = home_at_sockets(system),
          .controllers = controllers,
          .forwarding = forwarding,
-         .place = place});
+         .place = place,
+         .charge_output = [responses](std::size_t bytes) { return responses.charge(bytes); },
+         .memory = memory});
     };
 }
 
@@ -202,6 +206,7 @@ struct broker_role::parts {
   std::unique_ptr<store_directory> directory; // outlives the store
   std::shared_ptr<log_host> log;
   std::shared_ptr<broker_counters> counters = std::make_shared<broker_counters>();
+  read_budgets reads;
   broker_assembly broker;
   std::optional<gateway::access_keeper> access;
   client_port clients;
@@ -244,6 +249,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
     if (!keeper) return keeper.error();
     inside.access = std::move(*keeper);
   }
+  inside.reads = read_budgets_of(*terms.tls->client_memory());
   auto made = broker_assembly::make(
     system, config,
     {.store = *inside.directory,
@@ -268,7 +274,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .on_change = log_level_follower(configured),
      .disk_home = disk_home_of(system.middleman().backend()),
      .readers = reader_places(system),
-     .reads = read_budgets_of(*terms.tls->client_memory())});
+     .reads = inside.reads});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);
@@ -291,7 +297,8 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   const auto forwarding =
     config.controller_addr.empty() ? nullptr : std::make_shared<gateway::forwarding_state>();
   const auto sessions = sessions_of(system, broker, config, inside.port, inside.access,
-                                    {connector, {}, inside.broker.config()}, forwarding);
+                                    {connector, {}, inside.broker.config()}, forwarding,
+                                    inside.reads.responses, terms.tls->client_memory());
   gateway::spawn_tunnel_host(system, {broker,
                                       {config.broker_name},
                                       inside.address,

@@ -208,7 +208,7 @@ class Checks:
                 client.connection.sendall(b"".join(wire.remoting_frame("tenant", *one, opaque=i) for i, one in enumerate(own)))
                 for _ in own:
                     got = client.response()
-                    expect(got["code"] == 0, got)
+                    expect(got["code"] == 0 or (port, got["code"]) == (PROXY, 14), got)  # the broker has closed the tunnel
                     received += len(got["body"])
             return received
 
@@ -260,12 +260,16 @@ class Checks:
 
     def proxied_memberships(self) -> None:
         """Small heartbeats for many groups, and large ones that the proxy keeps for the next master."""
-        for count, content in ((6, {"producerDataSet": [{"groupName": f"p{i}"} for i in range(4_000)]}), (150, {"other": "x" * 4000 * KIB})):
-            clients = [self.remoting(PROXY) for _ in range(count)]
-            for i, client in enumerate(clients):
-                with contextlib.suppress(ConnectionError, ssl.SSLError):
-                    self.ask(client, 34, {}, json.dumps(content | {"clientID": f"c{i}"}).encode())
-            self.cluster.await_log("the proxied client at")
+        groups = {"producerDataSet": [{"groupName": f"p{i}"} for i in range(4_500)]}  # over a quarter of the budget
+        clients = [self.remoting(PROXY) for _ in range(150)]
+        for i, client in enumerate(clients[:4]):
+            got = self.ask(client, 34, {}, json.dumps(groups | {"clientID": f"c{i}"}).encode(),
+                           limit="clientMemoryBytes" if i == 3 else None)
+            expect(i > 0 or got["code"] == 0, got)
+        padded = json.dumps({"clientID": "c", "other": "x" * 4000 * KIB}).encode()
+        for client in clients[4:]:
+            with contextlib.suppress(ConnectionError, ssl.SSLError):
+                self.ask(client, 34, {}, padded)
 
     def many_connections(self) -> None:
         """A stranger opens three times the limit. It displaces neither users nor the strangers at other addresses."""

@@ -31,12 +31,11 @@ void answer(session_pointer self, const answer_slip& to, const remoting::answer&
   auto& session = self->state;
   const auto& account = session.parts->place.memory;
   if (!body.empty() && account && account->is_evicted()) return; // its connection is being closed
-  // Mailboxes have no limit, so large output counts on its way to the connection.
+  // Mailboxes have no limit, so large output holds back further reads until its connection has it.
   constexpr std::size_t gathered_bytes_max = std::size_t{512} * 1024;
   const auto send_counted = [&](const client_connection& connection, client_output output) {
-    auto lease = std::make_shared<memory_lease>(account);
-    lease->resize(output.frames.size());
-    output.charge = std::move(lease);
+    if (const auto& charge = session.parts->charge_output)
+      output.charge = charge(output.frames.size());
     self->send(connection, std::move(output));
   };
   if (to.via && to.via->id() != session.parts->client.id()) {

@@ -29,6 +29,9 @@ struct broker_session_parts {
   /// Null: the broker has no controllers, and forwards nothing.
   std::shared_ptr<forwarding_state> forwarding{};
   client_place place{}; ///< for the master, when it forwards
+  /// Counts bytes as read from the log, while its result lives; may be null.
+  std::function<std::shared_ptr<void>(std::size_t)> charge_output{};
+  std::shared_ptr<const memory_budget> memory{}; ///< that `place.memory` belongs to; may be null
 };
 
 /// Serves one RocketMQ client at a broker: it asks the broker in the client's place, and is the

@@ -17,9 +17,10 @@ public:
   static constexpr std::size_t entries_max = 10'000;
   static constexpr std::size_t bytes_max = std::size_t{48} * 1024 * 1024;
 
-  /// All of them or none. Error: invalid_parameter.
+  /// All of them or none. Errors: invalid_parameter; system_busy, if it would grow beyond `room`.
   caf::error enter(const client_id& client, const std::vector<group_name>& producers,
-                   const std::vector<join_consumer_group>& consumers) {
+                   const std::vector<join_consumer_group>& consumers,
+                   std::size_t room = bytes_max) {
     if (auto why = check_limit(client.value.size(), client_id_bytes_max, "bytes in the client id"))
       return why;
     if (auto why = check_limit(producers.size() + consumers.size(), entries_max, "groups"))
@@ -46,6 +47,10 @@ public:
     if (auto why =
           check_limit(total, bytes_max, "bytes of memberships, with those that its connection has"))
       return why;
+    if (total > bytes_ + room)
+      return make_error(errc::system_busy,
+                        "these memberships need " + std::to_string(total - bytes_)
+                          + " bytes, more than is left of node.clientMemoryBytes");
     for (const auto& [who, size] : wanted)
       entries_[who] = size;
     bytes_ = total;

@@ -56,7 +56,8 @@ using inbox = extended_handle<client_session, void(forward_request), void(tunnel
                               void(topic_route_changed), void(proxy_due)>;
 using pointer = inbox::stateful_pointer<state>;
 
-void act(pointer self);
+/// `charge` stays with the output for the client.
+void act(pointer self, std::shared_ptr<void> charge = nullptr);
 
 cluster_info visible_part(cluster_info cluster, const state& session) {
   const auto only = session.only_broker.value_or("");
@@ -155,7 +156,7 @@ void find_and_open(pointer self, const proxy_table::opening& wanted) {
     .then(take, [=](const caf::error&) { take({}); });
 }
 
-void act(pointer self) {
+void act(pointer self, std::shared_ptr<void> charge) {
   auto& session = self->state;
   const auto now = self->clock().now();
   auto effects = session.table.advance(now);
@@ -171,6 +172,7 @@ void act(pointer self) {
   }
   for (const auto& one : effects.opens)
     find_and_open(self, one);
+  effects.output.charge = std::move(charge);
   if (!effects.output.frames.empty() || effects.output.settled_bytes > 0)
     self->send(session.parts.client, std::move(effects.output));
   if (effects.wants_directory) ask_directory(self);
@@ -277,7 +279,7 @@ void take_output(pointer self, const tunnel_output& output) {
   const auto id = tunnel_at(self->state, caf::actor_cast<caf::actor_addr>(self->current_sender()));
   if (id == 0) return;
   self->state.table.take_output(id, output.frames, self->clock().now());
-  act(self);
+  act(self, output.charge);
 }
 
 inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,

@@ -94,7 +94,13 @@ caf::error count_memberships(session_pointer self, const client_id& client,
                              const std::vector<group_name>& producers,
                              const std::vector<join_consumer_group>& consumers) {
   auto& session = self->state;
-  if (auto why = session.ledger.enter(client, producers, consumers)) return why;
+  // A large heartbeat must not cause an eviction: a proxy would repeat it in a new tunnel at once.
+  constexpr std::size_t room_min = std::size_t{1024} * 1024;
+  auto room = membership_ledger::bytes_max;
+  if (const auto& budget = session.parts->memory)
+    room = std::clamp(budget->bytes_max() - std::min(budget->used_bytes(), budget->bytes_max()),
+                      room_min, membership_ledger::bytes_max);
+  if (auto why = session.ledger.enter(client, producers, consumers, room)) return why;
   if (session.memory.resize(session.ledger.bytes())) return {};
   return make_error(errc::system_busy,
                     "the clients of this broker have used up node.clientMemoryBytes");
