@@ -158,6 +158,15 @@ void parse_and(pointer self, const call& to, const std::string& bytes) {
   Serve(self, to, request);
 }
 
+/// Early SDKs, such as Java's 5.0.3, name their waiting time only in the settings.
+void complete_receive(pointer self, const call& to, pb::ReceiveMessageRequest& request) {
+  if (!request.has_long_polling_timeout())
+    if (const auto* known = find_member(self, key_of(to, {request.group().name()}));
+        known != nullptr && known->polling)
+      write(*request.mutable_long_polling_timeout(), *known->polling);
+  take_receive(self, to, request);
+}
+
 struct method {
   std::string_view name;
   void (*serve)(pointer, const call&, const std::string&);
@@ -167,7 +176,7 @@ struct method {
 constexpr method methods[] = {
   {"SendMessage", parse_and<pb::SendMessageRequest, take_send>, false},
   {"AckMessage", parse_and<pb::AckMessageRequest, take_ack>},
-  {"ReceiveMessage", parse_and<pb::ReceiveMessageRequest, take_receive>},
+  {"ReceiveMessage", parse_and<pb::ReceiveMessageRequest, complete_receive>},
   {"ChangeInvisibleDuration", parse_and<pb::ChangeInvisibleDurationRequest, take_change>},
   {"ForwardMessageToDeadLetterQueue",
    parse_and<pb::ForwardMessageToDeadLetterQueueRequest, take_dead_letter>},
@@ -251,6 +260,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](const client_input& input) { take_input(self, input); },
     [=](output_due) { send_output(self); },
     [=](upkeep_due) { keep_up(self); },
+    [=](const settings_due& due) { repeat_settings(self, due); },
     [=](relay_due) { self->state.relay->wake(); },
     [=](const topic_route_changed& news) { self->state.relay->take_route(news.route); },
     [=](const check_transactions& check) { pass_check(self, check); },

@@ -23,6 +23,10 @@ namespace cafmq::gateway::grpc {
 // Reminders to itself.
 struct output_due {};
 struct upkeep_due {}; ///< renewals, routes and silent clients
+struct settings_due {
+  stream_id telemetry = 0;
+  std::chrono::milliseconds pause{}; ///< that it has waited
+};
 
 // A balancer may spread the calls of a client over connections. The session that has authenticated
 // it first owns its state, and the others forward the calls that need it. Stream ids are theirs.
@@ -53,6 +57,7 @@ struct forwarder_closed {
 
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::output_due)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::upkeep_due)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::settings_due)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::forwarded_call)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::forwarded_output)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::forwarded_cancel)
@@ -70,7 +75,7 @@ using session_inbox =
                   void(topic_route_changed), void(check_transactions), void(queue_assignment),
                   void(member_replaced), void(commit_wanted), void(take_reply),
                   void(forwarded_call), void(forwarded_output), void(forwarded_cancel),
-                  void(forwarded_half), void(forwarder_closed)>;
+                  void(forwarded_half), void(forwarder_closed), void(settings_due)>;
 
 struct session_state;
 using pointer = session_inbox::stateful_pointer<session_state>;
@@ -129,6 +134,7 @@ struct member {
   std::int32_t body_bytes_max = draft_limits{}.body_bytes_max;
   std::map<renewal_key, renewal> renewals;
   pb::ClientType type = pb::CLIENT_TYPE_UNSPECIFIED; ///< as its settings say
+  std::optional<std::chrono::milliseconds> polling;  ///< likewise
   lite_topic_set lite_topics;
   std::uint32_t broker_turn = 0;
   std::map<broker_name, time_point> retries_due; ///< when to look at the retry topic again
@@ -250,6 +256,7 @@ permission_check may_request(Operation operation) {
 /// Null: it has left.
 member* find_member(pointer self, const member_key& key);
 void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command);
+void repeat_settings(pointer self, settings_due due);
 void take_heartbeat(pointer self, const call& to);
 void take_farewell(pointer self, const call& to);
 /// Makes the client a member with this topic, unless it is one. Then calls `done`, unless the call

@@ -104,13 +104,16 @@ verdict check_user_properties(const pb::Message& message) {
   if (message.user_properties_size() > user_properties_max)
     return {pb::MESSAGE_PROPERTIES_TOO_LARGE,
             "a message may have " + std::to_string(user_properties_max) + " user properties"};
-  std::size_t bytes = 0;
-  for (const auto& one : message.user_properties()) {
+  auto bytes = message.system_properties().tag().size();
+  for (const auto& key : message.system_properties().keys())
+    bytes += key.size();
+  for (const auto& one : message.user_properties())
     bytes += one.key().size() + one.value().size();
-    if (bytes > user_property_bytes_max)
-      return {pb::MESSAGE_PROPERTIES_TOO_LARGE, "the user properties of a message may take "
-                                                  + std::to_string(user_property_bytes_max)
-                                                  + " bytes"};
+  if (bytes > user_property_bytes_max)
+    return {pb::MESSAGE_PROPERTIES_TOO_LARGE,
+            "the tag, keys and user properties of a message may take "
+              + std::to_string(user_property_bytes_max) + " bytes"};
+  for (const auto& one : message.user_properties()) {
     if (is_reserved(one.key()))
       return {pb::ILLEGAL_MESSAGE_PROPERTY_KEY, "the property " + one.key() + " is reserved"};
     if (!is_plain(one.key()) || has_control(one.value()))

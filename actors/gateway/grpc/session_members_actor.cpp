@@ -24,6 +24,7 @@ static_assert(own_call_limit < upkeep_interval); // renewals do not pile up
 /// An SDK's client has one role.
 constexpr std::size_t roles_max = 64;
 constexpr std::size_t open_settings_max = 1'024;
+constexpr std::chrono::milliseconds settings_pause_min{50}, settings_pause_max{30'000};
 
 std::size_t bytes_of(const std::map<topic_name, subscription>& topics) {
   auto result = member_overhead_bytes;
@@ -103,15 +104,17 @@ void join_at(pointer self, const member_key& key, const relay_attempt& attempt,
   if (mine == nullptr) return joined();
   if (key.is_producer()) {
     const auto topic = attempt.queue().topic;
-    // It would use up the checks of others, or replace a producer with the same client id.
-    if (!attempt.port().permits(attempt.who(), decide_transaction{topic})) {
-      if (mine->joined.erase(topic) == 0) return joined();
+    // It would use up the checks of others, or replace a producer with the same client id. That may
+    // be this client at another name server, to which a balancer has given its telemetry stream.
+    const bool may_decide = attempt.port().permits(attempt.who(), decide_transaction{topic});
+    if (!may_decide || !is_open(self, mine->telemetry)) {
+      if (mine->joined.erase(topic) == 0 && !may_decide) return joined();
       return attempt.port().request(
         attempt.who(), leave_producer_group{producer_group_of(topic), key.client},
         [=](const group_left&) { joined(); }, attempt);
     }
     mine->joined.insert(topic);
-    return attempt.join({producer_group_of(topic), key.client, is_open(self, mine->telemetry)},
+    return attempt.join({producer_group_of(topic), key.client, true},
                         on_reply<std::int32_t>{[=](std::int32_t body_bytes_max) {
                           if (auto* known = find_member(self, key))
                             known->body_bytes_max = body_bytes_max;
@@ -119,7 +122,10 @@ void join_at(pointer self, const member_key& key, const relay_attempt& attempt,
                         }});
   }
   attempt.join(joining_of(key, mine->topics), [=](const group_settings& settings) {
-    if (auto* known = find_member(self, key)) known->group = settings;
+    // A new broker has the defaults until it has compared itself with the others.
+    if (auto* known = find_member(self, key);
+        known != nullptr && (!known->group || settings.revision >= known->group->revision))
+      known->group = settings;
     joined();
   });
 }
@@ -174,6 +180,10 @@ void forget_members(pointer self, const std::vector<member_key>& keys) {
     session.is_closed && session.incoming.empty() && keys.size() == session.members.size();
   for (const auto& key : keys) {
     const auto gone = remove_member(self, key);
+    // Its other calls may go to another name server by now. The SDK opens its next stream there.
+    if (is_open(self, gone.telemetry))
+      finish(self, gone.telemetry, call_status::unavailable,
+             "this client sends no heartbeats here");
     if (ends) continue;
     release_messages(self, key, gone);
     leave(self, own_call(self, key, gone), key, gone, [](const caf::error&) {});
@@ -238,7 +248,7 @@ void refuse_settings(pointer self, const call& to, const verdict& why) {
   finish(self, to.stream, status, why.reason);
 }
 
-void answer_settings(pointer self, const call& to, const member_key& key, pb::Settings settings) {
+void answer_settings(pointer self, stream_id stream, const member_key& key, pb::Settings settings) {
   const auto* mine = find_member(self, key);
   if (mine == nullptr) return;
   if (key.is_producer())
@@ -248,7 +258,7 @@ void answer_settings(pointer self, const call& to, const member_key& key, pb::Se
   pb::TelemetryCommand answer;
   write(*answer.mutable_status(), {});
   *answer.mutable_settings() = std::move(settings);
-  write_to(self, to.stream, answer);
+  write_to(self, stream, answer);
 }
 
 std::map<topic_name, subscription> topics_in(const pb::Settings& settings) {
@@ -260,11 +270,19 @@ std::map<topic_name, subscription> topics_in(const pb::Settings& settings) {
   return topics;
 }
 
+/// A simple consumer keeps its own waiting time. The others take that of the server.
+std::optional<std::chrono::milliseconds> polling_of(const pb::Settings& settings) {
+  if (settings.client_type() == pb::PUSH_CONSUMER) return push_polling;
+  if (!settings.subscription().has_long_polling_timeout()) return std::nullopt;
+  return duration_of(settings.subscription().long_polling_timeout());
+}
+
 void apply_settings(pointer self, const call& to, const principal& user,
                     const std::shared_ptr<const pb::Settings>& settings, std::uint64_t serial) {
   if (!is_open(self, to.stream)) return;
   if (const auto owner = claim_client(self, to)) return forward(self, to, owner);
   const auto key = key_of(to, {settings->subscription().group().name()});
+  bool is_new_stream = false;
   // Later settings may have been authenticated sooner, by another broker.
   if (const auto* known = find_member(self, key);
       known == nullptr || known->settings_serial < serial) {
@@ -276,15 +294,21 @@ void apply_settings(pointer self, const call& to, const principal& user,
       return refuse_settings(self, to, verdict_of(why));
     auto& mine = self->state.members.at(key);
     mine.settings_serial = serial;
-    mine.telemetry = to.stream;
+    is_new_stream = std::exchange(mine.telemetry, to.stream) != to.stream;
     mine.telemetry_from = to.from;
     mine.type = settings->client_type();
+    mine.polling = polling_of(*settings);
   }
   join(self, to, key, names_in(self->state.members.at(key).topics), [=](const caf::error& why) {
     // A topic may be created later. The calls that use it say that it is missing.
     if (why && code_of(why) != errc::topic_not_exist)
       return refuse_settings(self, to, verdict_of(why));
-    answer_settings(self, to, key, *settings);
+    answer_settings(self, to.stream, key, *settings);
+    const auto count =
+      settings->publishing().topics_size() + settings->subscription().subscriptions_size();
+    if (is_new_stream && count > 1 && settings->user_agent().language() == pb::NODE_JS)
+      self->delayed_anon_send(self, settings_pause_min,
+                              settings_due{to.stream, settings_pause_min});
   });
 }
 
@@ -324,6 +348,21 @@ void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command)
                    --self->state.open_settings;
                    refuse_settings(self, to, verdict_of(why));
                  });
+}
+
+/// Node's SDK begins to wait for its settings when it has the routes of all its topics, and hangs
+/// if they have come earlier. Nothing tells the server when that is.
+void repeat_settings(pointer self, settings_due due) {
+  for (const auto& [key, known] : self->state.members) {
+    if (known.telemetry != due.telemetry) continue;
+    pb::Settings settings;
+    settings.set_client_type(known.type);
+    settings.mutable_user_agent()->set_language(pb::NODE_JS);
+    answer_settings(self, due.telemetry, key, std::move(settings));
+    due.pause *= 2;
+    if (due.pause < settings_pause_max) self->delayed_anon_send(self, due.pause, due);
+    return;
+  }
 }
 
 void note_call(pointer self, member& who, const call& to, const principal& user) {
@@ -436,6 +475,10 @@ void forget_silent_members(pointer self) {
         > (known.connections.empty() ? renewed_invisible : member_silence_max))
       silent.push_back(key);
   forget_members(self, silent);
+  // Checks must not count for a producer that has lost its stream. Its heartbeats may go elsewhere.
+  for (const auto& [key, known] : self->state.members)
+    if (!known.joined.empty() && !is_open(self, known.telemetry))
+      join(self, own_call(self, key, known), key, names_in(known.topics), [](const caf::error&) {});
 }
 
 } // namespace cafmq::gateway::grpc

@@ -150,7 +150,7 @@ void complete_for_consumer(pb::Settings& settings, const group_settings& group) 
   own.set_receive_batch_size(receive_count_max);
   own.set_lite_subscription_quota(static_cast<std::int32_t>(lite_subscriptions_max));
   own.set_max_lite_topic_size(static_cast<std::int32_t>(lite_topic_bytes_max));
-  write(*own.mutable_long_polling_timeout(), 20s);
+  write(*own.mutable_long_polling_timeout(), push_polling);
   auto& policy = *settings.mutable_backoff_policy();
   policy.Clear();
   policy.set_max_attempts(std::min(group.retry_times_max, INT32_MAX - 1) + 1);

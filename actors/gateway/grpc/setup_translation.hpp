@@ -12,6 +12,7 @@
 namespace cafmq::gateway::grpc {
 
 inline constexpr std::int32_t receive_count_max = 32;
+inline constexpr std::chrono::seconds push_polling{20};
 
 /// Every queue is served at `endpoints`, the address that the client has used.
 pb::QueryRouteResponse route_response(const topic_route& route, message_type type,

@@ -55,6 +55,12 @@ function expectPushed(topic, bodies) {
 }
 
 const features = {
+  'many topics': async () => {
+    const topics = ['simple', 'push', 'fifo', 'delay', 'tags', 'sql', 'large', 'orders'];
+    const subscriptions = new Map(topics.map(topic => [topic, '*']));
+    const clients = [new Producer({ ...config, topic: topics }), new SimpleConsumer({ ...subscribing('many'), subscriptions })];
+    assert.ok(await Promise.race([Promise.all(clients.map(one => one.startup())), pause(30000)]), 'startup() hangs');
+  },
   'simple consumer': async () => {
     const sent = await send('simple', 'one', { tag: 'paid', keys: ['k1'], properties: new Map([['region', 'north']]) });
     const consumer = await consumerOf('simple');

@@ -102,6 +102,52 @@ TEST_CASE_FIXTURE(stage, "balanced calls: a response that may be lost is not ren
   CHECK(redelivered() == again);
 }
 
+TEST_CASE_FIXTURE(stage, "balanced calls: a stream at another name server gets checks, and moves") {
+  grpc_client former{*this};
+  const auto stream = former.start("Telemetry", producer_settings());
+  former.await<pb::TelemetryCommand>(stream, 1);
+  auto half = send_of("open");
+  own_of(half).set_message_type(pb::TRANSACTION);
+  connect().send(half);
+  CHECK(code_of("Heartbeat", pb::Status{}) == pb::OK);
+  CHECK(
+    former.await<pb::TelemetryCommand>(stream, 2).at(1).has_recover_orphaned_transaction_command());
+  system.advance(125s);
+  former.exchange();
+  CHECK(former.http.calls.at(stream).is_closed);
+}
+
+TEST_CASE_FIXTURE(stage,
+                  "grpc_session: Node's SDK gets its settings again while it may be starting") {
+  auto command = producer_settings();
+  command.mutable_settings()->mutable_user_agent()->set_language(pb::NODE_JS);
+  std::size_t expected = 1;
+  SUBCASE("with one topic it waits for the first") {}
+  SUBCASE("with two it may miss them") {
+    command.mutable_settings()->mutable_publishing()->add_topics()->set_name("other");
+    expected = 11;
+  }
+  auto& client = connect();
+  const auto stream = client.start("Telemetry", command);
+  system.advance(110s);
+  const auto got = client.await<pb::TelemetryCommand>(stream, 1);
+  CHECK(got.size() == expected);
+  CHECK(got.back().settings().publishing().max_body_size() == config.store.max_message_size);
+}
+
+TEST_CASE_FIXTURE(stage, "balanced calls: a receive without a waiting time uses the settings") {
+  auto command = consumer_settings();
+  command.mutable_settings()->mutable_subscription()->mutable_long_polling_timeout()->set_seconds(
+    3);
+  auto& client = connect();
+  client.await<pb::TelemetryCommand>(client.start("Telemetry", command), 1);
+  auto request = receive_of();
+  request.clear_long_polling_timeout();
+  const auto began = system.wall_now();
+  CHECK(connect().receive(request).empty());
+  CHECK((system.wall_now() - began) / 1'000 == 3);
+}
+
 TEST_CASE_FIXTURE(stage, "balanced calls: a check reaches the stream on another connection") {
   SUBCASE("which is the first") {}
   SUBCASE("which is forwarded") {

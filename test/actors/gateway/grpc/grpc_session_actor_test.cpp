@@ -340,7 +340,9 @@ TEST_CASE_FIXTURE(stage, "grpc_session: user properties may take 16 KiB") {
   added.set_key("k");
   added.set_value(std::string((16 * 1024) - 1, 'v'));
   CHECK(client.code_of("SendMessage", request) == pb::OK);
-  added.set_key("kk");
+  SUBCASE("with their names") { added.set_key("kk"); }
+  SUBCASE("with the tag") { own_of(request).set_tag("t"); }
+  SUBCASE("with the keys") { own_of(request).add_keys("k"); }
   CHECK(client.code_of("SendMessage", request) == pb::MESSAGE_PROPERTIES_TOO_LARGE);
 }
 
