@@ -214,32 +214,16 @@ def verified_tls() -> str:
         return result
 
 
-def behind_nginx() -> str:
-    """Java's features through grpc_pass, which opens a connection for each call."""
-    with cluster_with_users(is_split=True) as cluster:
-        call(PROGRAM, "security", "init", cluster.folder / "keys", "--node", "nginx")
-        port = free_port()
-        paths = "".join(f"{kind}_temp_path temp; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-        (cluster.folder / "nginx.conf").write_text(f"""daemon off; master_process off; pid nginx.pid; events {{}}
-            http {{ access_log off; {paths} client_max_body_size 0; client_body_timeout 1h; grpc_read_timeout 1h;
-              ssl_certificate keys/security/nodes/nginx.pem; ssl_certificate_key keys/security/nodes/nginx.key;
-              server {{ listen 127.0.0.1:{port} ssl http2; location / {{ grpc_pass {cluster.endpoint}; }} }} }}""")
-        cluster.nodes["nginx"] = subprocess.Popen([shutil.which("nginx") or "/usr/sbin/nginx", "-p", cluster.folder, "-e", "nginx.log",
-                                                   "-c", "nginx.conf"], text=True)
-        wait_until((cluster.folder / "nginx.pid").exists, "nginx")
-        return call(*java(), "features", f"127.0.0.1:{port}", *USER)
-
-
 class Traffic:
     """An SDK in its mode "failover": it sends and consumes all the time."""
 
-    def __init__(self, cluster: Cluster, command: list[str], forwarded_to: list[int] | None = None) -> None:
+    def __init__(self, cluster: Cluster, command: list[str], forwarded_to: list[int] | None = None, endpoint: str = "") -> None:
         """With `forwarded_to`, it reaches nothing but a load balancer before these ports."""
         if forwarded_to:
             self.client = port_forwarding.isolated([*command, "failover", port_forwarding.ADDRESS, *USER], forwarded_to)
         else:
-            self.client = subprocess.Popen([*command, "failover", cluster.endpoint, *USER], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                           text=True)
+            self.client = subprocess.Popen([*command, "failover", endpoint or cluster.endpoint, *USER], stdin=subprocess.PIPE,
+                                           stdout=subprocess.PIPE, text=True)
         cluster.nodes["client"] = self.client
         self.next_report()
 
@@ -255,9 +239,9 @@ class Traffic:
             line = b"" if byte == b"\n" else line
         sys.exit(f"{' '.join(self.client.args)} gave no report")
 
-    def report(self) -> dict[str, int]:
-        """Of the time since the last report, after 500 more messages."""
-        print(file=self.client.stdin, flush=True)
+    def report(self, command: str = "") -> dict[str, int]:
+        """Without a command: of the time since the last report, after 500 more messages."""
+        print(command, file=self.client.stdin, flush=True)
         return self.next_report()
 
 
@@ -293,29 +277,47 @@ def balanced() -> str:
         return result
 
 
-def failover(command: list[str]) -> str:
-    """One pair of config/defaults/auto-failover, on free ports. Pauses are reported, not judged."""
-    ports: dict[str, int] = {}
-    with Cluster() as cluster:
-        for name in ("name-server-1", "name-server-2", "name-server-3", "broker-a-1", "broker-a-2"):
-            text = (ROOT / f"config/defaults/auto-failover/{name}.json").read_text()
-            config = json.loads(re.sub(r"\b(808\d|98\d\d|1\d9\d\d)\b", lambda port: str(ports.setdefault(port[0], free_port())), text))
+class ReplicatedCluster(Cluster):
+    """Nodes of config/defaults/auto-failover, on free ports."""
+
+    NAME_SERVERS = ("name-server-1", "name-server-2", "name-server-3")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.ports: dict[str, int] = {}
+
+    def add(self, *names: str, **broker_settings: Any) -> None:
+        for name in names:
+            text = re.sub(r"\b(808\d|98\d\d|1\d9\d\d)\b", lambda port: str(self.ports.setdefault(port[0], free_port())),
+                          (ROOT / f"config/defaults/auto-failover/{name}.json").read_text())
+            config = json.loads(text)
             del config["console"]
-            cluster.start(name, config)
+            config.get("broker", {}).update(broker_settings)
+            self.start(name, config)
 
-        def replicas() -> dict[str, Any]:
-            shown = subprocess.run([PROGRAM, "cluster", "show", "--json", "-n", cluster.endpoint], capture_output=True, text=True,
-                                   check=False).stdout
-            leaders = [one for one in map(json.loads, shown.splitlines()) if one.get("leads") and one["masters"]]
-            return leaders[0]["masters"][0] if leaders else {"inSync": []}
+    def replicas(self) -> dict[str, Any]:
+        shown = subprocess.run([PROGRAM, "cluster", "show", "--json", "-n", self.endpoint], capture_output=True, text=True,
+                               check=False).stdout
+        leaders = [one for one in map(json.loads, shown.splitlines()) if one.get("leads") and one["masters"]]
+        return leaders[0]["masters"][0] if leaders else {"inSync": []}
 
-        wait_until(lambda: len(replicas()["inSync"]) == 2, "two replicas in sync")
+    def await_master(self) -> int:
+        """The id of broker-a's master, when its slave could take over."""
+        wait_until(lambda: len(self.replicas()["inSync"]) == 2, "two replicas in sync")
+        return int(self.replicas()["master"])
+
+
+def failover(command: list[str]) -> str:
+    """Pauses are reported, not judged."""
+    cluster = ReplicatedCluster()
+    with cluster:
+        cluster.add(*cluster.NAME_SERVERS, "broker-a-1", "broker-a-2")
+        cluster.await_master()
         cluster.cafmq("topic", "create", "orders")
         traffic = Traffic(cluster, command)
         result = ""
         for event in ("promote", "kill", "freeze"):
-            wait_until(lambda: len(replicas()["inSync"]) == 2, "two replicas in sync")
-            master = replicas()["master"]
+            master = cluster.await_master()
             name = f"broker-a-{master}"
             if event == "promote":
                 cluster.cafmq("cluster", "promote", "broker-a", str(3 - master))
