@@ -213,11 +213,12 @@ void evidence::read_send(const event& what, const seen_event& seen) {
                           .delay = role.delay,
                           .has_transaction = role.transactions,
                           .has_delay_level = role.delay_level > 0});
+    } else {
+      ++messages[static_cast<std::size_t>(seen.message)].attempts;
     }
     return;
   }
   auto& fate = messages[static_cast<std::size_t>(seen.message)];
-  if (fate.outcome == send_outcome::in_doubt && seen.process == fate.sender) ++fate.attempts;
   switch (what.what) {
     case happening::acknowledged:
       fate.outcome = send_outcome::acknowledged;

@@ -13,7 +13,7 @@ pb::Settings producer_settings(const sender_role& role) {
 }
 
 /// It repeats a failed send at once with the same message id, as often as the settings say. Each
-/// failed attempt is in the history.
+/// attempt is in the history.
 class grpc_producer final : public application {
 public:
   explicit grpc_producer(process& host)
@@ -33,7 +33,6 @@ private:
     const auto number = progress_.next++;
     progress_.is_done = progress_.next == role_.messages;
     ++progress_.open;
-    report(happening::sent, number);
     send(number, 1);
     if (!role_.in_order) host_.after(role_.every, [this] { send_next(); });
   }
@@ -54,6 +53,7 @@ private:
   }
 
   void send(std::int64_t number, std::int32_t attempt) {
+    report(happening::sent, number);
     const auto ended = [=, this](const pb::SendMessageResponse& response) {
       if (response.status().code() == pb::OK) {
         report(happening::acknowledged, number, {}, response.entries(0).offset());

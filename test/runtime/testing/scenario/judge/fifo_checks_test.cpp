@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(fifo_run, "fifo checks: a receipt without a queue counts") {
 }
 
 TEST_CASE_FIXTURE(fifo_run, "fifo checks: each attempt of a gRPC producer may store one copy") {
-  for (const auto what : {happening::sent, happening::in_doubt, happening::acknowledged})
+  for (const auto what : {happening::sent, happening::in_doubt, happening::sent})
     add(2, what, "shop", shop(3));
   stored(3, 0);
   stored(3, 1);
