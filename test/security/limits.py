@@ -259,15 +259,17 @@ class Checks:
             expect(len(self.ask(idle[-1], 11, large)["body"]) > 2 * MIB, "a pull")
 
     def proxied_memberships(self) -> None:
-        """Small heartbeats for many groups, and large ones that the proxy keeps for the next master."""
-        groups = {"producerDataSet": [{"groupName": f"p{i}"} for i in range(4_500)]}  # over a quarter of the budget
-        clients = [self.remoting(PROXY) for _ in range(150)]
-        for i, client in enumerate(clients[:4]):
-            got = self.ask(client, 34, {}, json.dumps(groups | {"clientID": f"c{i}"}).encode(),
-                           limit="clientMemoryBytes" if i == 3 else None)
-            expect(i > 0 or got["code"] == 0, got)
+        """Heartbeats whose filters the broker keeps, and padded ones that the proxy keeps for the next master."""
+        filters = [{"topic": f"scratch{i}", "subString": "t" * 64 * KIB} for i in range(8)]  # they count as 2 MiB
+        clients = [self.remoting(PROXY) for _ in range(200)]
+        for i, client in enumerate(clients[:33]):
+            beat = {"clientID": f"c{i}", "consumerDataSet": [{"groupName": f"scratch{i}", "subscriptionDataSet": filters}]}
+            if (got := self.ask(client, 34, {}, json.dumps(beat).encode()))["code"] != 0:
+                break
+        expect(i > 8 and "clientMemoryBytes" in got["remark"], (i, got))
         padded = json.dumps({"clientID": "c", "other": "x" * 4000 * KIB}).encode()
-        for client in clients[4:]:
+        del clients[:33]
+        for client in clients:
             with contextlib.suppress(ConnectionError, ssl.SSLError):
                 self.ask(client, 34, {}, padded)
 
