@@ -17,6 +17,13 @@ namespace cafmq {
 struct link_cache {
   std::map<std::string, name_server_link> name_servers;
   std::map<std::string, broker_link> brokers;
+
+  /// For each down message. A request to a server that has exited would wait for its timeout.
+  void forget(const caf::actor_addr& who) {
+    const auto is_down = [&](const auto& one) { return one.second.handle.address() == who; };
+    std::erase_if(name_servers, is_down);
+    std::erase_if(brokers, is_down);
+  }
 };
 
 /// `links` must live as long as the actor.
@@ -30,6 +37,7 @@ void with_link(Self self, const connector_handle& connector, std::map<std::strin
     .then(
       [=, &links](const Link& link) {
         links[to.address] = link;
+        self->monitor(link.handle);
         then(link);
       },
       fail);

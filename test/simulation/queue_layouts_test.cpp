@@ -182,7 +182,7 @@ TEST_CASE_FIXTURE(layout_stage, "O8: nothing waits for a broker whose drain is c
   };
   for (int look = 0; look < 500 && !is_complete(); ++look)
     system.advance(10ms);
-  REQUIRE(is_complete());
+  REQUIRE_MESSAGE(is_complete(), must<drain_status>("b", get_drain_status{}).problem);
   kill("b");
   set_queues("a", 3);
   system.advance(1s);

@@ -182,7 +182,10 @@ caf::behavior cluster_sync_actor(pointer self, const cluster_sync_parts& parts) 
   make_safe(self);
   self->state.parts = parts;
   self->monitor(parts.broker);
-  self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
+  self->set_down_handler([=](const caf::down_msg& down) {
+    if (down.source == self->state.parts.broker.address()) return self->quit();
+    self->state.links.forget(down.source);
+  });
   self->send(self, next_round{});
   return {[=](next_round) { begin_round(self); }};
 }

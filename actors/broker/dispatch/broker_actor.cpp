@@ -63,7 +63,7 @@ void take_down(pointer self, const caf::down_msg& down) {
   }
   if (bury_name_server(self, down.source) || bury_queue(self, down.source)
       || bury_delays(self, down.source) || bury_transactions(self, down.source)
-      || bury_drain(self, down.source))
+      || bury_drain(self, down.source) || forget_peer(self->state, down.source))
     return;
   bury_group(self, down.source);
 }

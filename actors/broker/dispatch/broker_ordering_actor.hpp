@@ -12,6 +12,8 @@ void refresh_layout(pointer self, const topic_name& topic);
 /// Call it on each tick.
 void tend_layouts(pointer self);
 void take_reminder(pointer self, const ordering_reminder& due);
+/// False when the dead actor was not another broker.
+bool forget_peer(const state& broker, const caf::actor_addr& who);
 /// Whether the other brokers have adopted this one's present share of each topic.
 bool are_layouts_settled(const state& broker);
 

@@ -20,8 +20,10 @@ void link_peer(pointer self, const std::string& address, const ordering_state::o
   if (ordering.dials[address].size() > 1) return;
   const auto finish = [=](const caf::expected<broker_link>& link) {
     // A broker of an earlier release is dialed again, because it may have been upgraded.
-    if (link && link->capabilities.has(capability::queue_layouts))
+    if (link && link->capabilities.has(capability::queue_layouts)) {
       self->state.ordering->links[address] = *link;
+      self->monitor(link->handle);
+    }
     const auto waiting = self->state.ordering->dials.extract(address);
     for (const auto& one : waiting.mapped())
       one(link);
@@ -62,6 +64,12 @@ void ask_for_layout(pointer self, const broker_name& broker, const get_layout& r
 }
 
 } // namespace
+
+bool forget_peer(const state& broker, const caf::actor_addr& who) {
+  return std::erase_if(broker.ordering->links,
+                       [&](const auto& one) { return one.second.handle.address() == who; })
+         > 0;
+}
 
 void look_up_peers(pointer self, const topic_name& topic,
                    const std::function<void(caf::expected<std::set<broker_name>>)>& then) {

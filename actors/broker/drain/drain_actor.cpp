@@ -110,6 +110,7 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
   state.host = std::move(host);
   state.connector = std::move(connector);
   state.status = {.phase = drain_phase::preparing, .target = {config.drain_to}};
+  self->set_down_handler([=](const caf::down_msg& down) { self->state.links.forget(down.source); });
   self->set_exit_handler([=](const caf::exit_msg& exit) {
     for (auto& one : self->state.moves) // else no timer of this broker would ever be delivered
       one.deliver(make_error(errc::service_not_available, "the drain has ended"));
