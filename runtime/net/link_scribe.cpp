@@ -60,9 +60,11 @@ public:
   bool is_early = false;                ///< a failure now is told by the next regular write
   std::unique_ptr<tls_transport> tls;   ///< null: clear text
   std::shared_ptr<std::string> refusal; ///< null after the first read
+  std::size_t largest_write = 0;
 
   rw_state write_some(std::size_t& result, network::native_socket socket, const void* from,
                       std::size_t size) {
+    largest_write = std::max(largest_write, size);
     const auto state = tls ? tls->write_some(result, socket, from, size)
                            : tcp::write_some(result, socket, from, size);
     if (state != rw_state::failure || !is_early) return state;
@@ -112,14 +114,13 @@ private:
   std::size_t turn_bytes_ = 0;
 };
 
-// CAF keeps the buffer that it has written last, at its full capacity and in a private member. An
-// explicit instantiation may name that member.
-std::vector<char>& active_write_buffer(network::stream& of);
-template <auto Member>
-struct write_buffer_access {
-  friend std::vector<char>& active_write_buffer(network::stream& of) { return of.*Member; }
+struct discarding_policy : caf::policy::tcp {
+  static rw_state write_some(std::size_t& result, network::native_socket, const void*,
+                             std::size_t size) {
+    result = size;
+    return rw_state::success;
+  }
 };
-template struct write_buffer_access<&network::stream::wr_buf_>;
 
 class link_stream : public network::stream {
 public:
@@ -140,11 +141,15 @@ public:
 
   read_ahead& policy() { return policy_; }
 
+  std::size_t bytes_being_written() const { return state_.writing ? flushed_bytes_ : 0; }
+
   /// Within a `flush` that writes at once.
   bool is_early() const { return policy_.is_early; }
 
   void flush(const manager_ptr& manager) {
     if (wr_buf().empty()) return; // CAF also flushes after each read
+    owner_ = manager.get();
+    flushed_bytes_ = wr_buf().size();
     stream::flush(manager);
     ++flushes_;
     if (!state_.writing || waits_for_loop() || (when_ == writing::in_pauses && !is_pause())) return;
@@ -157,10 +162,20 @@ public:
 
 private:
   /// A node may have thousands of idle clients, and each has had a large response at some time.
+  /// CAF swaps two buffers for each write, and shows only the unused one. So a write that is
+  /// discarded brings out the other.
   void release_buffers() {
-    constexpr std::size_t kept_bytes_max = 4'096;
-    for (auto* buffer : {&wr_buf(), &active_write_buffer(*this)})
-      if (buffer->empty() && buffer->capacity() > kept_bytes_max) *buffer = std::vector<char>{};
+    constexpr std::size_t kept_bytes_max = 16'384;
+    if (state_.writing || state_.shutting_down || !wr_buf().empty()
+        || std::exchange(policy_.largest_write, 0) <= kept_bytes_max)
+      return;
+    const bool was_early = std::exchange(policy_.is_early, true);
+    wr_buf() = std::vector<char>(1);
+    stream::flush(owner_);
+    discarding_policy nowhere;
+    handle_event_impl(network::operation::write, nowhere);
+    wr_buf() = std::vector<char>{};
+    policy_.is_early = was_early;
   }
 
   bool is_pause() {
@@ -176,6 +191,8 @@ private:
   static constexpr std::chrono::microseconds pause{50};
 
   read_ahead policy_;
+  network::stream_manager* owner_ = nullptr;
+  std::size_t flushed_bytes_ = 0;
   writing when_;
   std::size_t flushes_ = 0;  // since the last write
   std::size_t gathered_ = 0; // by the last write
@@ -188,7 +205,7 @@ public:
       : scribe(network::conn_hdl_from_socket(socket)), stream_(backend, socket, when) {}
 
   read_ahead& policy() { return stream_.policy(); }
-  std::size_t bytes_being_written() { return active_write_buffer(stream_).size(); }
+  std::size_t bytes_being_written() { return stream_.bytes_being_written(); }
 
   void configure_read(caf::io::receive_policy::config config) override {
     stream_.configure_read(config);
