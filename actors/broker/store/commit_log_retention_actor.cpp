@@ -183,10 +183,9 @@ std::vector<store_alert> commit_log_state::all_alerts() {
                      "the last backup is " + duration_text(age.count())
                        + " old; run cafmq backup create, or change store.backupAgeMax"});
   if (!parts.counters) return all;
-  if (auto text = parts.counters->layout_problem.last(); !text.empty())
-    all.push_back({store_alert::disagreement, 0, std::move(text)});
-  else if (text = parts.counters->disagreement.last(); !text.empty())
-    all.push_back({store_alert::disagreement, 0, std::move(text)});
+  auto text = parts.counters->layout_problem.last();
+  if (text.empty()) text = parts.counters->disagreement.last();
+  if (!text.empty()) all.push_back({store_alert::disagreement, 0, std::move(text)});
   return all;
 }
 

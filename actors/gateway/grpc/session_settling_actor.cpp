@@ -70,9 +70,38 @@ verdict verdict_of_settling(const caf::error& why) {
 }
 
 /// The broker does not know a message that is acknowledged. Within its invisible time nobody else
-/// can have got it, so the call is a repetition.
-verdict verdict_of_late(pointer self, const delivery& what) {
-  return self->state.parts->clock() < what.visible_at ? verdict{} : void_handle();
+/// can have got it, so the call is a repetition, unless a crash or failover has lost the pop.
+verdict verdict_of_late(pointer self, const delivery& what, const queue_position& committed) {
+  const auto epoch = committed.history.log_epoch;
+  const bool may_be_lost = epoch != 0 && epoch != what.receipt.history.log_epoch
+                           && committed.offset <= what.receipt.offset;
+  return self->state.parts->clock() < what.visible_at && !may_be_lost ? verdict{} : void_handle();
+}
+
+using ack_entries = std::vector<std::pair<pb::Status*, delivery>>;
+
+/// Pre: all are of one broker and topic.
+void judge_late_acks(pointer self, const call& to, const group_name& group, const ack_entries& late,
+                     const countdown& open) {
+  if (late.empty()) return open.finish();
+  fetch_offsets query{group, {}};
+  for (const auto& [status, what] : late) {
+    write(*status, void_handle());
+    query.queues.push_back(what.receipt.queue);
+  }
+  auto wanted = request_for(self, to, query.queues.front().topic, replica_use::reader,
+                            late.front().second.broker);
+  wanted.failed = open;
+  wanted.run = [=](const relay_attempt& attempt) {
+    const auto judge = [=](const committed_offsets& known) {
+      if (!attempt.succeed()) return;
+      for (std::size_t i = 0; i < std::min(late.size(), known.positions.size()); ++i)
+        write(*late[i].first, verdict_of_late(self, late[i].second, known.positions[i]));
+      open.finish();
+    };
+    attempt.port().request(attempt.who(), query, judge, attempt);
+  };
+  self->state.relay->submit(std::move(wanted));
 }
 
 std::optional<delivery> delivery_in(const group_name& group, const pb::Resource& topic,
@@ -156,8 +185,7 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
       {pb::BAD_REQUEST, "the request needs 1 to " + std::to_string(pop_count_limit) + " entries"});
   const group_name group{request.group().name()};
   const auto response = std::make_shared<pb::AckMessageResponse>();
-  std::map<std::pair<broker_name, topic_name>, std::vector<std::pair<pb::Status*, delivery>>>
-    by_broker;
+  std::map<std::pair<broker_name, topic_name>, ack_entries> by_broker;
   for (const auto& one : request.entries()) {
     auto& entry = *response->add_entries();
     entry.set_message_id(one.message_id());
@@ -175,11 +203,11 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
     for (const auto& one : part.second)
       messages.receipts.push_back(one.second.receipt);
     const auto settled = [=, entries = part.second](const popped_settled& result) {
-      for (const auto index : result.late) {
-        const auto& [status, what] = entries.at(static_cast<std::size_t>(index));
-        write(*status, verdict_of_late(self, what));
-      }
-      open.finish();
+      ack_entries late;
+      late.reserve(result.late.size());
+      for (const auto index : result.late)
+        late.push_back(entries.at(static_cast<std::size_t>(index)));
+      judge_late_acks(self, to, group, late, open);
     };
     const auto failed = [=, entries = part.second](const caf::error& why) {
       for (const auto& one : entries)

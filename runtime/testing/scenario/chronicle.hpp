@@ -69,7 +69,7 @@ struct event {
   int step = -1;              ///< the index of the story's step that did it; -1: none
   std::int64_t position = -1; ///< in the log, where a message was acknowledged; -1: unknown
   std::string member{};       ///< the broker's process that has acknowledged it; empty: unknown
-  story_time waited{0};       ///< `begun` or `settled` at an SDK consumer: since its receive began
+  story_time waited{0};       ///< `begun` or `settled` at an SDK consumer: since that call began
 };
 
 /// What the masters hold in the end, when everything is healed and quiet.

@@ -66,8 +66,8 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
   return checked;
 }
 
-/// Pops and acknowledgements are saved within seconds, so a crash or a change of the master after
-/// the pop can undo both. An operator can set the group back.
+/// Acknowledgements are saved within seconds, so a later crash or change of the master can undo
+/// one. An operator can set the group back.
 bool may_forget(const evidence& seen, const event& settled, story_time until) {
   const auto interrupts = [&](const event& one) {
     const bool is_change = one.what == happening::killed || one.what == happening::lost_power

@@ -105,12 +105,12 @@ private:
     host_.report(
       {{}, has_failed ? happening::failed : happening::consumed, {}, one.message, one.place});
     if (!has_failed)
-      return settle(work, pop_outcome::done, {}, [=, this](settling end) {
+      return settle(work, pop_outcome::done, {}, [=, this, sent = host_.now()](settling end) {
         if (end == settling::confirmed)
           host_.report({.what = happening::settled,
                         .who = {},
                         .place = work->messages.front().place,
-                        .waited = host_.now() - work->requested});
+                        .waited = host_.now() - sent});
         work->messages.pop_front();
         consume_next(work);
       });
