@@ -174,7 +174,8 @@ caf::expected<log_piece> read_log(const store_contents& contents, log_position f
                                                  + ", after " + std::to_string(from.value));
   if (from >= piece.end) return piece;
   const auto reading = copyable(contents, from);
-  auto size = sound_part(contents, reading.bytes, from, bytes_max);
+  const auto end = contents.batches.end_of_read(from, from + bytes_max);
+  auto size = sound_part(contents, reading.bytes, from, static_cast<std::int32_t>(end - from));
   if (size == 0) {
     const auto blank = check_record(reading.bytes);
     if (blank.kind == record_kind::blank && !contents.damage.covers(from)) {

@@ -27,7 +27,7 @@ std::int32_t sound_before(const store_contents& contents, log_position end, std:
 /// How this log compares to the one of the member that asks. The reign is the caller's.
 followed_log compare(const store_contents& contents, const log_extent& with);
 
-/// The log from `from` on, at most `bytes_max` unless a single record is longer. Errors:
+/// The log from `from` on, at most `bytes_max` unless one record or send is longer. Errors:
 /// message_not_found, when the log begins later; invalid_parameter, when no record begins there.
 caf::expected<log_piece> read_log(const store_contents& contents, log_position from,
                                   std::int32_t bytes_max);

@@ -128,6 +128,7 @@ caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_
     position = position + size;
     rest = rest.subspan(static_cast<std::size_t>(size));
   }
+  if (batch.count > 1) contents_->batches.add(receipt.first_position, position);
   if (writer_.is_full())
     if (auto written = writer_.write_out(); !written) return fail_writing(written.error());
   return receipt;

@@ -15,6 +15,7 @@
 #include "actors/broker/store/deleted_topics.hpp"
 #include "actors/broker/store/key_index.hpp"
 #include "actors/broker/store/log_epochs.hpp"
+#include "actors/broker/store/recent_batches.hpp"
 #include "actors/broker/store/retained_log.hpp"
 #include "actors/broker/store/segmented_log.hpp"
 #include "config/store_config.hpp"
@@ -104,6 +105,7 @@ struct store_contents {
   key_index index;
   deleted_topics deletions; ///< the writer's
   log_epochs epochs;
+  recent_batches batches;
   std::atomic<std::int64_t> log_end{0};      ///< behind the last record that consumers may see
   std::atomic<std::int64_t> copy_end{0};     ///< behind the last record that slaves may copy
   std::atomic<std::int64_t> messages_end{0}; ///< only metadata records follow

@@ -24,6 +24,20 @@ TEST_CASE("two logs are equal up to the end of the last epoch that both have") {
   CHECK(common({{0}, {600}, {{1, {0}}, {2, {300}}, {5, {700}}}}) == 600);
 }
 
+TEST_CASE_FIXTURE(stage, "a piece of the log has whole sends") {
+  send(batch_of("orders", 0, numbered(0, 1)));
+  const auto batch = send(batch_of("orders", 0, numbered(1, 4))).first_position;
+  const auto next = send(batch_of("orders", 0, numbered(4, 5))).first_position;
+  const auto end_of = [&](log_position from, std::int64_t bytes) {
+    return from
+           + std::ssize(
+             store->view()->read_log(from, static_cast<std::int32_t>(bytes))->bytes.span());
+  };
+  CHECK(end_of({0}, next.value - 1) == batch);
+  CHECK(end_of({0}, next.value) == next);
+  CHECK(end_of(batch, 1) == next);
+}
+
 TEST_CASE_FIXTURE(stage, "a piece of the log has whole records, and says where the log ends") {
   for (int i = 0; i < 30; ++i)
     send(batch_of("orders", 0, numbered(i, i + 1)));

@@ -70,8 +70,8 @@ void check_same(const stage& one, const stage& other) {
   REQUIRE(one.store->end() == other.store->end());
   auto at = std::max(one.store->begin(), other.store->begin());
   while (at < one.store->end()) {
-    const auto here = one.store->view()->read_log(at, 1);
-    const auto there = other.store->view()->read_log(at, 1);
+    const auto here = one.store->view()->read_log(at, INT32_MAX);
+    const auto there = other.store->view()->read_log(at, INT32_MAX);
     REQUIRE(here);
     REQUIRE(there);
     REQUIRE(std::ranges::equal(here->bytes.span(), there->bytes.span()));
