@@ -441,10 +441,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const release_queues& notice) { release(self, notice); },
     [=](const commit_offsets& request) { return take_commit(self, request); },
     [=](const fetch_offsets& query) -> caf::result<committed_offsets> {
-      committed_offsets result;
-      for (const auto& queue : query.queues)
-        result.positions.push_back(self->state.offsets.position_of(queue));
-      return result;
+      return offsets_in(self, query.queues);
     },
     [=](const lock_queues& request) -> caf::result<locked_queues> { return lock(self, request); },
     [=](const unlock_queues& notice) { unlock(self, notice); },

@@ -216,4 +216,12 @@ void end_round(pointer self) {
   if (!state.onlookers.empty()) view(self, std::exchange(state.onlookers, {}));
 }
 
+committed_offsets offsets_in(pointer self, const std::vector<local_queue>& queues) {
+  commit_pops(self);
+  committed_offsets result;
+  for (const auto& queue : queues)
+    result.positions.push_back(self->state.offsets.position_of(queue));
+  return result;
+}
+
 } // namespace cafmq::consumers

@@ -15,4 +15,7 @@ void settle_commit(pointer self, const group_member& who);
 /// Shows the group to those who wait, as it is now.
 void end_round(pointer self);
 
+/// With what pop consumers have finished so far.
+committed_offsets offsets_in(pointer self, const std::vector<local_queue>& queues);
+
 } // namespace cafmq::consumers

@@ -73,8 +73,8 @@ verdict verdict_of_settling(const caf::error& why) {
 /// can have got it, so the call is a repetition, unless a crash or failover has lost the pop.
 verdict verdict_of_late(pointer self, const delivery& what, const queue_position& committed) {
   const auto epoch = committed.history.log_epoch;
-  const bool may_be_lost = epoch != 0 && epoch != what.receipt.history.log_epoch
-                           && committed.offset <= what.receipt.offset;
+  const bool may_be_lost =
+    epoch != what.receipt.history.log_epoch && committed.offset <= what.receipt.offset;
   return self->state.parts->clock() < what.visible_at && !may_be_lost ? verdict{} : void_handle();
 }
 
