@@ -65,7 +65,6 @@ void note_pop(pointer self, popped_state::one_queue& of, const popped_messages& 
   const auto own =
     parts.retention ? parts.retention({{std::string{oldest.topic}}, oldest.queue}) : std::nullopt;
   if (age + margin < own.value_or(self->state.pops.retention)) return;
-  commit_pops(self);
   save_pops(self);
 }
 

@@ -81,8 +81,6 @@ void record_opened(pointer self, const topic_name& topic) {
       opened.emplace_back(*queue, of->number);
     }
   if (opened.empty()) return;
-  commit_pops(self);
-  tell_offsets(self);
   self->state.pops.is_unsaved = true;
   save_pops(self);
   const auto resume = [=](const caf::error& why) {
@@ -419,8 +417,10 @@ void commit_pops(pointer self) {
 
 void save_pops(pointer self, bool is_last) {
   auto& state = self->state;
+  commit_pops(self);
   state.pops.is_unsaved |= is_last && !state.pops.queues.empty();
   if (!std::exchange(state.pops.is_unsaved, false)) return;
+  tell_offsets(self); // pops that are ahead of the stored offset would count as reset
   save_popped all{state.parts.group, {}};
   for (const auto& [queue, of] : state.pops.queues)
     all.popped.push_back(progress_of(self, queue, of, !is_last || state.pops.has_successor));
