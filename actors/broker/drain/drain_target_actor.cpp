@@ -18,6 +18,13 @@ std::string master_address(const cluster_info& info, const std::string& broker) 
   return {};
 }
 
+/// A master lists only the slaves that are connected.
+bool has_absent_slave(const cluster_info& info, const std::string& broker) {
+  return std::ranges::any_of(info.missing, [&](const missing_broker& one) {
+    return one.broker.value == broker && one.broker_id > 0;
+  });
+}
+
 void lose_target(pointer self, std::string why) {
   self->state.target = nullptr;
   end_round(self, std::move(why));
@@ -63,6 +70,11 @@ void link_target(pointer self, const drain_chain& chain, const std::string& name
         const bool is_on_disk = !self->state.config.store.store_path_root_dir.empty();
         if (auto fault = drain_target_fault(status, settings, is_on_disk); !fault.empty())
           return lose_target(self, std::move(fault));
+        if (status.replication.copies.empty() && has_absent_slave(self->state.cluster, name))
+          return lose_target(self, "broker " + name
+                                     + " has no slave in sync; start one, or if they "
+                                       "were removed, run cafmq cluster forget "
+                                     + name);
         use_target(self->state, name, link);
         then();
       });
