@@ -49,8 +49,9 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
     const auto& name = group_of[static_cast<std::size_t>(one.message)];
     auto& open = unfinished[name];
     if (one.what == happening::consumed) open.erase(one.message);
-    // A listener with batches begins several messages of a message group at once.
-    const bool has_batches = !setting(consumer.settings, "consumeMessageBatchMaxSize").empty();
+    // The listener of CafMQ's push consumer reports all messages of a delivery as begun at once.
+    const bool has_batches =
+      !uses_grpc(consumer) && std::get<member_role>(consumer.does).pops.count() == 0;
     if (name.empty() || !std::get<member_role>(consumer.does).in_order
         || one.what != (has_batches ? happening::consumed : happening::begun))
       continue;
