@@ -232,7 +232,8 @@ class Checks:
             waiting = self.remoting(port)
             waiting.connection.sendall(b"".join(wire.remoting_frame("tenant", 11, one | {"queueOffset": str(offset)}, opaque=2 + i)
                                                 for i, one in enumerate(groups)))
-            expect(self.ask(waiting, 30, large)["extFields"].get("offset") == str(offset), "the pulls do not wait")
+            got = self.ask(waiting, 30, large)
+            expect(got.get("extFields", {}).get("offset") == str(offset), ("the pulls do not wait", port, got["code"], got["remark"]))
             send(0)
             self.read_all(port, [(11, one) for one in groups], 100)
         for i in range(64):

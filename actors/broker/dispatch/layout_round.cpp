@@ -39,8 +39,12 @@ layout_decision decide_layout(const layout_record& record, const layout_share& o
   if (record.is_agreed) return {};
   layout_decision result{step::agree};
   for (const auto& [broker, share] : merged) {
-    if (share.is_retired) continue;
     const auto report = reports.find(broker);
+    if (share.is_retired) {
+      // Earlier barriers may wait for it, and would be dropped if this one had no holder.
+      if (report != reports.end() && report->second) result.holders.insert(record.broker);
+      continue;
+    }
     if (report == reports.end() || report->second->layout != merged)
       return {.next = step::wait,
               .problem = "waits until broker " + broker.value + " has stored its new queue layout"};

@@ -45,6 +45,16 @@ bool has_backlog_before(const state& broker, const topic_name& topic, const layo
          });
 }
 
+/// A drained broker counts while it runs, because a new group still finds messages there.
+bool is_gone(const state& broker, const ordered_topic& topic,
+             const layout_reports::value_type& failed) {
+  const auto share = topic.record.layout.find(failed.first);
+  const auto code = code_of(failed.second.error());
+  return share != topic.record.layout.end() && share->second.is_retired
+         && !broker.ordering->brokers.empty()
+         && (code == errc::broker_not_exist || code == errc::topic_not_exist);
+}
+
 /// `was_passed`: the group has consumed later messages, so it does not wait for an absent broker.
 void ask_holders(pointer self, const ordered_pointer& topic, const layout_barrier& barrier,
                  const group_name& group, bool was_passed, const std::function<void(bool)>& then) {
@@ -53,7 +63,7 @@ void ask_holders(pointer self, const ordered_pointer& topic, const layout_barrie
   if (topic->checks[key].size() > 1) return;
   std::set<broker_name> holders;
   for (const auto& [broker, share] : topic->record.layout)
-    if (!share.is_retired && barrier.holders.contains(broker.value)) holders.insert(broker);
+    if (barrier.holders.contains(broker.value)) holders.insert(broker);
   ask_for_layouts(self, holders, {topic->name, barrier.version, group},
                   [=](const layout_reports& reports) {
                     if (std::ranges::any_of(reports, [](const auto& one) { return !one.second; })) {
@@ -61,7 +71,8 @@ void ask_holders(pointer self, const ordered_pointer& topic, const layout_barrie
                       want_round(self, topic);
                     }
                     const bool is_open = std::ranges::all_of(reports, [=](const auto& one) {
-                      return one.second ? !one.second->has_backlog : was_passed;
+                      return one.second ? !one.second->has_backlog
+                                        : was_passed || is_gone(self->state, *topic, one);
                     });
                     const auto waiting = topic->checks.extract(key);
                     for (const auto& one : waiting.mapped())
