@@ -223,10 +223,11 @@ void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationReques
   if (after < 0ms || after > invisible_limit)
     return respond(self, to, {pb::ILLEGAL_INVISIBLE_TIME, "the invisible time must be 0 to 12 h"});
   const auto outcome = request.suspend() ? pop_outcome::suspended : pop_outcome::again;
+  const auto visible_at = self->state.parts->clock() + after.count();
   const bool is_retry = request.receipt_handle().starts_with(retry_handle_prefix);
   settle_one(self, to, request, outcome, after, [=](delivery what, bool is_late) {
     if (is_late) return respond(self, to, void_handle());
-    what.visible_at = self->state.parts->clock() + after.count();
+    what.visible_at = visible_at;
     pb::ChangeInvisibleDurationResponse response;
     write(*response.mutable_status(), {});
     response.set_receipt_handle(std::string{is_retry ? retry_handle_prefix : ""}
