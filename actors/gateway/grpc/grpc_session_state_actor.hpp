@@ -182,6 +182,7 @@ struct session_state {
   std::map<std::pair<caf::actor_id, stream_id>, stream_id> incoming_ids;
   stream_id last_incoming = 0;
   std::optional<std::uint32_t> send_turn;
+  std::vector<std::size_t> acknowledged; ///< digests of the last messages that it has finished
   std::uint32_t broker_turn = 0;
   std::uint32_t check_turn = 0;
   std::uint32_t upkeeps = 0;

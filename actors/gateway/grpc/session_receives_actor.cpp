@@ -48,7 +48,6 @@ struct receive {
   time_point until;
   bool renews = false;
   std::uint64_t serial = 0;
-  wall_time_ms asked_at = 0;
 
   member_key key() const { return key_of(to, pop.group); }
 };
@@ -108,7 +107,7 @@ void deliver(pointer self, const receive& wanted, const relay_attempt& attempt,
   const bool is_awaited = attempt.succeed() && is_open(self, wanted.to.stream);
   settle_popped unwanted{wanted.pop.group, {}, pop_outcome::done};
   settle_popped unsent{wanted.pop.group, {}, pop_outcome::untried};
-  const auto now = self->state.parts->clock();
+  const auto visible_at = self->state.parts->clock() + wanted.pop.invisible.count();
   std::size_t next = 0, sent = 0;
   for_each_record(popped.records.span(), [&](const record_view& record) {
     const pop_receipt receipt{popped.queue, popped.history, popped.since, record.offset,
@@ -119,10 +118,7 @@ void deliver(pointer self, const receive& wanted, const relay_attempt& attempt,
     if (!is_awaited || unsent_bytes(self, wanted.to.stream) > unread_messages_bytes_max)
       return unsent.receipts.push_back(receipt);
     if (sent++ == 0) write_status(self, wanted, {});
-    // At the earliest: the response may have been on its way for long.
-    const auto popped_at = std::max(wanted.asked_at, std::min(record.store_timestamp, now));
-    write_delivery(self, wanted, record,
-                   {broker, receipt, popped_at + wanted.pop.invisible.count()});
+    write_delivery(self, wanted, record, {broker, receipt, visible_at});
   });
   if (sent == 0)
     write_status(self, wanted,
@@ -264,7 +260,6 @@ void take_receive(pointer self, const call& to, pb::ReceiveMessageRequest& reque
                           {pb::TOO_MANY_REQUESTS, "too many messages are not acknowledged"});
   self->state.receives.insert(to.stream);
   wanted->serial = ++self->state.serial;
-  wanted->asked_at = self->state.parts->clock();
   const auto refuse = [=](const caf::error& why) {
     refuse_receive(self, *wanted, verdict_of(why));
   };

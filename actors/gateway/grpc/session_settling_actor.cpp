@@ -69,13 +69,31 @@ verdict verdict_of_settling(const caf::error& why) {
   return verdict_of(why);
 }
 
-/// The broker does not know a message that is acknowledged. Within its invisible time nobody else
-/// can have got it, so the call is a repetition, unless a crash or failover has lost the pop.
-verdict verdict_of_late(pointer self, const delivery& what, const queue_position& committed) {
-  const auto epoch = committed.history.log_epoch;
-  const bool may_be_lost =
-    epoch != what.receipt.history.log_epoch && committed.offset <= what.receipt.offset;
-  return self->state.parts->clock() < what.visible_at && !may_be_lost ? verdict{} : void_handle();
+std::size_t digest_of(const group_name& group, const delivery& what) {
+  const auto& of = what.receipt;
+  std::size_t digest = 0;
+  for (const auto* name : {&group.value, &what.broker.value, &of.queue.topic.value})
+    digest = digest * 1'000'003 + std::hash<std::string>{}(*name);
+  for (const auto number : {of.since, std::int64_t{of.queue.id.value}, of.offset.value})
+    digest = digest * 1'099'511'628'211 + static_cast<std::size_t>(number);
+  return digest;
+}
+
+void note_acknowledged(pointer self, const group_name& group, const delivery& what) {
+  constexpr std::ptrdiff_t kept = 256;
+  auto& recent = self->state.acknowledged;
+  if (std::ssize(recent) == 2 * kept) recent.erase(recent.begin(), recent.begin() + kept);
+  recent.push_back(digest_of(group, what));
+}
+
+/// The broker does not know this receipt. A repeated acknowledgement succeeds within its invisible
+/// time, but only with proof that the message is finished: its pop may be lost or undone instead.
+verdict verdict_of_late(pointer self, const group_name& group, const delivery& what,
+                        queue_offset committed) {
+  const bool is_finished =
+    what.receipt.offset < committed
+    || std::ranges::count(self->state.acknowledged, digest_of(group, what)) > 0;
+  return is_finished && self->state.parts->clock() < what.visible_at ? verdict{} : void_handle();
 }
 
 using ack_entries = std::vector<std::pair<pb::Status*, delivery>>;
@@ -96,7 +114,8 @@ void judge_late_acks(pointer self, const call& to, const group_name& group, cons
     const auto judge = [=](const committed_offsets& known) {
       if (!attempt.succeed()) return;
       for (std::size_t i = 0; i < std::min(late.size(), known.positions.size()); ++i)
-        write(*late[i].first, verdict_of_late(self, late[i].second, known.positions[i]));
+        write(*late[i].first,
+              verdict_of_late(self, group, late[i].second, known.positions[i].offset));
       open.finish();
     };
     attempt.port().request(attempt.who(), query, judge, attempt);
@@ -204,9 +223,11 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
       messages.receipts.push_back(one.second.receipt);
     const auto settled = [=, entries = part.second](const popped_settled& result) {
       ack_entries late;
-      late.reserve(result.late.size());
-      for (const auto index : result.late)
-        late.push_back(entries.at(static_cast<std::size_t>(index)));
+      for (std::int32_t index = 0; const auto& one : entries)
+        if (std::ranges::binary_search(result.late, index++))
+          late.push_back(one);
+        else
+          note_acknowledged(self, group, one.second);
       judge_late_acks(self, to, group, late, open);
     };
     const auto failed = [=, entries = part.second](const caf::error& why) {
@@ -223,11 +244,10 @@ void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationReques
   if (after < 0ms || after > invisible_limit)
     return respond(self, to, {pb::ILLEGAL_INVISIBLE_TIME, "the invisible time must be 0 to 12 h"});
   const auto outcome = request.suspend() ? pop_outcome::suspended : pop_outcome::again;
-  const auto visible_at = self->state.parts->clock() + after.count();
   const bool is_retry = request.receipt_handle().starts_with(retry_handle_prefix);
   settle_one(self, to, request, outcome, after, [=](delivery what, bool is_late) {
     if (is_late) return respond(self, to, void_handle());
-    what.visible_at = visible_at;
+    what.visible_at = self->state.parts->clock() + after.count();
     pb::ChangeInvisibleDurationResponse response;
     write(*response.mutable_status(), {});
     response.set_receipt_handle(std::string{is_retry ? retry_handle_prefix : ""}
