@@ -25,10 +25,10 @@ void end_round(pointer self, std::string problem) {
 }
 
 void move_to_target(pointer self, adopt_messages moved,
-                    const std::function<void(const caf::error&)>& then) {
+                    const std::function<void(const caf::error&)>& then, caf::duration limit) {
   moved.batch.repeated = self->state.target_knows_moves;
   const auto count = moved.batch.count;
-  make_request(self, operations_of_target(self->state), request_limit, std::move(moved))
+  make_request(self, operations_of_target(self->state), limit, std::move(moved))
     .then(
       [=](const send_receipt& receipt) {
         if (receipt.status == send_status::flush_disk_timeout)
@@ -39,6 +39,12 @@ void move_to_target(pointer self, adopt_messages moved,
         then(refused);
       },
       then);
+}
+
+void abandon_moves(drain_state& state) {
+  state.moving_to = nullptr;
+  for (auto& [number, one] : std::exchange(state.moves, {}))
+    one.deliver(make_error(errc::service_not_available, "the drain has lost its target"));
 }
 
 namespace {
@@ -89,16 +95,24 @@ caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
   };
   if (!self->state.target) return later("the drain target is not available");
   auto promise = self->make_response_promise<send_receipt>();
-  const auto open = self->state.moves.insert(self->state.moves.end(), promise);
-  move_to_target(self, std::move(timers), [=](const caf::error& why) mutable {
-    self->state.moves.erase(open);
-    if (!why) {
-      promise.deliver(send_receipt{});
-      return;
-    }
-    self->state.refusal = sentence(why);
-    promise.deliver(later(sentence(why)));
-  });
+  auto& state = self->state;
+  if (std::exchange(state.moving_to, state.target.address()) != state.target.address())
+    self->monitor(state.target);
+  const auto open = ++state.last_move;
+  state.moves.emplace(open, promise);
+  // No timeout: a slow target still stores them, and may no longer know that when they come again.
+  move_to_target(
+    self, std::move(timers),
+    [=](const caf::error& why) mutable {
+      if (self->state.moves.erase(open) == 0) return;
+      if (!why) {
+        promise.deliver(send_receipt{});
+        return;
+      }
+      self->state.refusal = sentence(why);
+      promise.deliver(later(sentence(why)));
+    },
+    caf::infinite);
   return promise;
 }
 
@@ -110,10 +124,12 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
   state.host = std::move(host);
   state.connector = std::move(connector);
   state.status = {.phase = drain_phase::preparing, .target = {config.drain_to}};
-  self->set_down_handler([=](const caf::down_msg& down) { self->state.links.forget(down.source); });
+  self->set_down_handler([=](const caf::down_msg& down) {
+    self->state.links.forget(down.source);
+    if (down.source == self->state.moving_to) abandon_moves(self->state);
+  });
   self->set_exit_handler([=](const caf::exit_msg& exit) {
-    for (auto& one : self->state.moves) // else no timer of this broker would ever be delivered
-      one.deliver(make_error(errc::service_not_available, "the drain has ended"));
+    abandon_moves(self->state); // else no timer of this broker would ever be delivered
     self->quit(exit.reason);
   });
   self->send(self, next_round{});

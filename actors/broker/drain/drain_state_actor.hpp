@@ -3,7 +3,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
-#include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -38,7 +38,10 @@ struct drain_state {
   broker_handle target;            ///< null: not found yet, or it does not store safely
   std::string target_name;         ///< `drain_to`, or the broker that this is drained into
   bool target_knows_moves = false; ///< else a repeated move is stored twice
-  std::list<caf::typed_response_promise<send_receipt>> moves; ///< of timers, in flight
+  std::map<std::uint64_t, caf::typed_response_promise<send_receipt>>
+    moves; ///< of timers, in flight
+  std::uint64_t last_move = 0;
+  caf::actor_addr moving_to; ///< it is monitored
   link_cache links;
   cluster_info cluster;
   cluster_readers readers;
@@ -91,7 +94,10 @@ inline operations_handle operations_of_target(const drain_state& state) {
 
 /// Has the target store a message safely.
 void move_to_target(pointer self, adopt_messages moved,
-                    const std::function<void(const caf::error&)>& then);
+                    const std::function<void(const caf::error&)>& then,
+                    caf::duration limit = caf::duration{request_limit});
+/// Their senders repeat them.
+void abandon_moves(drain_state& state);
 
 /// Links to the target's present master, if that stores safely.
 void find_target(pointer self, const step& then);

@@ -35,6 +35,7 @@ void use_target(drain_state& state, const std::string& name, const broker_link& 
   state.target_name = name;
   state.target_knows_moves = link.capabilities.has(capability::definitions);
   if (std::exchange(state.prepared, link.handle) == link.handle) return;
+  abandon_moves(state);
   state.copied_topics.clear();
   state.copied_groups.clear();
   state.started.clear();
