@@ -17,8 +17,8 @@ if(standalone AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
 endif()
 
 # Each unit costs some seconds before its own code. So these trees are one group each,
-set(whole_trees actors/controller runtime/cli test/messages test/actors/broker/deferred test/actors/client test/actors/controller
-    test/actors/gateway test/runtime/admin test/runtime/testing)
+set(whole_trees actors/broker/store actors/controller runtime/cli test/messages test/actors/broker/deferred test/actors/broker/store
+    test/actors/client test/actors/controller test/actors/gateway test/runtime/admin test/runtime/testing)
 list(JOIN whole_trees "|" whole_trees)
 # and the logic of these folders joins that of their subsystem.
 set(small_folders "actors/client|actors/gateway|actors/broker/(deferred|message_queue|producer_group|replication)")

@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-#include "actors/broker/store/store_manifest.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
 #include "runtime/format/time_text.hpp"
 
 namespace cafmq::backup {

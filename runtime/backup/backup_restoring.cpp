@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
-#include "actors/broker/store/store_manifest.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
 #include "config/settings_overlay.hpp"
 #include "runtime/backup/open_file.hpp"
 #include "runtime/storage/file_directory.hpp"

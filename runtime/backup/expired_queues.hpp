@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/broker/store/store_manifest.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
 
 namespace cafmq::backup {
 

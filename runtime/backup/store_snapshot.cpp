@@ -5,9 +5,9 @@
 #include <set>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
-#include "actors/broker/store/retained_log.hpp"
-#include "actors/broker/store/store_manifest.hpp"
-#include "actors/broker/store/truncated_records.hpp"
+#include "actors/broker/store/log/truncated_records.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
+#include "actors/broker/store/sealed/retained_log.hpp"
 #include "runtime/backup/backup_index.hpp"
 #include "runtime/backup/expired_queues.hpp"
 #include "runtime/storage/file_directory.hpp"

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <filesystem>
 
-#include "actors/broker/store/log_epochs.hpp"
+#include "actors/broker/store/log/log_epochs.hpp"
 #include "config/rocketmq/refusals.hpp"
 #include "runtime/storage/apache_pops.hpp"
 #include "runtime/storage/apache_users.hpp"

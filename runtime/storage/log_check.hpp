@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/broker/store/log_gaps.hpp"
+#include "actors/broker/store/log/log_gaps.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/topic.hpp"
 #include "runtime/storage/findings.hpp"

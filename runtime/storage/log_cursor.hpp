@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "actors/broker/store/log_gaps.hpp"
+#include "actors/broker/store/log/log_gaps.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/storage/stopped_store.hpp"
 

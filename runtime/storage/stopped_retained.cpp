@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <set>
 
-#include "actors/broker/store/retained_log.hpp"
-#include "actors/broker/store/store_manifest.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
+#include "actors/broker/store/sealed/retained_log.hpp"
 
 namespace cafmq::inspection {
 

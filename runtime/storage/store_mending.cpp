@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "actors/broker/store/damage_table.hpp"
-#include "actors/broker/store/log_mending.hpp"
+#include "actors/broker/store/log/damage_table.hpp"
+#include "actors/broker/store/recovery/log_mending.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/log_cursor.hpp"
 #include "runtime/storage/stopped_store.hpp"

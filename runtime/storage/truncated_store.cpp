@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/broker/store/truncated_records.hpp"
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"

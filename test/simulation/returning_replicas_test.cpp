@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "actors/broker/store/truncated_records.hpp"
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/testing/scenario/virtual/disk_wounds.hpp"

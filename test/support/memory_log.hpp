@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/broker/store/log_gaps.hpp"
+#include "actors/broker/store/log/log_gaps.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq::test {

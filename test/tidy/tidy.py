@@ -21,6 +21,7 @@ PURE_EXCEPTIONS = {"actors/support/log.cpp", "actors/support/safe_actor.hpp"}
 SHARED = ("actors/support/", "actors/rules/")
 ALSO_ALLOWED = [
     ("actors/broker/", "actors/broker/store/store_view.hpp"),
+    ("actors/broker/store/", "actors/broker/store/"),
     (("actors/broker/metadata_store/", "actors/broker/replication/"), "actors/broker/metadata_store/legacy/"),
     ("actors/controller/", "actors/controller/raft/"),
     ("actors/gateway/", "actors/security/"),

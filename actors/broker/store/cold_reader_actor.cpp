@@ -13,7 +13,7 @@
 
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/retention_messages.hpp"
-#include "actors/broker/store/log_reader.hpp"
+#include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/slow_requests.hpp"
 #include "actors/support/fair_queue.hpp"
 #include "actors/support/safe_actor.hpp"

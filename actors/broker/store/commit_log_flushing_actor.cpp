@@ -1,7 +1,7 @@
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
-#include "actors/broker/store/flusher_actor.hpp"
+#include "actors/broker/store/log/flusher_actor.hpp"
 #include "actors/broker/store/log_home.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"

@@ -2,10 +2,10 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/redispatch.hpp"
-#include "actors/broker/store/store_inventory.hpp"
-#include "actors/broker/store/truncated_records.hpp"
+#include "actors/broker/store/recovery/redispatch.hpp"
+#include "actors/broker/store/recovery/store_inventory.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/metadata_log.hpp"
 

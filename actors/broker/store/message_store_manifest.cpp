@@ -3,7 +3,7 @@
 
 #include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/store_inventory.hpp"
+#include "actors/broker/store/recovery/store_inventory.hpp"
 
 // The manifest of a store. It is saved before the store comes to hold less than it says.
 

@@ -2,12 +2,12 @@
 #include <charconv>
 #include <utility>
 
-#include "actors/broker/store/carry_forward.hpp"
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/retention_policy.hpp"
+#include "actors/broker/store/sealed/carry_forward.hpp"
+#include "actors/broker/store/sealed/retention_policy.hpp"
+#include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_stalls.hpp"
-#include "actors/broker/store/topic_expiry.hpp"
-#include "actors/broker/store/truncated_records.hpp"
 #include "messages/names.hpp"
 
 // What a store deletes, and what it keeps beyond the age of its segment.

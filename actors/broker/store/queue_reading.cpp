@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/broker/store/log_gaps.hpp"
+#include "actors/broker/store/log/log_gaps.hpp"
 
 namespace cafmq {
 

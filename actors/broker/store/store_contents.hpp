@@ -10,14 +10,14 @@
 #include <utility>
 #include <vector>
 
-#include "actors/broker/store/consume_queue.hpp"
-#include "actors/broker/store/damage_table.hpp"
 #include "actors/broker/store/deleted_topics.hpp"
-#include "actors/broker/store/key_index.hpp"
-#include "actors/broker/store/log_epochs.hpp"
-#include "actors/broker/store/recent_batches.hpp"
-#include "actors/broker/store/retained_log.hpp"
-#include "actors/broker/store/segmented_log.hpp"
+#include "actors/broker/store/indexes/consume_queue.hpp"
+#include "actors/broker/store/indexes/key_index.hpp"
+#include "actors/broker/store/indexes/recent_batches.hpp"
+#include "actors/broker/store/log/damage_table.hpp"
+#include "actors/broker/store/log/log_epochs.hpp"
+#include "actors/broker/store/log/segmented_log.hpp"
+#include "actors/broker/store/sealed/retained_log.hpp"
 #include "config/store_config.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <vector>
 
-#include "actors/broker/store/pending_rules.hpp"
+#include "actors/broker/store/sealed/pending_rules.hpp"
 #include "messages/admin.hpp"
 
 namespace cafmq {

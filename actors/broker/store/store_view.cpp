@@ -4,13 +4,13 @@
 #include <limits>
 
 #include "actors/broker/store/binary_search.hpp"
-#include "actors/broker/store/log_gaps.hpp"
-#include "actors/broker/store/log_reader.hpp"
+#include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/queue_reading.hpp"
+#include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "actors/broker/store/store_stalls.hpp"
-#include "actors/broker/store/topic_expiry.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/filter/property_filter.hpp"

@@ -11,7 +11,7 @@
 #include <thread>
 #include <unistd.h>
 
-#include "actors/broker/store/store_manifest.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
 #include "config/config_reader.hpp"
 #include "messages/errors.hpp"
 #include "runtime/backup/backup_creation.hpp"

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <map>
 
-#include "actors/broker/store/log_epochs.hpp"
+#include "actors/broker/store/log/log_epochs.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq::scenario {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/retained_log.hpp"
+#include "actors/broker/store/sealed/retained_log.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/stopped_retained.hpp"
 #include "runtime/storage/store_dump.hpp"

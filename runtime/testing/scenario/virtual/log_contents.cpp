@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/broker/store/log_epochs.hpp"
+#include "actors/broker/store/log/log_epochs.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"

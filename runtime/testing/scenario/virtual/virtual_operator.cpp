@@ -2,7 +2,7 @@
 #include <set>
 #include <utility>
 
-#include "actors/broker/store/truncated_records.hpp"
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "config/field_table.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/delay.hpp"

@@ -4,9 +4,9 @@
 #include <doctest/doctest.h>
 #include <random>
 
-#include "actors/broker/store/flush_job.hpp"
+#include "actors/broker/store/log/flush_job.hpp"
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/store_repair.hpp"
+#include "actors/broker/store/recovery/store_repair.hpp"
 #include "messages/codec/properties.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"

@@ -2,7 +2,7 @@
 #include <random>
 
 #include "actors/broker/replication/copy_plan.hpp"
-#include "actors/broker/store/truncated_records.hpp"
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 

@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 #include <map>
 
-#include "actors/broker/store/store_inventory.hpp"
-#include "actors/broker/store/store_manifest.hpp"
+#include "actors/broker/store/recovery/store_inventory.hpp"
+#include "actors/broker/store/recovery/store_manifest.hpp"
 #include "support/retention_stage.hpp"
 
 namespace message_store_manifest_test {

@@ -2,11 +2,11 @@
 #include <random>
 #include <set>
 
-#include "actors/broker/store/carry_forward.hpp"
-#include "actors/broker/store/pending_rules.hpp"
 #include "actors/broker/store/queue_reading.hpp"
-#include "actors/broker/store/retained_file.hpp"
-#include "actors/broker/store/retained_log.hpp"
+#include "actors/broker/store/sealed/carry_forward.hpp"
+#include "actors/broker/store/sealed/pending_rules.hpp"
+#include "actors/broker/store/sealed/retained_file.hpp"
+#include "actors/broker/store/sealed/retained_log.hpp"
 #include "messages/codec/half_notes.hpp"
 #include "messages/codec/timer_mark.hpp"
 #include "support/retention_stage.hpp"

@@ -8,7 +8,7 @@
 #include <map>
 
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/store_recovery.hpp"
+#include "actors/broker/store/recovery/store_recovery.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "runtime/storage/memory_directory.hpp"

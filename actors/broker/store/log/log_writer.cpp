@@ -1,0 +1,61 @@
+#include "actors/broker/store/log/log_writer.hpp"
+
+#include "messages/codec/record.hpp"
+
+namespace cafmq {
+
+namespace {
+/// More is written early, so that it stays in the processor's cache.
+constexpr std::size_t gathered_bytes_max = 1024 * 1024;
+} // namespace
+
+void log_writer::start_at(log_position end) {
+  gathered_.clear();
+  end_ = written_ = end;
+}
+
+bool log_writer::has_room(std::int64_t bytes) const {
+  return !log_.empty() && bytes + blank_bytes <= log_.capacity() - end_;
+}
+
+caf::expected<void> log_writer::make_room(std::int64_t bytes) {
+  if (has_room(bytes)) return caf::unit;
+  if (!log_.empty() && end_ < log_.capacity())
+    if (auto closed = close_segment(); !closed) return closed;
+  if (auto written = write_out(); !written) return written;
+  return log_.add_segment(end_);
+}
+
+caf::expected<void> log_writer::close_segment() {
+  const auto left = log_.capacity() - end_;
+  const auto at = gathered_.size();
+  gathered_.resize(at + blank_bytes);
+  write_blank(std::span{gathered_}.subspan(at), static_cast<std::int32_t>(left));
+  if (auto written = write_out(); !written) return written;
+  end_ = written_ = log_.capacity();
+  return caf::unit;
+}
+
+std::span<std::uint8_t> log_writer::append(std::span<const std::uint8_t> records) {
+  const auto at = gathered_.size();
+  gathered_.insert(gathered_.end(), records.begin(), records.end());
+  end_ = end_ + static_cast<std::int64_t>(records.size());
+  return std::span{gathered_}.subspan(at);
+}
+
+void log_writer::drop_last(std::size_t bytes) {
+  gathered_.resize(gathered_.size() - bytes);
+  end_ = end_ + -static_cast<std::int64_t>(bytes);
+}
+
+bool log_writer::is_full() const { return gathered_.size() >= gathered_bytes_max; }
+
+caf::expected<void> log_writer::write_out() {
+  if (gathered_.empty()) return caf::unit;
+  if (auto written = log_.write(written_, gathered_); !written) return written;
+  written_ = written_ + static_cast<std::int64_t>(gathered_.size());
+  gathered_.clear();
+  return caf::unit;
+}
+
+} // namespace cafmq

@@ -1,0 +1,108 @@
+#include "actors/broker/store/log/truncated_records.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "actors/broker/store/store_contents.hpp"
+#include "messages/codec/big_endian.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr std::string_view unacknowledged_suffix = ".unacknowledged";
+
+/// Retention goes by it, so damaged bytes at the front must not make it 0.
+wall_time_ms first_time_in(std::span<const std::uint8_t> bytes) {
+  if (const auto first = check_record(bytes, body_check::crc); first.kind == record_kind::valid)
+    return first.record.store_timestamp;
+  wall_time_ms time = 0;
+  for_each_truncated(bytes, [&](const record_view& record) {
+    if (time == 0) time = record.store_timestamp;
+  });
+  return time;
+}
+
+/// The same records get the same name, so a repetition after a crash leaves no second copy.
+std::string truncated_path(std::span<const std::uint8_t> first, log_position position,
+                           bool was_acknowledged) {
+  return std::string{truncated_folder} + "/" + std::to_string(first_time_in(first)) + "-"
+         + segment_name(position.value)
+         + std::string{was_acknowledged ? std::string_view{} : unacknowledged_suffix};
+}
+
+caf::expected<void> set_aside_segments(store_contents& contents, log_position begin,
+                                       log_position end, bool was_acknowledged) {
+  const auto& log = contents.log;
+  for (auto at = begin; at < end; at = at + log.segment_bytes())
+    if (auto copied =
+          contents.directory.duplicate("commitlog/" + segment_name(at.value),
+                                       truncated_path(log.read(at).bytes, at, was_acknowledged));
+        !copied)
+      return copied;
+  return caf::unit;
+}
+
+} // namespace
+
+caf::expected<void> set_aside_records(store_contents& contents, log_position first,
+                                      std::span<const std::uint8_t> records,
+                                      bool was_acknowledged) {
+  auto file = contents.directory.create(truncated_path(records, first, was_acknowledged),
+                                        std::ssize(records));
+  if (!file) return file.error();
+  if (auto written = (*file)->write(0, records); !written) return written;
+  return (*file)->sync();
+}
+
+caf::expected<void> set_aside_end(store_contents& contents, log_position begin, log_position end,
+                                  bool was_acknowledged) {
+  const auto reading = contents.log.read(begin);
+  const auto bytes =
+    reading.bytes.first(std::min(reading.bytes.size(), static_cast<std::size_t>(end - begin)));
+  if (!bytes.empty() && check_record(bytes).kind != record_kind::blank)
+    if (auto kept = set_aside_records(contents, begin, bytes, was_acknowledged); !kept) return kept;
+  return set_aside_segments(contents, begin + std::ssize(reading.bytes), end, was_acknowledged);
+}
+
+caf::expected<void> set_aside_all(store_contents& contents, log_position end,
+                                  bool was_acknowledged) {
+  for (const auto& file : contents.retained.files()) {
+    const auto first = file->in_log_order(0);
+    if (auto copied = contents.directory.duplicate(
+          retained_log::path_of(file->begin()),
+          truncated_path(first.bytes, first.unit.position, was_acknowledged));
+        !copied)
+      return copied;
+  }
+  return set_aside_segments(contents, contents.log.begin(), end, was_acknowledged);
+}
+
+caf::expected<std::vector<truncated_file>> truncated_files(const store_directory& directory) {
+  const auto listed = directory.files(truncated_folder);
+  if (!listed) return listed.error();
+  std::vector<truncated_file> result;
+  for (const auto& [name, size] : *listed) {
+    truncated_file one{std::string{truncated_folder} + "/" + name, 0,
+                       !name.ends_with(unacknowledged_suffix)};
+    const auto parsed = std::from_chars(name.data(), name.data() + name.size(), one.stored);
+    if (parsed.ec == std::errc{} && *parsed.ptr == '-' && size > 0)
+      result.push_back(std::move(one));
+  }
+  return result;
+}
+
+void for_each_truncated(std::span<const std::uint8_t> bytes,
+                        const std::function<void(const record_view&)>& visit) {
+  while (bytes.size() >= record_fixed_bytes_v1) {
+    const auto magic = load_big_endian<std::int32_t>(&bytes[4]);
+    const auto checked = magic == record_magic_v1 || magic == record_magic_v2
+                           ? check_record(bytes, body_check::crc)
+                           : checked_record{};
+    const bool is_valid = checked.kind == record_kind::valid;
+    if (is_valid) visit(checked.record);
+    bytes = bytes.subspan(is_valid ? static_cast<std::size_t>(checked.size) : 1);
+  }
+}
+
+} // namespace cafmq

@@ -1,0 +1,135 @@
+#include "actors/broker/store/sealed/carry_forward.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/queue_reading.hpp"
+#include "messages/metadata_log.hpp"
+#include "messages/names.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// Of one queue in one step.
+constexpr std::int64_t carried_units_max = 65'536;
+
+struct pending_unit {
+  queue_unit unit;
+  const local_queue* queue;
+  queue_offset offset;
+};
+
+} // namespace
+
+bool carry_forward::is_exhausted() const {
+  return units_read_ >= 4 * carried_units_max || bytes_written_ >= retained_file_bytes / 2;
+}
+
+caf::expected<log_position> carry_forward::carry(log_position begin, log_position end) {
+  std::vector<pending_unit> pending;
+  for (const auto& queue : contents_.queues.all()) {
+    if (queue->units.min() == queue->units.max() || queue->units.min_position() >= end) continue;
+    const auto* rule = rules_.of(queue->name);
+    if (rule == nullptr || rule->from >= queue->units.max()) continue;
+    const auto first = queue->units.first_at_or_behind(begin);
+    if (!first) return first.error();
+    const auto from = std::max(*first, rule->from);
+    const auto read =
+      for_each_unit(contents_, queue->name, from, [&](queue_offset offset, const queue_unit& unit) {
+        if (offset - from >= carried_units_max && unit.position > begin)
+          end = std::min(end, unit.position);
+        if (unit.position >= end) return false;
+        ++units_read_;
+        if (rule->holds(offset, unit)) pending.push_back({unit, &queue->name, offset});
+        return true;
+      });
+    if (!read) return read.error();
+  }
+  std::ranges::sort(pending, {}, [](const pending_unit& one) { return one.unit.position; });
+  retained_file_writer file{contents_.delays};
+  auto counted = done_;
+  for (const auto& [unit, queue, offset] : pending) {
+    if (file.record_bytes() >= retained_file_bytes) end = std::min(end, unit.position);
+    if (unit.position >= end) break;
+    // The units of several lost messages point to one gap, which may begin like a sound record.
+    const auto record = contents_.log.read(unit.position);
+    const bool is_intact = !contents_.damage.covers(unit.position)
+                           && is_record_of(unit, *queue, offset, record.bytes, body_check::skip)
+                           && file.add(unit.position, record.bytes);
+    if (queue->topic.value != metadata_topic) ++(is_intact ? counted.carried : counted.damaged);
+  }
+  if (!file.empty())
+    if (auto written = contents_.retained.put(begin, end, file); !written) return written.error();
+  bytes_written_ += file.record_bytes();
+  done_ = std::move(counted);
+  return end;
+}
+
+void carry_forward::for_each_judged(const retained_file& file, const record_visitor& visit) {
+  units_read_ += file.count();
+  for (const auto& section : file.sections()) {
+    const auto& queue = section.queue;
+    const bool is_deleted =
+      contents_.deletions.covers(queue.topic.value, file.entry(section.first).unit.position);
+    const auto* rule = is_deleted ? nullptr : rules_.of(queue);
+    for (auto i = section.first; i < section.end; ++i) {
+      const auto one = file.entry(i);
+      visit(queue, one,
+            rule != nullptr && one.offset >= rule->from && rule->holds(one.offset, one.unit));
+    }
+  }
+}
+
+/// A file is rewritten when half of it is finished, so each record is copied about twice at most.
+/// Small neighbours are merged, which limits the number of open files.
+carry_forward::merge carry_forward::plan_merge(log_position begin) {
+  merge plan{begin, begin, false};
+  std::int64_t merged_bytes = 0;
+  for (const auto& file : contents_.retained.files()) {
+    if (file->begin() < begin) continue;
+    if (file->end() > contents_.log.begin()) break;
+    std::int64_t pending = 0, finished = 0;
+    bool has_expired = false;
+    for_each_judged(*file, [&](const local_queue& queue, const retained_record& one, bool holds) {
+      (holds ? pending : finished) += one.unit.size;
+      has_expired |= !holds && is_dead_letter_topic(queue.topic);
+    });
+    const bool is_first = plan.begin == plan.end;
+    if (!is_first && merged_bytes + pending > retained_file_bytes / 2) break;
+    if (is_first) plan.begin = file->begin();
+    plan.end = file->end();
+    plan.is_needed |= !is_first || finished >= pending || has_expired;
+    merged_bytes += pending;
+    if (merged_bytes > retained_file_bytes / 2 || is_exhausted()) break;
+  }
+  return plan;
+}
+
+caf::expected<void> carry_forward::rewrite(const merge& files) {
+  retained_file_writer merged{contents_.delays};
+  auto counted = done_;
+  for (const auto& file : contents_.retained.files()) {
+    if (file->begin() < files.begin || file->begin() >= files.end) continue;
+    std::vector<retained_record> kept;
+    for_each_judged(*file, [&](const local_queue& queue, const retained_record& one, bool holds) {
+      if (holds)
+        kept.push_back(one);
+      else if (is_dead_letter_topic(queue.topic)
+               && !contents_.deletions.covers(queue.topic.value, one.unit.position))
+        counted.dead_letters_expired.try_emplace(queue, offset_range{one.offset, {}})
+          .first->second.end = one.offset + 1;
+    });
+    std::ranges::sort(kept, {}, [](const retained_record& one) { return one.unit.position; });
+    for (const auto& one : kept)
+      if (!merged.add(one.unit.position, one.bytes)) ++counted.damaged;
+  }
+  if (auto written = contents_.retained.put(files.begin, files.end, merged); !written)
+    return written;
+  bytes_written_ += merged.record_bytes();
+  done_ = std::move(counted);
+  return caf::unit;
+}
+
+} // namespace cafmq

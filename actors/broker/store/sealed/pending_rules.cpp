@@ -1,0 +1,240 @@
+#include "actors/broker/store/sealed/pending_rules.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "actors/broker/store/queue_reading.hpp"
+#include "actors/broker/store/sealed/topic_expiry.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/half_notes.hpp"
+#include "messages/codec/timer_mark.hpp"
+#include "messages/metadata_log.hpp"
+#include "messages/names.hpp"
+#include "messages/transactions.hpp"
+
+namespace cafmq {
+
+namespace {
+
+local_queue only_queue_of(std::string_view topic) { return {{std::string{topic}}, {0}}; }
+
+/// Offers the newest confirmed records of a queue to `take`, until it returns true. It looks beyond
+/// the last one only because that may be damaged.
+void offer_newest(const store_contents& contents, const local_queue& queue,
+                  const std::function<bool(const record_view&)>& take) {
+  constexpr std::int64_t looked_at_max = 16;
+  const auto stored = contents.queues.find(queue.topic.value, queue.id);
+  if (!stored) return;
+  const auto end = stored->units.shown_max();
+  for (auto offset = end.value - 1; offset >= 0 && offset >= end.value - looked_at_max; --offset)
+    if (const auto found = read_record(contents, queue, {offset}); found && take(found->record))
+      return;
+}
+
+pending_rule either(const std::optional<pending_rule>& one, const pending_rule& other) {
+  if (!one) return other;
+  return {std::min(one->from, other.from),
+          [one = *one, other](queue_offset offset, const queue_unit& unit) {
+            return (offset >= other.from && other.holds(offset, unit))
+                   || (offset >= one.from && one.holds(offset, unit));
+          }};
+}
+
+} // namespace
+
+consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics,
+                                       log_expiry expiry)
+    : is_known_(true), groups_(std::move(groups)), topics_(std::move(topics)),
+      expiry_(std::move(expiry)) {
+  std::ranges::sort(groups_, {}, &group_progress::group);
+  for (const auto& group : groups_)
+    for (const auto& progress : group.popped) {
+      const auto from = committed(group.group.value, progress.queue).value_or(queue_offset{});
+      for (const auto* some : {&progress.open, &progress.ahead.open})
+        for (const auto& one : *some)
+          if (one.offset >= from) popped_[progress.queue].insert(one.offset);
+      if (progress.unsaved_epoch != 0)
+        unsaved_[progress.queue].push_back(
+          {progress.unsaved_epoch,
+           {std::max(from, progress.next), progress.next + unsaved_pops_max}});
+    }
+}
+
+std::optional<queue_offset> consumer_positions::committed(std::string_view group,
+                                                          const local_queue& queue) const {
+  if (!is_known_) return queue_offset{};
+  const auto found = std::ranges::lower_bound(groups_, group, {}, [](const group_progress& one) {
+    return std::string_view{one.group.value};
+  });
+  if (found == groups_.end() || found->group.value != group) return std::nullopt;
+  const auto position = std::ranges::find(found->offsets, queue, &queue_position::queue);
+  return position == found->offsets.end() ? queue_offset{} : position->offset;
+}
+
+std::optional<std::chrono::milliseconds>
+consumer_positions::retention(const topic_name& topic) const {
+  const auto found = topics_.find(topic);
+  return found == topics_.end() ? std::nullopt : std::optional{found->second};
+}
+
+consumer_positions consumer_positions::at_master_expiry() const {
+  auto result = *this;
+  for (const auto& [topic, former] : expiry_.former_retentions)
+    if (former.count() > 0)
+      result.topics_.insert_or_assign(topic, former);
+    else
+      result.topics_.erase(topic);
+  return result;
+}
+
+const std::set<queue_offset>* consumer_positions::popped(const local_queue& queue) const {
+  const auto found = popped_.find(queue);
+  return found == popped_.end() ? nullptr : &found->second;
+}
+
+std::vector<consumer_positions::offset_range>
+consumer_positions::maybe_popped(const store_contents& contents, const local_queue& queue) const {
+  const auto found = unsaved_.find(queue);
+  if (found == unsaved_.end()) return {};
+  const auto stored = contents.queues.find(queue.topic.value, queue.id);
+  const auto epochs = contents.epochs.all();
+  if (!stored || epochs.empty()) return {};
+  std::vector<offset_range> result;
+  for (auto [epoch, offsets] : found->second) {
+    if (epoch == epochs.back().number) continue;
+    if (const auto newer = stored->units.first_at_or_behind(epochs.back().start))
+      offsets.end = std::min(offsets.end, *newer);
+    if (offsets.begin < offsets.end) result.push_back(offsets);
+  }
+  return result;
+}
+
+const pending_rule* pending_rules::of(const local_queue& queue) {
+  if (planted(bug::expire_what_is_owed)) return nullptr;
+  const auto [known, is_new] = rules_.try_emplace(queue);
+  auto& rule = known->second;
+  if (is_new) {
+    rule = by_topic(queue);
+    if (const auto* popped = consumers_.popped(queue))
+      rule = either(rule, {*popped->begin(), [popped](queue_offset offset, const queue_unit&) {
+                             return popped->contains(offset);
+                           }});
+    for (const auto range : consumers_.maybe_popped(contents_, queue))
+      rule = either(rule, {range.begin, [range](queue_offset offset, const queue_unit&) {
+                             return offset < range.end;
+                           }});
+  }
+  return rule ? &*rule : nullptr;
+}
+
+std::optional<pending_rule> pending_rules::by_topic(const local_queue& queue) const {
+  const auto& topic = queue.topic.value;
+  if (topic == timer_topic || topic == timer_marks_topic) return of_timers(topic != timer_topic);
+  if (topic == metadata_topic) return of_metadata(queue);
+  if (topic == schedule_topic) return of_level(queue);
+  if (topic == half_topic || topic == half_ends_topic) return of_transactions(queue);
+  if (topic == parked_topic) return of_parked(queue);
+  if (is_dead_letter_topic(queue.topic)) return of_dead_letters();
+  if (!is_retry_topic(queue.topic)) return of_young(queue);
+  const auto from = consumers_.committed(topic.substr(retry_topic_prefix.size()), queue);
+  return from ? std::optional{pending_rule{*from}} : std::nullopt;
+}
+
+/// A replay begins at the newest snapshot.
+pending_rule pending_rules::of_metadata(const local_queue& queue) const {
+  queue_offset from;
+  offer_newest(contents_, queue, [&](const record_view& record) {
+    const auto part = decode_metadata_part(record.body);
+    if (part) from = std::max(part->snapshot, from);
+    return part.has_value();
+  });
+  return {from};
+}
+
+pending_rule pending_rules::of_timers(bool marks) const {
+  timer_mark mark;
+  queue_offset mark_offset;
+  log_position mark_position;
+  offer_newest(contents_, only_queue_of(timer_marks_topic), [&](const record_view& record) {
+    const auto read = read_timer_mark(record.body);
+    if (!read) return false;
+    mark = *read;
+    mark_offset = record.offset;
+    mark_position = record.position;
+    return true;
+  });
+  if (marks) return {mark_offset};
+  return {mark.first, [this, mark, mark_position](queue_offset offset, const queue_unit& unit) {
+            auto due = std::abs(unit.tags_code);
+            if (due < timer_due_min) // Apache's units do not say it
+              if (const auto found = read_record(contents_, unit.position))
+                due = std::abs(timer_code(found->record.properties));
+            return unit.position > mark_position || !mark.covers(offset, due);
+          }};
+}
+
+/// A slave may have the progress of a level before it has the deliveries that this counts.
+pending_rule pending_rules::of_level(const local_queue& queue) const {
+  const auto next = consumers_.committed(schedule_group, queue).value_or(queue_offset{});
+  const auto settled = contents_.newest_time.load(std::memory_order_relaxed) - looked_back_for;
+  return {{std::max<std::int64_t>(0, next.value - looked_back_at)},
+          [next, settled](queue_offset offset, const queue_unit& unit) {
+            return offset >= next || unit.tags_code > settled;
+          }};
+}
+
+/// A store of Apache's has no notes of ours, and keeps its progress as the offsets of a group.
+pending_rule pending_rules::of_transactions(const local_queue& queue) const {
+  const bool is_notes = queue.topic.value == half_ends_topic;
+  auto from = consumers_.committed(transaction_group, queue).value_or(queue_offset{});
+  offer_newest(contents_, only_queue_of(half_ends_topic), [&](const record_view& record) {
+    if (const auto settled = read_note(record).settled)
+      from = is_notes ? std::min(settled->notes, record.offset) : settled->halves;
+    return true;
+  });
+  return {from};
+}
+
+/// A decision is kept as long as the parked message is readable, which would else be open again.
+pending_rule pending_rules::of_parked(const local_queue& queue) const {
+  std::set<queue_offset> open, decisions;
+  for_each_unit(contents_, queue, {}, [&](queue_offset offset, const queue_unit& unit) {
+    const auto found = read_record(contents_, unit.position);
+    const auto decision = found ? parked_decision_of(found->record) : std::nullopt;
+    if (!decision)
+      open.insert(offset);
+    else if (open.erase(decision->parked) > 0)
+      decisions.insert(offset);
+    return true;
+  });
+  open.merge(decisions);
+  return {{}, [kept = std::move(open)](queue_offset offset, const queue_unit&) {
+            return kept.contains(offset);
+          }};
+}
+
+pending_rule pending_rules::of_dead_letters() const {
+  std::chrono::milliseconds reserved = contents_.config.dead_letter_reserved_time;
+  if (cause_ != expiry_cause::disk_full)
+    reserved = std::max<std::chrono::milliseconds>(reserved, contents_.config.file_reserved_time);
+  return {{}, [this, reserved](queue_offset, const queue_unit& unit) {
+            const auto found = read_record(contents_, unit.position);
+            return found && clock_.age(found->record.store_timestamp, now_) < reserved.count();
+          }};
+}
+
+/// A full disk does not shorten a retention that is longer than the broker's: sends are refused.
+std::optional<pending_rule> pending_rules::of_young(const local_queue& queue) const {
+  const std::chrono::milliseconds usual = contents_.config.file_reserved_time;
+  const auto retention = consumers_.retention(queue.topic).value_or(usual);
+  const auto stored = contents_.queues.find(queue.topic.value, queue.id);
+  const bool may_be_young =
+    retention > usual || cause_ == expiry_cause::short_lived
+    || (cause_ == expiry_cause::age && contents_.retained.snapshot()->first(queue));
+  if (!stored || !may_be_young) return std::nullopt;
+  return pending_rule{first_younger(contents_, *stored, {clock_, now_, retention})};
+}
+
+} // namespace cafmq

@@ -1,0 +1,117 @@
+#include "actors/broker/store/sealed/topic_expiry.hpp"
+
+#include <algorithm>
+
+#include "actors/broker/store/binary_search.hpp"
+#include "actors/broker/store/queue_reading.hpp"
+#include "actors/broker/store/store_stalls.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// Behind the units whose segments were just deleted.
+queue_offset first_in_log(const store_contents& contents, const stored_queue& queue) {
+  const auto min = queue.units.min();
+  if (min == queue.units.max() || queue.units.min_position() >= contents.log.begin()) return min;
+  const auto found = queue.units.first_at_or_behind(contents.log.begin());
+  return found ? *found : min;
+}
+
+/// From a few units, because a segment can hold a million.
+std::int64_t mean_size(const stored_queue& queue, queue_offset begin, queue_offset end) {
+  constexpr std::int64_t samples = 16;
+  std::int64_t sum = 0;
+  for (std::int64_t i = 0; i < samples; ++i)
+    if (const auto one = queue.units.read(begin + (end - begin) * i / samples, 1);
+        one && !one->empty())
+      sum += one->front().size;
+  return sum / samples;
+}
+
+std::int64_t expired_bytes(const stored_queue& queue, log_position before) {
+  const auto begin = queue.units.min();
+  const auto behind = queue.units.first_at_or_behind(before);
+  const auto end = behind ? std::min(*behind, queue_offset{queue.first_readable}) : begin;
+  return end > begin ? (end - begin) * mean_size(queue, begin, end) : 0;
+}
+
+} // namespace
+
+queue_offset first_younger(const store_contents& contents, const stored_queue& queue,
+                           const age_limit& limit) {
+  const auto log_min = first_in_log(contents, queue);
+  const auto retained = contents.retained.snapshot();
+  const auto next_present = [&](queue_offset from) {
+    auto found = std::max(from, log_min);
+    if (from < log_min)
+      retained->for_each(queue.name, from, [&](const retained_record& one) {
+        found = std::min(one.offset, log_min);
+        return false;
+      });
+    return found;
+  };
+  const auto young = [&](queue_offset offset) {
+    const auto stored = first_store_time(contents, queue.name, next_present(offset));
+    return stored == 0 || !limit.clock.has_expired(stored, limit.now, limit.retention.count());
+  };
+  const auto first = next_present({0});
+  const auto end = queue.units.max();
+  // Most rounds find it where it was, which spares reads from the disk.
+  const auto former = std::clamp(queue_offset{queue.first_kept}, first, end);
+  const bool stays = young(former) && (former == first || !young(former + -1));
+  return next_present(stays ? former : first_wanted(first, end, young));
+}
+
+queue_offset first_kept(const stored_queue& queue) {
+  const queue_offset kept{queue.first_kept};
+  return kept.value < 0 ? queue.units.min() : std::min(kept, queue.units.shown_max());
+}
+
+void move_start(const store_contents& contents, stored_queue& queue,
+                const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now) {
+  if (outlives_segments(queue.name.topic)) return;
+  const auto own = consumers.retention(queue.name.topic);
+  const age_limit limit{clock, now, own.value_or(contents.config.file_reserved_time)};
+  queue.retention_ms = limit.retention.count();
+  if (own) {
+    const auto first = first_younger(contents, queue, limit);
+    const auto* popped = consumers.popped(queue.name);
+    queue.first_kept = first.value;
+    auto readable = std::min(first, popped == nullptr ? first : *popped->begin());
+    for (const auto& range : consumers.maybe_popped(contents, queue.name))
+      readable = std::min(readable, range.begin);
+    queue.first_readable = readable.value;
+    return;
+  }
+  // With the broker's retention a message is readable until its segment goes, unless that was
+  // early.
+  queue.first_readable = 0;
+  std::int64_t kept = -1;
+  if (const auto retained = contents.retained.snapshot(); retained->first(queue.name))
+    retained->for_each(queue.name, first_younger(contents, queue, limit),
+                       [&](const retained_record& one) {
+                         if (one.unit.position < contents.log.begin()) kept = one.offset.value;
+                         return false;
+                       });
+  queue.first_kept = kept;
+}
+
+std::size_t mostly_expired_segments(const store_contents& contents) {
+  auto queues = contents.queues.all();
+  std::erase_if(queues,
+                [](const auto& one) { return one->first_readable <= one->units.min().value; });
+  const auto& log = contents.log;
+  if (queues.empty() || log.segment_count() < 2) return 0;
+  const auto closed = log.segment_count() - 1;
+  std::size_t best = 0;
+  for (std::size_t count = 1;; count = std::min(2 * count, closed)) {
+    std::int64_t expired = 0;
+    for (const auto& queue : queues)
+      expired += expired_bytes(*queue, {log.first_of(count)});
+    if (4 * expired >= 3 * log.segment_bytes() * static_cast<std::int64_t>(count)) best = count;
+    if (count == closed) return best;
+  }
+}
+
+} // namespace cafmq
