@@ -76,6 +76,8 @@ struct node_config {
   std::string proxy_protocol_addresses{};
   /// For the requests, responses and memberships of all clients; 0: by the machine's memory.
   std::int64_t client_memory_bytes = 0;
+  /// Trades CPU time for the latency of single replicated sends; 0: off.
+  std::uint32_t busy_poll_micros = 200;
 };
 
 } // namespace cafmq

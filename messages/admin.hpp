@@ -147,6 +147,7 @@ struct update_group {
   bool is_implicit = false; ///< an unknown group is created only with autoCreateSubscriptionGroup
   std::int32_t consume_orderly = -1;      ///< as `consume_enable`
   std::optional<std::int64_t> revision{}; ///< set if these are the settings of another broker
+  std::optional<std::string> lane_history{};
 };
 CAFMQ_INSPECT(update_group, group, retry_times_max, consume_enable)
 
@@ -229,6 +230,7 @@ struct group_description {
   std::vector<member_summary> members;
   std::vector<group_queue> queues;
   std::map<topic_name, message_counts> consumed{};
+  message_counts redelivered{}; ///< by pops; it stays in the process
 };
 CAFMQ_INSPECT(group_description, summary, members, queues, consumed)
 

@@ -14,11 +14,13 @@ enum class capability : std::uint8_t {
   definitions,          ///< a broker: `get_definitions`. It also tells the moves of a drain apart
   topic_recall,         ///< a broker: `recall_in_topic`
   queue_layouts,        ///< a broker: `send_ordered` and `get_layout`
+  group_flow,           ///< a broker: `describe_lanes` and `get_group_demand`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
 inline constexpr auto broker_capabilities = {capability::metadata_log, capability::definitions,
-                                             capability::topic_recall, capability::queue_layouts};
+                                             capability::topic_recall, capability::queue_layouts,
+                                             capability::group_flow};
 
 class capability_set {
 public:

@@ -2,7 +2,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "messages/byte_block.hpp"
@@ -31,6 +35,17 @@ using tag_filter = message_filter; ///< its name in version 0.1
 inline constexpr std::int32_t pull_count_limit = 16'384;
 inline constexpr std::int32_t pull_bytes_limit = 16 * 1024 * 1024;
 
+enum class pull_purpose : std::uint8_t {
+  consume,
+  // A group reads for its members:
+  pop,         ///< messages that it has never delivered
+  ordered_pop, ///< likewise, to deliver them by message group
+  other,       ///< redeliveries, and lite topics
+};
+
+/// Whether a pull gets the record with this offset and these properties. Any thread may call it.
+using record_selector = std::function<bool(queue_offset, std::string_view properties)>;
+
 /// A consumer asks for messages of one queue from `from` on. Without a match the queue holds the
 /// request until one arrives or `suspend` has passed (RocketMQ: 15 s); 0 answers at once. A second
 /// pull of the same client for the same queue replaces the first, which is answered empty. Answer:
@@ -48,7 +63,12 @@ struct pull_messages {
   message_filter filter;
   bool broadcasting = false; ///< as `message_model` of the member
   queue_history history{};   ///< the life of the queue that `from` belongs to
-  bool is_for_pops = false;  ///< stays in the process
+
+  // These stay in the process.
+  pull_purpose purpose = pull_purpose::consume;
+  bool is_admitted = false; ///< by its group's rate limit
+  std::shared_ptr<const record_selector>
+    selects{}; ///< applies in addition to `filter`; may be null
 };
 CAFMQ_INSPECT(pull_messages, group, client, topic, queue, from, count_max, bytes_max, suspend,
               filter, broadcasting, history)
@@ -75,6 +95,9 @@ struct pulled_messages {
   std::int64_t suggested_member = 0;
   /// Stays in the process. Other reads may wait until its last copy is gone, so do not keep it.
   std::shared_ptr<void> charge{};
+  /// For `pull_purpose::ordered_pop`: message groups, as in `open_message::order`, that must not be
+  /// delivered from this offset on. It stays in the process.
+  std::map<std::uint32_t, queue_offset> held{};
 };
 CAFMQ_INSPECT(pulled_messages, status, next, min, max, count, records, history, damaged,
               suggested_member)
@@ -89,6 +112,7 @@ struct return_messages {
   std::int32_t failures = 1;    ///< how often each was delivered so far
   std::int32_t delay_level = 0; ///< 0: the wait grows with the failures; below 0: they come no more
   std::int32_t retries_max = -1; ///< then they are dead letters; below 0: as the group is set
+  bool is_handover = false;      ///< from a lane, so they do not wait; it stays in the process
 };
 CAFMQ_INSPECT(return_messages, group, records, failures, delay_level, retries_max)
 

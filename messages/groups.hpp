@@ -102,6 +102,8 @@ struct group_settings {
   bool is_deleted = false;
   /// Counts the changes that were meant for all brokers, so that one that missed some notices.
   std::int64_t revision = 0;
+  /// Of a group with lanes, as in lane_json.hpp. Each broker name has its own.
+  std::string lane_history{};
 
   bool operator==(const group_settings&) const = default;
 };

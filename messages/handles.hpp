@@ -8,6 +8,7 @@
 #include "messages/consuming.hpp"
 #include "messages/controlling.hpp"
 #include "messages/copying.hpp"
+#include "messages/group_flow.hpp"
 #include "messages/groups.hpp"
 #include "messages/lite.hpp"
 #include "messages/metadata_log.hpp"
@@ -67,6 +68,9 @@ using topic_recall_handle = typed_handle<message_recalled(recall_in_topic)>;
 
 /// A broker with `capability::queue_layouts`.
 using ordering_handle = typed_handle<send_receipt(send_ordered), layout_report(get_layout)>;
+
+/// A broker with `capability::group_flow`.
+using group_flow_handle = typed_handle<lane_report(describe_lanes), group_demand(get_group_demand)>;
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;

@@ -73,6 +73,7 @@
   X(deliver_due)                                                                                   \
   X(describe_election)                                                                             \
   X(describe_group)                                                                                \
+  X(describe_lanes)                                                                                \
   X(describe_log)                                                                                  \
   X(describe_topics)                                                                               \
   X(drain_outbox)                                                                                  \
@@ -106,11 +107,12 @@
   X(get_controller_set)                                                                            \
   X(get_controller_status)                                                                         \
   X(get_copies)                                                                                    \
-  X(get_delayed_count)                                                                             \
   X(get_definitions)                                                                               \
+  X(get_delayed_count)                                                                             \
   X(get_drain_status)                                                                              \
   X(get_follow_state)                                                                              \
   X(get_group_config)                                                                              \
+  X(get_group_demand)                                                                              \
   X(get_group_summary)                                                                             \
   X(get_layout)                                                                                    \
   X(get_log_extent)                                                                                \
@@ -129,6 +131,7 @@
   X(get_writable_queues)                                                                           \
   X(group_config)                                                                                  \
   X(group_deleted)                                                                                 \
+  X(group_demand)                                                                                  \
   X(group_description)                                                                             \
   X(group_joined)                                                                                  \
   X(group_left)                                                                                    \
@@ -142,6 +145,7 @@
   X(join_consumer_group)                                                                           \
   X(join_producer_group)                                                                           \
   X(keep_duty)                                                                                     \
+  X(lane_report)                                                                                   \
   X(layout_report)                                                                                 \
   X(lead_log)                                                                                      \
   X(leave_consumer_group)                                                                          \

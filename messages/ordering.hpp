@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "messages/ids.hpp"
 #include "messages/inspect.hpp"
@@ -44,7 +45,9 @@ CAFMQ_INSPECT(get_layout, topic, version, group)
 struct layout_report {
   queue_layout layout;      ///< as it is in the broker's log
   bool has_backlog = false; ///< the group has unfinished messages from before that version here
+  /// The message groups of that backlog, as in `open_message::order`; empty: unknown.
+  std::vector<std::uint32_t> message_groups{};
 };
-CAFMQ_INSPECT(layout_report, layout, has_backlog)
+CAFMQ_INSPECT(layout_report, layout, has_backlog, message_groups)
 
 } // namespace cafmq

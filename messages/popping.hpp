@@ -67,6 +67,8 @@ struct pop_messages {
   pop_purpose purpose = pop_purpose::take;
   bool is_first_queue_highest = false; ///< with `is_by_priority`; the broker fills it in
   bool takes_retries_last = false;     ///< likewise
+  bool is_admitted = false;            ///< as in `pull_messages`
+  bool is_handover = false;            ///< the broker takes a lane's messages for its parent
 };
 CAFMQ_INSPECT(pop_messages, group, client, topic, count_max, bytes_max, invisible, suspend, filter,
               from, order, attempt, queues, is_by_priority, deliveries_max)

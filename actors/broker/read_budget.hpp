@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -17,10 +18,11 @@ public:
 
   /// Without a limit.
   read_budget() = default;
-  explicit read_budget(std::size_t bytes_max)
-      : bytes_max_(bytes_max), used_(std::make_shared<counter>(0)) {}
+  /// `unsent` returns the bytes that count without a charge, because they are serialized.
+  explicit read_budget(std::size_t bytes_max, std::function<std::size_t()> unsent = {})
+      : bytes_max_(bytes_max), used_(std::make_shared<counter>(0)), unsent_(std::move(unsent)) {}
 
-  bool is_exhausted() const { return used_ && *used_ >= bytes_max_; }
+  bool is_exhausted() const { return used_ && *used_ + (unsent_ ? unsent_() : 0) >= bytes_max_; }
 
   /// The bytes count until the last copy of the result is gone.
   std::shared_ptr<void> charge(std::size_t bytes) const {
@@ -41,6 +43,7 @@ private:
 
   std::size_t bytes_max_ = 0;
   std::shared_ptr<counter> used_;
+  std::function<std::size_t()> unsent_;
 };
 
 struct read_budgets {

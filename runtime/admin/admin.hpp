@@ -12,6 +12,7 @@
 #include "messages/admin.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/controlling.hpp"
+#include "messages/group_flow.hpp"
 #include "messages/group_target.hpp"
 #include "messages/message_type.hpp"
 #include "messages/name_server.hpp"
@@ -166,6 +167,9 @@ struct consumer_group {
   std::map<client_id, member> members;
   std::map<message_queue, group_queue> queues;
   std::vector<unreachable_broker> unreachable;
+  /// If it has lanes or is one: the parent, and then the lanes.
+  std::vector<lane_status> lanes{};
+  std::int64_t rate_limit = 0; ///< messages per second; 0: none
 
   using position = group_queue; ///< its name in version 0.1
   /// Messages that the group has not consumed yet.
@@ -185,6 +189,17 @@ struct group_alteration {
   std::optional<bool> is_fifo{};           ///< consumeMessageOrderly
   std::optional<topic_name> lite_parent{}; ///< empty: it is not a lite group
   std::optional<bool> has_exclusive_lite_topics{};
+  std::optional<std::int64_t> rate_limit{}; ///< as in `consumer_group`; needs release 1.2
+};
+
+/// A change of a lane. Unset fields keep their values.
+struct lane_alteration {
+  enum class verb : std::uint8_t { create, set, close };
+
+  verb action = verb::set;
+  std::optional<std::string> filter{}; ///< SQL92; empty: all messages
+  std::optional<std::int32_t> percent{};
+  std::optional<std::chrono::milliseconds> absence{}; ///< 0: it waits for its consumers
 };
 
 /// What was changed, or would be.
@@ -396,6 +411,9 @@ public:
   result<group_settings> settings(const group_name& group);
   /// Creates a consumer group or changes it, on every master. Returns how it is set now.
   result<group_settings> update_group(const group_name& group, const group_alteration& change);
+  /// Creates, changes or closes a lane on every master. `create` also reopens a closed one.
+  result<lane_status> update_lane(const group_name& parent, const group_name& lane,
+                                  const lane_alteration& change);
   /// Deletes a consumer group with its offsets, the messages that it was to get again, and its dead
   /// letters. One that comes later under this name begins as a new group. Can be repeated, when a
   /// broker did not answer. Failures: no_permission, while the group has members; group_not_exist

@@ -15,6 +15,7 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
     case capability::definitions: return system.message_types<definitions_handle>();
     case capability::topic_recall: return system.message_types<topic_recall_handle>();
     case capability::queue_layouts: return system.message_types<ordering_handle>();
+    case capability::group_flow: return system.message_types<group_flow_handle>();
     case capability::elections: break;
   }
   return system.message_types<election_handle>();
@@ -23,9 +24,9 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
 capability_set capabilities_in(const caf::actor_system& system,
                                const std::set<std::string>& requests) {
   capability_set result;
-  for (const auto one :
-       {capability::metadata_log, capability::replica_registration, capability::elections,
-        capability::definitions, capability::topic_recall, capability::queue_layouts})
+  for (const auto one : {capability::metadata_log, capability::replica_registration,
+                         capability::elections, capability::definitions, capability::topic_recall,
+                         capability::queue_layouts, capability::group_flow})
     if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
   return result;
 }

@@ -183,7 +183,7 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
   const auto now = self->clock().now();
   auto pull = question(self, queue, *wanted, reader_of_new);
   pull.filter = pops.filters[queue.topic];
-  pull.is_for_pops = true;
+  pull.purpose = pull_purpose::pop;
   of.reads = reading::what_is_there;
   if (of.empty_for >= waiting.back().number) { // nothing is there: wait for news
     const auto last =

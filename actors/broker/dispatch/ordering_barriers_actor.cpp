@@ -86,7 +86,7 @@ void check_barrier(pointer self, const ordered_pointer& topic, const layout_barr
   const auto decide = [=](const group_queues& queues) {
     const bool is_locked =
       std::ranges::any_of(queues, [](const auto& one) { return one.second.is_locked; });
-    if (!pull.is_for_pops && !is_locked) return then(true);
+    if (pull.purpose != pull_purpose::pop && !is_locked) return then(true);
     if (barrier.holders.empty()) return then(false); // they are not known yet
     const bool was_passed = std::ranges::any_of(queues, [&](const auto& one) {
       return one.second.committed > std::max(barrier.offset_in(one.first), one.second.min);
