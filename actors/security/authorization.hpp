@@ -8,6 +8,7 @@
 #include "messages/admin.hpp"
 #include "messages/consuming.hpp"
 #include "messages/controlling.hpp"
+#include "messages/group_flow.hpp"
 #include "messages/group_target.hpp"
 #include "messages/groups.hpp"
 #include "messages/lite.hpp"
