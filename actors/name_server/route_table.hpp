@@ -105,9 +105,10 @@ public:
   /// The same for a member that has not said goodbye: it is missing since then.
   std::vector<topic_name> lose(const broker_key& member, time_point since);
 
-  /// Nobody waits for a missing broker any more. False: it is not missing.
+  /// Nobody waits for a missing broker or a stopped slave any more. False: it is neither.
   bool forget_missing(const broker_name& broker, std::int64_t broker_id) {
-    return missing_.remove(broker, broker_id);
+    const bool was_stopped = stopped_slaves_.remove(broker, broker_id);
+    return missing_.remove(broker, broker_id) || was_stopped;
   }
 
   struct expiry {
