@@ -230,7 +230,10 @@ struct group_description {
   std::vector<member_summary> members;
   std::vector<group_queue> queues;
   std::map<topic_name, message_counts> consumed{};
-  message_counts redelivered{}; ///< by pops; it stays in the process
+
+  // These stay in the process.
+  message_counts redelivered{}; ///< by pops
+  bool reads_retries = false;   ///< its members subscribe to its retry topic
 };
 CAFMQ_INSPECT(group_description, summary, members, queues, consumed)
 
