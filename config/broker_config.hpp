@@ -139,6 +139,9 @@ struct broker_config {
   /// waiting for the acknowledgement of earlier ones.
   std::int32_t ha_fetches_in_flight = 3;
 
+  /// Clients in zone mode are routed to the masters of their zone; empty: no zone.
+  std::string zone_name{};
+
   /// Clients need a user. Policies would be worthless for a name that nobody has verified.
   bool authenticates() const { return authentication_enabled || authorizes(); }
   /// The policies of that user apply.

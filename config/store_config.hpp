@@ -64,6 +64,19 @@ struct store_config {
   /// When the store was last restored, and when that backup was made; 0: it never was.
   std::int64_t restored_at_ms = 0;
   std::int64_t restored_from_ms = 0;
+  /// The tier: `s3://bucket/prefix` or a folder; empty: there is none.
+  std::string tiered_store_file_path;
+  /// With a tier, the total retention of topics without their own; at least `file_reserved_time`.
+  std::chrono::hours tiered_store_file_reserved_time{72};
+  std::int64_t tiered_store_cache_bytes = std::int64_t{128} * 1024 * 1024;
+  /// How long an object stays after the catalog has ceased to list it.
+  std::chrono::milliseconds tiered_store_delete_delay{3'600'000};
+  /// Whether a restored or rebuilt store may delete the objects of its original.
+  bool tiered_store_delete_inherited = false;
+  /// Light message queues need both switches.
+  bool enable_lmq = false;
+  bool enable_multi_dispatch = false;
+  std::int32_t max_lmq_consume_queue_num = 2'000'000;
 };
 
 } // namespace cafmq

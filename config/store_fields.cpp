@@ -19,6 +19,12 @@ void add_files(field_builder<config>& f) {
   f.number("maxIndexNum", &config::max_index_num, "", 2, 500'000'000, "Entries of an index file.");
   f.flag("messageIndexEnable", &config::message_index_enable,
          "Index messages by their keys. When off, they cannot be found by key.");
+  f.flag("enableLmq", &config::enable_lmq, "Serve light message queues (%LMQ%) to consumers.");
+  f.flag("enableMultiDispatch", &config::enable_multi_dispatch,
+         "With enableLmq, index a message in each light queue that its property "
+         "INNER_MULTI_DISPATCH names. Without both, such a message is refused.");
+  f.number("maxLmqConsumeQueueNum", &config::max_lmq_consume_queue_num, "", 1, 100'000'000,
+           "Maximum number of light queues, and of the offsets that %LMQ% groups keep in them.");
 }
 
 void add_flushing(field_builder<config>& f) {

@@ -270,6 +270,9 @@ struct query_messages {
   std::int32_t count_max = 32;
   wall_time_ms begin = 0;
   wall_time_ms end = INT64_MAX;
+  bool skips_tier = false; ///< it stays in the process
+  /// Prefers the newest message whose whole KEYS property is `key`. It stays in the process.
+  bool wants_latest = false;
 };
 CAFMQ_INSPECT(query_messages, topic, key, count_max, begin, end)
 
@@ -306,6 +309,24 @@ struct store_alert {
   std::string sentence; ///< empty: it needs no attention any more
 };
 
+/// A broker's tiered storage. Requests are counted since the start.
+struct tier_status {
+  bool is_enabled = false;
+  std::int64_t bytes = 0; ///< of the objects in the catalog
+  std::int64_t objects = 0;
+  std::int64_t pending_bytes = 0; ///< of full segments that are not uploaded yet
+  log_position uploaded_until{};
+  wall_time_ms oldest_time = 0; ///< 0: the tier is empty
+  std::int64_t writes = 0;
+  std::int64_t written_bytes = 0;
+  std::int64_t reads = 0;
+  std::int64_t read_bytes = 0;
+  std::int64_t removals = 0;
+  std::int64_t failures = 0;
+  std::int64_t cache_bytes = 0;
+  std::string problem{}; ///< empty: none
+};
+
 /// How a broker's store stands.
 struct store_status {
   bool accepts_messages = true;
@@ -323,6 +344,7 @@ struct store_status {
   log_position messages_end{};     ///< only metadata follows
   wall_time_ms last_backup = 0;    ///< 0: none is known
   bool hides_messages = false;     ///< while it is drained: some wait for replicas
+  tier_status tier{};
 };
 CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flushed, problems,
               disk_used_percent)

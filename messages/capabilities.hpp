@@ -15,12 +15,14 @@ enum class capability : std::uint8_t {
   topic_recall,         ///< a broker: `recall_in_topic`
   queue_layouts,        ///< a broker: `send_ordered` and `get_layout`
   group_flow,           ///< a broker: `describe_lanes` and `get_group_demand`
+  scheduled_listing,    ///< a broker: `list_scheduled`
+  zones,                ///< a name server: `register_in_zone`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
-inline constexpr auto broker_capabilities = {capability::metadata_log, capability::definitions,
-                                             capability::topic_recall, capability::queue_layouts,
-                                             capability::group_flow};
+inline constexpr auto broker_capabilities = {
+  capability::metadata_log,  capability::definitions, capability::topic_recall,
+  capability::queue_layouts, capability::group_flow,  capability::scheduled_listing};
 
 class capability_set {
 public:

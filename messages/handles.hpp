@@ -17,6 +17,7 @@
 #include "messages/ordering.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
+#include "messages/scheduled.hpp"
 #include "messages/storing.hpp"
 #include "messages/transactions.hpp"
 #include "messages/tunnel.hpp"
@@ -71,6 +72,12 @@ using ordering_handle = typed_handle<send_receipt(send_ordered), layout_report(g
 
 /// A broker with `capability::group_flow`.
 using group_flow_handle = typed_handle<lane_report(describe_lanes), group_demand(get_group_demand)>;
+
+/// A broker with `capability::scheduled_listing`.
+using scheduled_handle = typed_handle<scheduled_page(list_scheduled)>;
+
+/// A name server with `capability::zones`.
+using zone_registry_handle = typed_handle<broker_registered(register_in_zone)>;
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;

@@ -152,6 +152,7 @@
   X(leave_producer_group)                                                                          \
   X(level_used)                                                                                    \
   X(list_groups)                                                                                   \
+  X(list_scheduled)                                                                                \
   X(list_transactions)                                                                             \
   X(lite_topics_synced)                                                                            \
   X(load_local_offsets)                                                                            \
@@ -205,6 +206,7 @@
   X(received_reply)                                                                                \
   X(refresh_topic)                                                                                 \
   X(register_broker)                                                                               \
+  X(register_in_zone)                                                                              \
   X(register_replica)                                                                              \
   X(reign)                                                                                         \
   X(reign_changed)                                                                                 \
@@ -224,6 +226,7 @@
   X(save_owners)                                                                                   \
   X(save_popped)                                                                                   \
   X(save_topics)                                                                                   \
+  X(scheduled_page)                                                                                \
   X(search_offset)                                                                                 \
   X(seek_queue)                                                                                    \
   X(send_batch)                                                                                    \

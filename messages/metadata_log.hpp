@@ -53,6 +53,13 @@ struct register_replica {
 CAFMQ_INSPECT(register_replica, replica, log_id, has_messages, is_forced, has_only_changes, since,
               removed, capabilities)
 
+/// As `register_replica`, from a broker that has a zone.
+struct register_in_zone {
+  register_replica registration;
+  std::string zone;
+};
+CAFMQ_INSPECT(register_in_zone, registration, zone)
+
 /// A new master asks the leading controller how it was elected. Response: `election_description`.
 /// Error: is_slave.
 struct describe_election {

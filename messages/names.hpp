@@ -31,6 +31,12 @@ inline constexpr const char* inferred_scope_attribute = "cafmq.inferredScope";
 /// Of a FIFO topic: the broker's `layout_record`. Only the broker changes it.
 inline constexpr const char* layout_attribute = "cafmq.layout";
 
+/// Of a static topic: which of its queues this broker has.
+inline constexpr const char* static_mapping_attribute = "cafmq.staticMapping";
+
+/// Light message queues have this prefix, and so do the groups that only keep offsets in them.
+inline constexpr std::string_view light_prefix = "%LMQ%";
+
 /// `%RETRY%` topics: each has the messages that its group could not do, and gets again.
 bool is_retry_topic(const topic_name& topic);
 topic_name retry_topic_of(const group_name& group);

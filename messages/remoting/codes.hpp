@@ -81,6 +81,7 @@ enum class request_code : std::int32_t {
   query_assignment = 400,
   set_message_request_mode = 401,
   get_all_request_modes = 402,
+  update_static_topic = 513,
   get_ha_status = 907,
   create_user = 3'001, // users, and what they may do
   update_user = 3'002,

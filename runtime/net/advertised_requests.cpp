@@ -16,6 +16,8 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
     case capability::topic_recall: return system.message_types<topic_recall_handle>();
     case capability::queue_layouts: return system.message_types<ordering_handle>();
     case capability::group_flow: return system.message_types<group_flow_handle>();
+    case capability::scheduled_listing: return system.message_types<scheduled_handle>();
+    case capability::zones: return system.message_types<zone_registry_handle>();
     case capability::elections: break;
   }
   return system.message_types<election_handle>();
@@ -24,9 +26,10 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
 capability_set capabilities_in(const caf::actor_system& system,
                                const std::set<std::string>& requests) {
   capability_set result;
-  for (const auto one : {capability::metadata_log, capability::replica_registration,
-                         capability::elections, capability::definitions, capability::topic_recall,
-                         capability::queue_layouts, capability::group_flow})
+  for (const auto one :
+       {capability::metadata_log, capability::replica_registration, capability::elections,
+        capability::definitions, capability::topic_recall, capability::queue_layouts,
+        capability::group_flow, capability::scheduled_listing, capability::zones})
     if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
   return result;
 }
