@@ -32,8 +32,8 @@ enum class unit_target : std::uint8_t {
 class record_collector {
 public:
   record_collector(const store_contents& contents, const local_queue& queue,
-                   const property_filter* condition)
-      : contents_(contents), queue_(queue), condition_(condition) {}
+                   const property_filter* condition, const record_selector* selects)
+      : contents_(contents), queue_(queue), condition_(condition), selects_(selects) {}
 
   /// Adds the record of the unit at `offset` when it is sound and wanted.
   unit_target add(const queue_unit& unit, queue_offset offset, bool has_wanted_tag) {
@@ -53,7 +53,8 @@ public:
       return unit_target::damaged;
     }
     if (!has_wanted_tag
-        || (condition_ && !condition_->accepts(check_record(bytes).record.properties)))
+        || (condition_ && !condition_->accepts(check_record(bytes).record.properties))
+        || (selects_ && !(*selects_)(offset, check_record(bytes).record.properties)))
       return unit_target::refused;
     if (!follows) {
       finish_run();
@@ -89,6 +90,7 @@ private:
   const store_contents& contents_;
   const local_queue& queue_;
   const property_filter* condition_; ///< null: none
+  const record_selector* selects_;   ///< likewise
   byte_block::bytes bytes_;
   stored_bytes reading_;
   std::span<const std::uint8_t> run_;
@@ -128,7 +130,7 @@ caf::expected<examined_units> units_for(const store_contents& contents, const st
 /// Fills in the records, the status and the next offset of a pull's response.
 void collect(const store_contents& contents, const local_queue& queue, const pull_messages& request,
              const property_filter* condition, const examined_units& from, pulled_messages& reply) {
-  record_collector records{contents, queue, condition};
+  record_collector records{contents, queue, condition, request.selects.get()};
   std::int64_t bytes = 0;
   for (const auto& unit : from.units)
     if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
