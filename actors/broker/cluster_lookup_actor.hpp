@@ -65,7 +65,7 @@ void look_up_cluster(Self self, cluster_lookup lookup) {
   };
   const auto take = [=](const cluster_info& info) {
     const auto size_of = [](const cluster_info& one) {
-      return std::pair{one.brokers.size(), one.missing.size()};
+      return std::pair{one.brokers.size(), one.missing.size() + one.stopped_slaves.size()};
     };
     auto next = lookup;
     if (size_of(info) >= size_of(next.fullest)) next.fullest = info;

@@ -51,7 +51,9 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
     if (!link) continue;
     const auto known = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
     if (!known) continue;
-    for (const auto& broker : known->missing) {
+    auto away = known->stopped_slaves;
+    away.insert(away.end(), known->missing.begin(), known->missing.end());
+    for (const auto& broker : away) {
       if (broker.broker != name) continue;
       caf::anon_send(link->handle, unregister_broker{broker.cluster, broker.broker,
                                                      broker.broker_id, broker.address});

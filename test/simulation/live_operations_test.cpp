@@ -134,6 +134,53 @@ TEST_CASE_FIXTURE(live_stage, "drain: the retries and dead letters of an offline
   CHECK(bodies("b").empty());
 }
 
+TEST_CASE_FIXTURE(live_stage, "drain: a move counts only when a slave of the target has it") {
+  config.broker_name = "b";
+  config.broker_id = 1;
+  config.broker_role = broker_role_type::slave;
+  add("replica");
+  system.advance(10s);
+  must<send_receipt>(message("dead"));
+  must<group_updated>(update_group{{"billing"}, 5});
+  commit(1);
+  must<send_receipt>(return_messages{{"billing"}, pull("a", "orders", 0, 1), 1, -1});
+  send_delayed("timer", property::delay_milliseconds, "120000");
+  change({"drainTo=b"});
+  for (int step = 0; step < 1'000 && drain().phase != drain_phase::closed; ++step)
+    system.advance(10ms);
+  const auto check_that_it_waits = [&] {
+    system.advance(30s);
+    REQUIRE(drain().phase == drain_phase::closed);
+    CHECK(drain().moved == 0);
+    CHECK_FALSE(drain().is_settled);
+  };
+  SUBCASE("the slave is frozen") {
+    freeze("replica");
+    check_that_it_waits();
+    freeze("replica", false);
+  }
+  SUBCASE("the slave is killed, and its master loses its disk") {
+    kill("replica");
+    check_that_it_waits();
+    kill("b");
+    wipe("b");
+    REQUIRE_FALSE(start("replica"));
+    REQUIRE_FALSE(start("b"));
+  }
+  SUBCASE("the slave is stopped, and then forgotten") {
+    stop("replica");
+    check_that_it_waits();
+    system.send(name_server("names"),
+                unregister_broker{{config.broker_cluster_name}, {"b"}, 1, address("replica")});
+  }
+  system.advance(20s);
+  await_settled();
+  kill("a");
+  system.advance(120s);
+  CHECK(bodies("b") == texts{"timer"});
+  CHECK(bodies("b", "%DLQ%billing") == texts{"dead"});
+}
+
 TEST_CASE_FIXTURE(live_stage, "drain: it waits for open transactions and for consumers") {
   must<send_receipt>(message("plain"));
   auto half = message("half");

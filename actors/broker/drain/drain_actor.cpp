@@ -25,18 +25,26 @@ void end_round(pointer self, std::string problem) {
 }
 
 void move_to_target(pointer self, adopt_messages moved,
-                    const std::function<void(const caf::error&)>& then, caf::duration limit) {
+                    const std::function<void(const caf::error&)>& then,
+                    std::optional<std::chrono::seconds> limit) {
   moved.batch.repeated = self->state.target_knows_moves;
   const auto count = moved.batch.count;
-  make_request(self, operations_of_target(self->state), limit, std::move(moved))
+  const unreplicated_move stored{self->state.target, self->state.target_epoch,
+                                 limit ? self->clock().now() + *limit
+                                       : caf::actor_clock::time_point::max(),
+                                 [=](const caf::error& why) {
+                                   if (!why) self->state.status.moved += count;
+                                   then(why);
+                                 }};
+  make_request(self, operations_of_target(self->state),
+               limit ? caf::duration{*limit} : caf::duration{caf::infinite}, std::move(moved))
     .then(
       [=](const send_receipt& receipt) {
         if (receipt.status == send_status::flush_disk_timeout)
           return then(
             make_error(errc::outcome_unknown, "the target has not synced its disk in time"));
-        const auto refused = refusal_in(receipt);
-        if (!refused) self->state.status.moved += count;
-        then(refused);
+        if (const auto refused = refusal_in(receipt)) return then(refused);
+        await_replication(self, stored);
       },
       then);
 }
@@ -112,7 +120,7 @@ caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
       self->state.refusal = sentence(why);
       promise.deliver(later(sentence(why)));
     },
-    caf::infinite);
+    std::nullopt);
   return promise;
 }
 
@@ -136,6 +144,7 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
   return {
     [=](adopt_messages& timers) { return pass_on(self, timers); },
     [=](next_round) { begin_round(self); },
+    [=](check_replication) { ask_for_replication(self); },
   };
 }
 

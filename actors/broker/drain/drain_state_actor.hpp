@@ -24,10 +24,20 @@
 
 namespace cafmq::draining {
 
-/// A reminder to itself.
+/// Reminders to itself.
 struct next_round {};
+struct check_replication {};
 
-using inbox = extended_handle<drain_handle, void(next_round)>;
+/// The target's master has stored it, and no slave is known to have it.
+struct unreplicated_move {
+  broker_handle master;
+  std::int64_t epoch = 0;
+  caf::actor_clock::time_point deadline;
+  std::function<void(const caf::error&)> then;
+  std::optional<log_position> end{}; ///< of that log, as first reported after the receipt
+};
+
+using inbox = extended_handle<drain_handle, void(next_round), void(check_replication)>;
 
 struct drain_state {
   static inline const char* name = "drain";
@@ -38,6 +48,10 @@ struct drain_state {
   broker_handle target;            ///< null: not found yet, or it does not store safely
   std::string target_name;         ///< `drain_to`, or the broker that this is drained into
   bool target_knows_moves = false; ///< else a repeated move is stored twice
+  bool target_has_slaves = false;
+  std::int64_t target_epoch = 0;
+  std::vector<unreplicated_move> unreplicated;
+  bool is_checking_replication = false;
   std::map<std::uint64_t, caf::typed_response_promise<send_receipt>>
     moves; ///< of timers, in flight
   std::uint64_t last_move = 0;
@@ -92,12 +106,16 @@ inline operations_handle operations_of_target(const drain_state& state) {
   return caf::actor_cast<operations_handle>(state.target);
 }
 
-/// Has the target store a message safely.
+/// Has the target store a message, also on a slave if it has slaves.
 void move_to_target(pointer self, adopt_messages moved,
                     const std::function<void(const caf::error&)>& then,
-                    caf::duration limit = caf::duration{request_limit});
+                    std::optional<std::chrono::seconds> limit = request_limit);
 /// Their senders repeat them.
 void abandon_moves(drain_state& state);
+
+/// Ends the move when a slave has it. An ASYNC_MASTER sends its receipt earlier.
+void await_replication(pointer self, unreplicated_move stored);
+void ask_for_replication(pointer self);
 
 /// Links to the target's present master, if that stores safely.
 void find_target(pointer self, const step& then);
@@ -117,3 +135,4 @@ void work_off_backlog(pointer self, const step& then);
 } // namespace cafmq::draining
 
 CAFMQ_LOCAL_MESSAGE(cafmq::draining::next_round)
+CAFMQ_LOCAL_MESSAGE(cafmq::draining::check_replication)

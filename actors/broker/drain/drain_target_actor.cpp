@@ -19,10 +19,16 @@ std::string master_address(const cluster_info& info, const std::string& broker) 
 }
 
 /// A master lists only the slaves that are connected.
-bool has_absent_slave(const cluster_info& info, const std::string& broker) {
-  return std::ranges::any_of(info.missing, [&](const missing_broker& one) {
+bool lists_slave(const cluster_info& info, const std::string& broker) {
+  const auto is_away = [&](const missing_broker& one) {
     return one.broker.value == broker && one.broker_id > 0;
-  });
+  };
+  const auto is_registered = [&](const broker_route& one) {
+    return one.broker.value == broker && one.addresses.upper_bound(0) != one.addresses.end();
+  };
+  return std::ranges::any_of(info.missing, is_away)
+         || std::ranges::any_of(info.stopped_slaves, is_away)
+         || std::ranges::any_of(info.brokers, is_registered);
 }
 
 void lose_target(pointer self, std::string why) {
@@ -71,11 +77,13 @@ void link_target(pointer self, const drain_chain& chain, const std::string& name
         const bool is_on_disk = !self->state.config.store.store_path_root_dir.empty();
         if (auto fault = drain_target_fault(status, settings, is_on_disk); !fault.empty())
           return lose_target(self, std::move(fault));
-        if (status.replication.copies.empty() && has_absent_slave(self->state.cluster, name))
+        if (status.replication.copies.empty() && lists_slave(self->state.cluster, name))
           return lose_target(self, "broker " + name
                                      + " has no slave in sync; start one, or if they "
                                        "were removed, run cafmq cluster forget "
                                      + name);
+        self->state.target_has_slaves = !status.replication.copies.empty();
+        self->state.target_epoch = status.epoch;
         use_target(self->state, name, link);
         then();
       });
@@ -127,7 +135,60 @@ void copy_groups(pointer self, const step& then) {
   });
 }
 
+/// nullopt: it waits on. `status` is that of `asked`; null: that has not responded.
+std::optional<caf::error> outcome_of(pointer self, unreplicated_move& one,
+                                     const broker_handle& asked, const broker_status* status) {
+  const auto& state = self->state;
+  const auto unknown = [&](const char* why) {
+    return make_error(errc::outcome_unknown, "broker " + state.target_name + why);
+  };
+  if (one.master != state.prepared) return unknown(" has a new master");
+  if (status != nullptr && one.master == asked) {
+    if (status->epoch != one.epoch || status->replication.duty != broker_duty::leading)
+      return unknown(" has a new master");
+    // The lag is measured after the end of the log, so this is never beyond the slave's position.
+    const auto end = one.end.value_or(status->store.log_max);
+    const auto has_it = [&](const copy_status& slave) {
+      return slave.behind_bytes <= status->store.log_max - end;
+    };
+    one.end = end;
+    if (!state.target_has_slaves || std::ranges::any_of(status->replication.copies, has_it))
+      return caf::error{};
+  }
+  if (self->clock().now() < one.deadline) return std::nullopt;
+  return unknown(" has not replicated the moved messages to a slave");
+}
+
 } // namespace
+
+void await_replication(pointer self, unreplicated_move stored) {
+  auto& state = self->state;
+  if (stored.master == state.prepared && !state.target_has_slaves) return stored.then({});
+  state.unreplicated.push_back(std::move(stored));
+  if (!std::exchange(state.is_checking_replication, true)) self->send(self, check_replication{});
+}
+
+void ask_for_replication(pointer self) {
+  using namespace std::chrono_literals;
+  const auto asked = self->state.prepared;
+  // The response says nothing about later moves.
+  const auto earlier =
+    std::make_shared<std::vector<unreplicated_move>>(std::exchange(self->state.unreplicated, {}));
+  const auto settle = [=](const broker_status* status) {
+    auto& state = self->state;
+    for (auto& one : *earlier)
+      if (const auto outcome = outcome_of(self, one, asked, status))
+        one.then(*outcome);
+      else
+        state.unreplicated.push_back(std::move(one));
+    state.is_checking_replication = !state.unreplicated.empty();
+    if (state.is_checking_replication)
+      self->delayed_send(self, state.target ? 10ms : 500ms, check_replication{});
+  };
+  make_request(self, asked, request_limit, get_broker_status{})
+    .then([=](const broker_status& status) { settle(&status); },
+          [=](const caf::error&) { settle(nullptr); });
+}
 
 void find_target(pointer self, const step& then) {
   const auto link = [=](const cluster_info& info) {
