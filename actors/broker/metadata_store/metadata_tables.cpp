@@ -236,8 +236,9 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
     merge_pops(popped, std::move(one), is_newer);
   }
   std::ranges::sort(popped, {}, &pop_progress::queue);
-  set_popped({theirs.group, std::move(popped)});
-  return set_offsets(better) || owners_changed;
+  // Later pops are logged as differences from these, so the log must get them, too.
+  const bool pops_changed = set_popped({theirs.group, std::move(popped)});
+  return set_offsets(better) || owners_changed || pops_changed;
 }
 
 void metadata_tables::take_delays(const delays_document& known) {
