@@ -43,6 +43,7 @@ private:
     std::map<std::int32_t, story_time> taken_at{}; ///< by process: when it got the queue
     std::optional<std::int64_t> start{};           ///< the offset of the group's first delivery
     std::set<std::int32_t> failed{};               ///< messages
+    std::optional<seen_event> last_failure{};      ///< since the last beginning
   };
 
   static bool is_watched(const audience& one) {
@@ -111,6 +112,7 @@ private:
       here.first = event.offset;
       here.begun_at = event.at;
     }
+    here.last_failure.reset();
     here.next = event.offset + 1; // repeats go on from where they began
   }
 
@@ -119,6 +121,7 @@ private:
     if (event.what == happening::failed) here.failed.insert(event.message);
     if (here.owner != event.process) return; // it lost the queue meanwhile
     if (event.what == happening::failed) {
+      here.last_failure = event;
       here.next = std::min(here.next, event.offset);
       here.unfinished = 0;
     } else if (here.unfinished > 0) {
@@ -142,7 +145,11 @@ private:
       && is_long_running(seen_.of);
     const auto from = std::max(here.next, starts_late ? here.start.value_or(0) : 0);
     for (auto offset = from; offset < event.offset; ++offset) {
-      const auto message = queue.last_at(offset);
+      // After a restore, the offset holds another message than the one that has just failed there.
+      const auto& failure = here.last_failure;
+      const auto message = failure && failure->offset == offset && queue.last_at(offset) >= 0
+                             ? failure->message
+                             : queue.last_at(offset);
       if (message < 0 || seen_.message(message).sent_at >= event.at) continue;
       const auto done_at = group.deliveries[static_cast<std::size_t>(message)].done_at;
       const bool is_done = done_at.count() >= 0 && done_at <= event.at;
