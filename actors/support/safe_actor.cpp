@@ -1,5 +1,8 @@
 #include "actors/support/safe_actor.hpp"
 
+#include <exception>
+#include <string>
+
 namespace cafmq {
 
 void make_safe(caf::scheduled_actor* self) {
@@ -13,6 +16,19 @@ void make_safe(caf::scheduled_actor* self) {
     });
   self->set_error_handler([](caf::scheduled_actor* who, caf::error& what) {
     log::warn("error-ignored", who->name(), " ignored an error message: ", sentence(what));
+  });
+  // CAF would print it to standard output.
+  self->set_exception_handler([](caf::scheduled_actor* who, std::exception_ptr& thrown) {
+    std::string what;
+    try {
+      std::rethrow_exception(thrown);
+    } catch (const std::exception& known) {
+      what = known.what();
+    } catch (...) {
+      what = "an unknown exception";
+    }
+    log::error("actor-failed", "the actor ", who->name(), " exits because of ", what);
+    return caf::make_error(caf::sec::runtime_error);
   });
 }
 
