@@ -365,7 +365,7 @@ void broker_relay::run(std::uint64_t id, std::uint32_t number) {
     link.port.log_refusal(from.user, who.error());
     return fail(id, who.error());
   }
-  if (parts_.memory) parts_.memory->mark_authenticated();
+  if (parts_.memory) parts_.memory->mark_authenticated(who->name());
   const auto attempt = std::make_shared<relay_attempt::state>();
   attempt->relay = this;
   attempt->request = id;

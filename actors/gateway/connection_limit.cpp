@@ -12,11 +12,21 @@ std::optional<connection_limit::connection_id> connection_limit::add(connection_
   return victim;
 }
 
-void connection_limit::mark_authenticated(connection_id id) { set_anonymous(id, false); }
+void connection_limit::mark_authenticated(connection_id id, const std::string& user) {
+  if (!hosts_.contains(id) || users_.contains(id)) return;
+  const auto own = counts_.find(user);
+  if (!user.empty() && own != counts_.end() && own->second / 3 >= count_max_ - users_.size())
+    return;
+  users_.emplace(id, user);
+  ++counts_[user];
+  set_anonymous(id, false);
+}
 
 void connection_limit::remove(connection_id id) {
   set_anonymous(id, false);
   hosts_.erase(id);
+  if (const auto user = users_.extract(id); user && --counts_[user.mapped()] == 0)
+    counts_.erase(user.mapped());
 }
 
 void connection_limit::set_anonymous(connection_id id, bool is_anonymous) {

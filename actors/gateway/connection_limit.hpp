@@ -24,7 +24,9 @@ public:
   /// has the most of them. That is the new one if all others are authenticated.
   std::optional<connection_id> add(connection_id id, const std::string& host);
   // These ignore an unknown id.
-  void mark_authenticated(connection_id id);
+  /// Protects it, unless `user` has three quarters of the places that other users leave. Then it
+  /// is treated as unauthenticated. There is no such limit without a user.
+  void mark_authenticated(connection_id id, const std::string& user = {});
   void remove(connection_id id);
 
 private:
@@ -32,6 +34,8 @@ private:
 
   std::size_t count_max_;
   std::map<connection_id, std::string> hosts_;
+  std::map<connection_id, std::string> users_; ///< of the protected connections
+  std::map<std::string, std::size_t> counts_;  ///< of `users_`, by user
   std::map<std::string, std::set<connection_id>> anonymous_;
   /// For each of `anonymous_`: its negated size and its oldest connection.
   std::set<std::pair<std::ptrdiff_t, connection_id>> victims_;

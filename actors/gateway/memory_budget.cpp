@@ -72,11 +72,11 @@ void memory_account::count_connection(const std::string& host, std::function<voi
   displaced.mapped()();
 }
 
-void memory_account::mark_authenticated() {
+void memory_account::mark_authenticated(std::string_view user) {
   if (is_authenticated_.load(std::memory_order_relaxed)) return;
   const std::lock_guard lock{budget_->mutex_};
   is_authenticated_ = true;
-  budget_->connections_.mark_authenticated(id_);
+  budget_->connections_.mark_authenticated(id_, std::string{user});
 }
 
 void memory_account::replace(std::size_t before, std::size_t after) {
@@ -89,6 +89,15 @@ bool memory_lease::resize(std::size_t bytes) {
   if (!account_) return true;
   if (bytes != bytes_) account_->replace(std::exchange(bytes_, bytes), bytes);
   return !account_->is_evicted();
+}
+
+bool memory_lease::try_resize(std::size_t bytes) {
+  constexpr std::size_t small_bytes = std::size_t{256} * 1024;
+  if (account_ && bytes > bytes_ + small_bytes) {
+    const auto& budget = *account_->budget_;
+    if (budget.used_bytes() + bytes - bytes_ > budget.bytes_max() / 4 * 3) return false;
+  }
+  return resize(bytes);
 }
 
 } // namespace cafmq::gateway

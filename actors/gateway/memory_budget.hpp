@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "actors/gateway/connection_limit.hpp"
@@ -69,7 +70,7 @@ public:
   /// thread, and maybe before this call returns.
   void count_connection(const std::string& host, std::function<void()> displace);
   /// Other connections are evicted first, while they hold more than a quarter of the budget.
-  void mark_authenticated();
+  void mark_authenticated(std::string_view user = {});
   /// Its owner must start no more work.
   bool is_evicted() const { return is_evicted_; }
 
@@ -103,6 +104,9 @@ public:
 
   /// False: the connection is evicted.
   bool resize(std::size_t bytes);
+  /// For work that can be refused, because an eviction frees memory only later. False, and no
+  /// change: it is large, and would leave less than a quarter of the budget.
+  bool try_resize(std::size_t bytes);
 
 private:
   std::shared_ptr<memory_account> account_;

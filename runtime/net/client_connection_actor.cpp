@@ -141,7 +141,8 @@ void evict(connection_pointer self) {
 }
 
 void displace(connection_pointer self) {
-  disconnect(self, "it is not authenticated, and the node has too many connections; the limit is "
+  disconnect(self, "it is not authenticated or exceeds its user's share, and the node has too many "
+                   "connections; the limit is "
                      + std::to_string(self->state.terms->memory->connections_max())
                      + " (node.clientMemoryBytes)");
 }

@@ -71,6 +71,17 @@ void ask_producer(pointer self, stream_id telemetry, const relay_attempt& attemp
   });
 }
 
+/// A gzip stream ends with its unpacked size (RFC 1952, 2.3.1). That may be false.
+std::size_t announced_bytes(const checked_send& send) {
+  auto result = send.bytes;
+  for (const auto& one : send.messages)
+    if (one.is_packed && one.body.size() > 4 && one.body.front() == '\x1f')
+      for (std::size_t i = 0; i < 4; ++i)
+        result += std::size_t{static_cast<std::uint8_t>(one.body[one.body.size() - 4 + i])}
+                  << (8 * i);
+  return std::min(result, message_bytes_max);
+}
+
 /// False: the attempt has ended.
 bool unpack_if_permitted(pointer self, const call& to, const relay_attempt& attempt,
                          checked_send& send) {
@@ -82,14 +93,17 @@ bool unpack_if_permitted(pointer self, const call& to, const relay_attempt& atte
     return false;
   }
   auto& session = self->state;
-  verdict found{pb::TOO_MANY_REQUESTS, "too many bytes are in flight; try again"};
-  if (session.open_bytes <= 2 * message_bytes_max && to.memory->resize(send.bytes))
+  const verdict busy{pb::TOO_MANY_REQUESTS, "too many bytes are in flight; try again"};
+  auto found = busy;
+  if (session.open_bytes <= 2 * message_bytes_max
+      && to.memory->try_resize(2 * announced_bytes(send)))
     found = unpack(send);
+  if (found.is_ok() && !to.memory->try_resize(2 * send.bytes)) found = busy; // with its records
   if (!found.is_ok()) {
+    send.messages.clear();
     if (attempt.succeed()) respond(self, to, found);
     return false;
   }
-  to.memory->resize(send.bytes);
   session.open_bytes += send.bytes - std::exchange(session.open_calls[to.stream], send.bytes);
   return true;
 }

@@ -339,7 +339,7 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
     broker.log_refusal(claimed().user, who.error());
     return refuse(self, slip, who.error());
   }
-  if (parts.place.memory) parts.place.memory->mark_authenticated();
+  if (parts.place.memory) parts.place.memory->mark_authenticated(who->name());
   request_context to{slip, std::move(*who)};
   if (forward_or_keep(self, request, to)) return;
   // Serving it from the parent's queue would return the messages and offsets of other lite topics.

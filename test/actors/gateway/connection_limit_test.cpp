@@ -29,4 +29,27 @@ TEST_CASE("connection_limit: a new connection is refused while all others are au
   CHECK_FALSE(limit.add(3, "b"));
 }
 
+TEST_CASE("connection_limit: one user can use all places, but cannot keep others out") {
+  connection_limit limit{16};
+  connection_limit::connection_id id = 0;
+  const auto connect = [&](const char* user) {
+    const auto displaced = limit.add(++id, "host");
+    limit.mark_authenticated(id, user);
+    return displaced.value_or(0);
+  };
+  while (id < 16)
+    CHECK(connect("greedy") == 0);
+  CHECK(connect("other") == 13);
+  while (id < 100) {
+    const auto displaced = connect("greedy");
+    CHECK(displaced > 12);
+    CHECK(displaced != 17);
+  }
+  for (connection_limit::connection_id closed = 1; closed <= 12; ++closed)
+    limit.remove(closed);
+  connect("greedy"); // it is within its share again
+  while (id < 200)
+    CHECK(limit.add(++id, "host").value_or(0) != 101);
+}
+
 } // namespace connection_limit_test

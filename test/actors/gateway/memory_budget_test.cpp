@@ -35,6 +35,16 @@ TEST_CASE("memory_budget: the largest connection is evicted, once") {
   CHECK(budget->used_bytes() == 5 * mib);
 }
 
+TEST_CASE("memory_budget: large work that can be refused evicts nobody") {
+  const auto budget = std::make_shared<memory_budget>(64 * mib);
+  connection first{budget}, second{budget};
+  CHECK(first.lease.try_resize(48 * mib));
+  CHECK_FALSE(second.lease.try_resize(32 * mib));
+  CHECK(budget->used_bytes() == 48 * mib);
+  CHECK(second.lease.try_resize(mib / 8));
+  CHECK(first.evictions + second.evictions == 0);
+}
+
 TEST_CASE("memory_budget: many small strangers do not displace a user") {
   const auto budget = std::make_shared<memory_budget>(64 * mib);
   connection user{budget};
