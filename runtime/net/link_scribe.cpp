@@ -11,12 +11,16 @@
 #include <memory>
 #include <string>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <utility>
 #include <vector>
 
+#include "actors/support/log.hpp"
+#include "runtime/net/peer_policy.hpp"
 #include "runtime/net/shared_port.hpp"
 #include "runtime/net/tls_socket.hpp"
 #include "runtime/net/tls_transport.hpp"
+#include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
 
@@ -61,12 +65,14 @@ public:
   std::unique_ptr<tls_transport> tls;   ///< null: clear text
   std::shared_ptr<std::string> refusal; ///< null after the first read
   std::size_t largest_write = 0;
+  std::size_t unwritten = 0; ///< of the buffer that is being written
 
   rw_state write_some(std::size_t& result, network::native_socket socket, const void* from,
                       std::size_t size) {
     largest_write = std::max(largest_write, size);
     const auto state = tls ? tls->write_some(result, socket, from, size)
                            : tcp::write_some(result, socket, from, size);
+    unwritten = state == rw_state::success ? size - result : size;
     if (state != rw_state::failure || !is_early) return state;
     result = 0;
     return rw_state::success;
@@ -127,6 +133,10 @@ public:
   link_stream(network::default_multiplexer& backend, network::native_socket socket, writing when)
       : stream(backend, socket), when_(when) {
     policy_.is_direct = when == writing::at_once;
+    if (when == writing::in_pauses) backlog_ = backlog_of(backend);
+  }
+  ~link_stream() override {
+    if (is_in_backlog_) backlog_->update(this, 0, false, {});
   }
 
   void handle_event(network::operation what) override {
@@ -135,8 +145,24 @@ public:
       gathered_ = flushes_;
       flushes_ = 0;
     }
+    const auto next_bytes = wr_buf().size();
     handle_event_impl(what, policy_);
-    if (what == network::operation::write && when_ == writing::at_once) release_buffers();
+    if (what != network::operation::write) return;
+    if (when_ == writing::at_once) return release_buffers();
+    if (policy_.unwritten == 0) policy_.unwritten = next_bytes; // CAF has swapped its buffers
+    report_backlog(!policy_.is_early);
+  }
+
+  // CAF applies changes at the end of a turn, and drops two that cancel each other. Its `activate`
+  // goes by whether the stream has a reader, which is then out of date.
+  void resume_reading(network::stream_manager* manager) {
+    activate(manager);
+    backend().add(network::operation::read, fd(), this);
+  }
+  void pause_reading() {
+    passivate();
+    if (when_ == writing::at_once && (eventbf() & EPOLLIN) == 0)
+      removed_from_loop(network::operation::read);
   }
 
   read_ahead& policy() { return policy_; }
@@ -150,7 +176,9 @@ public:
     if (wr_buf().empty()) return; // CAF also flushes after each read
     owner_ = manager.get();
     flushed_bytes_ = wr_buf().size();
+    if (!state_.writing) policy_.unwritten = flushed_bytes_;
     stream::flush(manager);
+    report_backlog(false);
     ++flushes_;
     if (!state_.writing || waits_for_loop() || (when_ == writing::in_pauses && !is_pause())) return;
     policy_.is_early = true;
@@ -178,6 +206,22 @@ private:
     policy_.is_early = was_early;
   }
 
+  void report_backlog(bool has_sent) {
+    if (!backlog_) return;
+    const auto bytes = policy_.unwritten + wr_buf().size();
+    const bool was_in_backlog =
+      std::exchange(is_in_backlog_, bytes >= link_backlog::counted_bytes_min);
+    if ((!was_in_backlog && !is_in_backlog_)
+        || backlog_->update(this, bytes, has_sent, std::chrono::steady_clock::now()))
+      return;
+    const auto peer = peer_of(fd());
+    log::warn("client-disconnected", "the proxy or native client at ", peer.host, ":", peer.port,
+              " is disconnected, because it is not reading: ", bytes,
+              " bytes are waiting for it (node.clientMemoryBytes)");
+    ::shutdown(fd(), SHUT_RDWR);
+    backlog_->update(this, bytes, true, std::chrono::steady_clock::now()); // reads wait for its end
+  }
+
   bool is_pause() {
     if (flushes_ > 1 || gathered_ > 1) return false;
     const auto now = std::chrono::steady_clock::now();
@@ -191,6 +235,8 @@ private:
   static constexpr std::chrono::microseconds pause{50};
 
   read_ahead policy_;
+  std::shared_ptr<link_backlog> backlog_; // null: it is not counted there
+  bool is_in_backlog_ = false;
   network::stream_manager* owner_ = nullptr;
   std::size_t flushed_bytes_ = 0;
   writing when_;
@@ -233,8 +279,8 @@ public:
                         std::size_t remaining) override {
     if (!stream_.is_early()) scribe::data_transferred(context, written, remaining);
   }
-  void add_to_loop() override { stream_.activate(this); }
-  void remove_from_loop() override { stream_.passivate(); }
+  void add_to_loop() override { stream_.resume_reading(this); }
+  void remove_from_loop() override { stream_.pause_reading(); }
 
 private:
   bool is_launched_ = false;

@@ -181,8 +181,11 @@ std::vector<reader_place> reader_places(caf::actor_system& system) {
   return result;
 }
 
-read_budgets read_budgets_of(const gateway::memory_budget& clients) {
-  return {read_budget{clients.bytes_max() / 4}, read_budget{clients.bytes_max() / 2}};
+read_budgets read_budgets_of(const gateway::memory_budget& clients, caf::actor_system& system) {
+  const auto links = backlog_of(system.middleman().backend());
+  links->set_limit(clients.bytes_max() / 2);
+  const auto unsent = [links] { return links->moving_bytes(std::chrono::steady_clock::now()); };
+  return {read_budget{clients.bytes_max() / 4, unsent}, read_budget{clients.bytes_max() / 2}};
 }
 
 /// So that the store can go back to Apache's broker.
@@ -249,7 +252,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
     if (!keeper) return keeper.error();
     inside.access = std::move(*keeper);
   }
-  inside.reads = read_budgets_of(*terms.tls->client_memory());
+  inside.reads = read_budgets_of(*terms.tls->client_memory(), system);
   auto made = broker_assembly::make(
     system, config,
     {.store = *inside.directory,

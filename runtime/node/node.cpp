@@ -105,8 +105,8 @@ class node::running {
 public:
   explicit running(node_config config)
       : config_(std::move(config)),
-        system_(make_actor_system(
-          {config_.scheduler_threads, config_.connection_timeout, nullptr, config_.io_threads})),
+        system_(make_actor_system({config_.scheduler_threads, config_.connection_timeout, nullptr,
+                                   config_.io_threads, config_.busy_poll_micros})),
         report_(std::make_shared<failure_report>()) {
     visit here;
     raise_file_limit();

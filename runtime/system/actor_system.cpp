@@ -140,7 +140,9 @@ owned_actor_system make_actor_system(const actor_system_options& options) {
   auto config = std::make_unique<hosting_config>();
   register_messages(*config);
   if (options.io_threads)
-    load_event_loops(*config, io_threads_for(*options.io_threads, usable_cores()));
+    load_event_loops(*config, io_threads_for(*options.io_threads, usable_cores()),
+                     busy_poll{std::chrono::microseconds{options.busy_poll_micros},
+                               own_cgroup_limits().millicores});
   else
     config->load<caf::io::middleman>();
   const auto threads = options.scheduler_threads == 0 ? usable_cores() : options.scheduler_threads;

@@ -22,6 +22,7 @@ struct actor_system_options {
   std::shared_ptr<const log::sink> log{};
   /// A node's `ioThreads`. nullopt: CAF's own loop, which suits clients.
   std::optional<std::uint32_t> io_threads{};
+  std::uint32_t busy_poll_micros = 0; ///< a node's
 };
 
 /// An actor system with its configuration, which must outlive it.

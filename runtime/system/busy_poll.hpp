@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <optional>
 
 namespace cafmq {
 
@@ -10,11 +12,20 @@ namespace cafmq {
 /// more rarely, so a distant replica costs next to no CPU time.
 class busy_poll {
 public:
-  static constexpr std::chrono::microseconds limit{200};
   static constexpr int skipped_max = 1'024;
+
+  /// It never polls with a `limit` of 0, or under a CPU quota of less than two cores: polling would
+  /// use up the quota, and the process would be throttled for the rest of its period.
+  explicit busy_poll(std::chrono::microseconds limit = {},
+                     std::optional<std::int64_t> quota_millicores = {})
+      : limit_(quota_millicores && *quota_millicores < 2'000 ? std::chrono::microseconds{0}
+                                                             : limit) {}
+
+  std::chrono::microseconds limit() const { return limit_; }
 
   /// Before each wait for a response.
   bool is_due() {
+    if (limit_.count() == 0) return false;
     if (to_skip_ == 0) return true;
     --to_skip_;
     return false;
@@ -27,6 +38,7 @@ public:
   }
 
 private:
+  std::chrono::microseconds limit_;
   int skipped_ = 0; ///< waits that were skipped after the last poll in vain
   int to_skip_ = 0;
 };

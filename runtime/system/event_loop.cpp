@@ -41,8 +41,9 @@ void event_loop::wake_event::handle_event(caf::io::network::operation) {
   static_cast<void>(::eventfd_read(fd(), &signals));
 }
 
-event_loop::event_loop(caf::actor_system& actors, stall_watch& watch, std::string name)
-    : default_multiplexer(&actors), watch_(watch), name_(std::move(name)) {
+event_loop::event_loop(caf::actor_system& actors, stall_watch& watch, std::string name,
+                       busy_poll polling)
+    : default_multiplexer(&actors), watch_(watch), name_(std::move(name)), busy_poll_(polling) {
   // CAF takes the constructing thread for the loop's, and would let it run `dispatch` itself.
   thread_id(std::thread::id{});
 }
@@ -159,7 +160,7 @@ void event_loop::run_job(job next) {
 
 /// False: nothing has happened.
 bool event_loop::poll_busily() {
-  const auto end = std::chrono::steady_clock::now() + busy_poll::limit;
+  const auto end = std::chrono::steady_clock::now() + busy_poll_.limit();
   while (std::chrono::steady_clock::now() < end) {
     if (poll_once(false) || has_jobs()) return true;
     std::this_thread::yield(); // the peer may be on this core

@@ -10,12 +10,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "runtime/system/busy_poll.hpp"
+#include "runtime/system/link_backlog.hpp"
 
 namespace cafmq {
 
@@ -39,7 +41,8 @@ public:
   static constexpr std::size_t stalled_jobs_max = 4;
 
   /// `watch` calls `relieve_stall`. `name` is that of its threads, 15 characters at most.
-  event_loop(caf::actor_system& actors, stall_watch& watch, std::string name);
+  event_loop(caf::actor_system& actors, stall_watch& watch, std::string name,
+             busy_poll polling = busy_poll{});
 
   /// The loop to which the calling thread belongs; null: none.
   static event_loop* current();
@@ -56,6 +59,9 @@ public:
   /// A response will come soon, so the loop may poll for it before it next sleeps. Any thread may
   /// call it.
   void expect_response() { expects_response_ = true; }
+
+  /// Of the native links in this loop.
+  const std::shared_ptr<link_backlog>& backlog() const { return backlog_; }
 
   /// Gives the loop to a spare thread if the disk job of the last call still runs. False: there has
   /// been no disk job since then.
@@ -106,6 +112,7 @@ private:
   wake_event wake_{*this};
   std::atomic<bool> expects_response_{false};
   busy_poll busy_poll_;
+  std::shared_ptr<link_backlog> backlog_ = std::make_shared<link_backlog>();
 
   std::mutex mutex_; // guards what follows
   std::deque<job> ready_;

@@ -25,10 +25,10 @@ void lower_to(std::optional<std::int64_t>& limit, std::optional<std::int64_t> ot
   if (other) limit = std::min(limit.value_or(*other), *other);
 }
 
-std::optional<std::int64_t> quota_cores(std::optional<std::int64_t> quota,
-                                        std::optional<std::int64_t> period) {
+std::optional<std::int64_t> quota_millicores(std::optional<std::int64_t> quota,
+                                             std::optional<std::int64_t> period) {
   if (!quota || !period) return std::nullopt;
-  return (*quota - 1) / *period + 1;
+  return *quota * 1'000 / *period;
 }
 
 /// Each folder has the files of one version only.
@@ -37,14 +37,9 @@ void add_limits_of(const std::string& folder, cgroup_limits& to) {
     lower_to(to.memory_bytes, limit_in(folder + name));
   std::ifstream quota_and_period{folder + "/cpu.max"};
   const auto quota = next_limit(quota_and_period);
-  lower_to(to.cores, quota_cores(quota, next_limit(quota_and_period)));
-  lower_to(to.cores, quota_cores(limit_in(folder + "/cpu.cfs_quota_us"),
-                                 limit_in(folder + "/cpu.cfs_period_us")));
-}
-
-const cgroup_limits& own_cgroup_limits() {
-  static const auto limits = read_cgroup_limits();
-  return limits;
+  lower_to(to.millicores, quota_millicores(quota, next_limit(quota_and_period)));
+  lower_to(to.millicores, quota_millicores(limit_in(folder + "/cpu.cfs_quota_us"),
+                                           limit_in(folder + "/cpu.cfs_period_us")));
 }
 
 } // namespace
@@ -66,7 +61,13 @@ cgroup_limits read_cgroup_limits(const std::string& root) {
       add_limits_of(mount + path, result);
     add_limits_of(mount, result);
   }
+  if (result.millicores) result.cores = (*result.millicores + 999) / 1'000;
   return result;
+}
+
+const cgroup_limits& own_cgroup_limits() {
+  static const auto limits = read_cgroup_limits();
+  return limits;
 }
 
 std::int64_t usable_memory_bytes() {

@@ -9,11 +9,15 @@ namespace cafmq {
 /// The limits of a process's control group and of the groups above it.
 struct cgroup_limits {
   std::optional<std::int64_t> memory_bytes;
-  std::optional<std::int64_t> cores; ///< the CPU quota, rounded up
+  std::optional<std::int64_t> cores;      ///< the CPU quota, rounded up
+  std::optional<std::int64_t> millicores; ///< the same in thousandths
 };
 
 /// Reads cgroup v2 or v1. `root` stands before /proc and /sys.
 cgroup_limits read_cgroup_limits(const std::string& root = "");
+
+/// Those of this process, read once.
+const cgroup_limits& own_cgroup_limits();
 
 /// The memory of the machine, or the limit of the cgroup if that is lower.
 std::int64_t usable_memory_bytes();

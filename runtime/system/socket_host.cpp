@@ -17,8 +17,9 @@ namespace {
 /// CAF's middleman on our loops. It runs the main loop itself.
 class socket_host : public caf::io::middleman {
 public:
-  socket_host(caf::actor_system& actors, std::uint32_t io_threads) : middleman(actors) {
-    loops_.emplace_back(actors, watch_, "caf.multiplexer");
+  socket_host(caf::actor_system& actors, std::uint32_t io_threads, busy_poll polling)
+      : middleman(actors) {
+    loops_.emplace_back(actors, watch_, "caf.multiplexer", polling);
     for (std::uint32_t i = 1; io_threads > 1 && i <= io_threads; ++i)
       loops_.emplace_back(actors, watch_, "cafmq.io." + std::to_string(i));
   }
@@ -70,10 +71,11 @@ std::uint32_t io_threads_for(std::uint32_t configured, unsigned cores) {
   return cores <= 2 ? 1 : std::min(cores, io_threads_max);
 }
 
-void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads) {
+void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads,
+                      busy_poll polling) {
   config.module_factories.emplace_back(
-    [io_threads](caf::actor_system& system) -> caf::actor_system::module* {
-      return new socket_host{system, io_threads}; // CAF owns its modules
+    [io_threads, polling](caf::actor_system& system) -> caf::actor_system::module* {
+      return new socket_host{system, io_threads, polling}; // CAF owns its modules
     });
 }
 
@@ -92,6 +94,11 @@ caf::execution_unit* home_at_sockets(caf::actor_system& system) {
 caf::execution_unit* disk_home_of(caf::io::network::multiplexer& loop) {
   if (auto* ours = dynamic_cast<event_loop*>(&loop)) return &ours->disk_home();
   return &loop;
+}
+
+std::shared_ptr<link_backlog> backlog_of(caf::io::network::multiplexer& loop) {
+  const auto* ours = dynamic_cast<event_loop*>(&loop);
+  return ours == nullptr ? nullptr : ours->backlog();
 }
 
 } // namespace cafmq

@@ -8,6 +8,9 @@
 #include <memory>
 #include <vector>
 
+#include "runtime/system/busy_poll.hpp"
+#include "runtime/system/link_backlog.hpp"
+
 // The event loops of a node. The main loop has the ports, the native protocol and the broker. With
 // several I/O threads, the connections of RocketMQ clients have loops of their own. A system that
 // is not a node's has CAF's loop as its only one.
@@ -22,7 +25,8 @@ std::uint32_t io_threads_for(std::uint32_t configured, unsigned cores);
 
 /// Takes the place of `config.load<caf::io::middleman>()`. With one I/O thread the main loop does
 /// everything. More run beside it.
-void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads);
+void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads,
+                      busy_poll polling);
 
 /// The loops beside the main loop; none with one I/O thread.
 std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& system);
@@ -33,6 +37,9 @@ caf::execution_unit* home_at_sockets(caf::actor_system& system);
 
 /// Where those actors of `loop` run that may wait for the disk. CAF's own loop waits with them.
 caf::execution_unit* disk_home_of(caf::io::network::multiplexer& loop);
+
+/// Null for CAF's own loop.
+std::shared_ptr<link_backlog> backlog_of(caf::io::network::multiplexer& loop);
 
 /// Keeps the home of an actor until `system` has ended. Reminders that an actor has sent to itself
 /// come after its end, too, and ask its home first.

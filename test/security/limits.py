@@ -9,6 +9,7 @@ import gzip
 import json
 import re
 import resource
+import signal
 import ssl
 import struct
 import sys
@@ -27,6 +28,7 @@ MEMORY_MAX = 512 * MIB
 CONNECTIONS_MAX = 2_048  # with that memory
 SECONDS_MAX = 10  # of any response
 LOG_BYTES_PER_SECOND_MAX = 4 * KIB
+REMOTE_NAMES, REMOTE_PROXY = 9877, 8082  # of another process
 USERS = ("", "nobody", "tenant")
 
 
@@ -259,6 +261,50 @@ class Checks:
             idle.append(self.remoting())
             expect(len(self.ask(idle[-1], 11, large)["body"]) > 2 * MIB, "a pull")
 
+    def redeliveries(self) -> None:
+        """Each group pops one message again, and reads those of its other queues, too: 600 MiB in total."""
+        self.cluster.cafmq("topic create scratch-again --queues 16")
+        client = self.remoting()
+        for queue in range(16):
+            expect(self.ask(client, 310, wire.send_fields("scratch-again") | {"e": str(queue)}, bytes(2 * MIB))["code"] == 0, "a send")
+        for group in range(20):
+            pop = FIELDS | {"topic": "scratch-again", "consumerGroup": f"scratch-again{group}", "pollTime": "5000", "invisibleTime": "1"}
+            for queue in (*range(16), -1):
+                expect(len(self.ask(client, 200050, pop | {"queueId": str(queue)})["body"]) > 2 * MIB, "a pop")
+
+    def remote_proxy(self) -> None:
+        """One message answers 300 pulls, with 600 MiB for a proxy in another process: first it runs, then it is frozen."""
+        self.cluster.cafmq("topic create scratch-remote")
+        pull = FIELDS | {"topic": "scratch-remote", "sysFlag": "6", "suspendTimeoutMillis": "20000"}
+        pulls = [pull | {"consumerGroup": f"scratch{i}"} for i in range(300)]
+        send = 310, wire.send_fields("scratch-remote"), bytes(2 * MIB)
+        closed = "the proxy or native client at"
+        expect(self.ask(self.remoting(), *send)["code"] == 0, "a send")
+        self.read_all(REMOTE_PROXY, [(11, one) for one in pulls], 100)
+        expect(closed not in self.cluster.log.read_text(errors="replace"), "a proxy that reads was disconnected")
+        waiting = self.remoting(REMOTE_PROXY)
+        waiting.connection.sendall(b"".join(wire.remoting_frame("tenant", 11, one | {"queueOffset": "1"}, opaque=2 + i)
+                                            for i, one in enumerate(pulls)))
+        expect(self.ask(waiting, 30, pull)["opaque"] == 1, "the pulls do not wait")
+        self.cluster.nodes["proxy"].send_signal(signal.SIGSTOP)
+        expect(self.ask(self.remoting(), *send)["code"] == 0, "a send")
+        expect(len(self.ask(self.remoting(), 11, pull)["body"]) > 2 * MIB, "a pull beside a frozen proxy")
+        self.cluster.await_log(closed)
+        self.cluster.nodes["proxy"].send_signal(signal.SIGCONT)
+        end = time.monotonic() + 60
+        while self.ask(self.remoting(REMOTE_PROXY), 30, pull)["code"] != 0:
+            expect(time.monotonic() < end, "the broker has not reconnected to the proxy")
+            time.sleep(0.2)
+
+    def connections_of_one_user(self) -> None:
+        """It opens more than the limit. Another user can still connect, and is not displaced."""
+        clients = []
+        for i in range(CONNECTIONS_MAX + 700):
+            clients.append(self.remoting(user="shop" if i == CONNECTIONS_MAX else "tenant"))
+            self.ask(clients[-1], 30, FIELDS)
+        expect(self.ask(clients[0], 30, FIELDS)["code"] == 0, "a connection within the share")
+        expect(self.ask(clients[CONNECTIONS_MAX], 310, wire.send_fields("orders"), b"x")["code"] == 0, "the other user")
+
     def proxied_memberships(self) -> None:
         """Heartbeats whose filters the broker keeps, and padded ones that the proxy keeps for the next master."""
         filters = [{"topic": f"scratch{i}", "subString": "t" * 64 * KIB} for i in range(8)]  # they count as 2 MiB
@@ -329,8 +375,10 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (4 * CONNECTIONS_MAX,) * 2)
     # Thread stacks count towards the cap, so their number must not depend on the machine.
     settings = {"node": {"ioThreads": 2, "schedulerThreads": 2}, "namesrv": {"proxyListenPort": PROXY},
-                "broker": {"brokerName": "broker-a"}, "store": wire.STORE}
-    with Cluster({"node": settings}) as cluster, ThreadPoolExecutor() as pool:
+                "broker": {"brokerName": "broker-a", "namesrvAddr": f"127.0.0.1:{NAMES};127.0.0.1:{REMOTE_NAMES}"}, "store": wire.STORE}
+    proxy = {"namesrv": {"listenPort": REMOTE_NAMES, "proxyListenPort": REMOTE_PROXY}}
+    with Cluster({"node": settings, "proxy": proxy}) as cluster, ThreadPoolExecutor() as pool:
+        cluster.start("proxy")
         node = cluster.start("node", "prlimit", f"--data={MEMORY_MAX}", "--core=0")
         for topic in ("orders", "scratch"):
             cluster.cafmq(f"topic create {topic}")
@@ -342,18 +390,18 @@ def main() -> None:
         try:
             for step in [getattr(checks, name) for name in sys.argv[2:]] or (
                     checks.header_fields, checks.bodies, checks.native_requests, checks.products, checks.grpc_fields,
-                    checks.incomplete_requests, checks.small_requests_for_much_work, checks.many_readers, checks.proxied_memberships,
-                    checks.many_connections):
+                    checks.incomplete_requests, checks.small_requests_for_much_work, checks.many_readers, checks.redeliveries,
+                    checks.remote_proxy, checks.proxied_memberships, checks.many_connections, checks.connections_of_one_user):
                 began, before = time.monotonic(), cluster.log.stat().st_size
                 step()
                 seconds, logged = time.monotonic() - began, cluster.log.stat().st_size - before
                 expect(node.poll() is None, "the node has exited")
+                expect("actor-failed" not in cluster.log.read_text(errors="replace"), "an actor has failed, probably for lack of memory")
                 peak = int(re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{node.pid}/status").read_text())[0]) * KIB
                 print(f"{step.__name__}: {seconds:.0f} s, {logged // KIB} KiB of log, peak {peak // MIB} MiB", flush=True)
                 expect(peak < MEMORY_MAX and logged < (seconds + 10) * LOG_BYTES_PER_SECOND_MAX, "too much memory or log")
             done.set()
             sender.result()
-            expect("bad_alloc" not in cluster.log.read_text(errors="replace"), "an allocation has failed")
         except (AssertionError, OSError):
             print(*(line[:300] for line in cluster.log.read_text(errors="replace").splitlines()[-15:]), sep="\n", file=sys.stderr)
             raise

@@ -44,6 +44,7 @@ class Cluster(ExitStack):
         self.work = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-security-")))
         self.security = self.work / "nodes/security"
         self.log = self.work / "log"
+        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
         self.security.parent.mkdir()
         for name, settings in nodes.items():
             (self.work / f"nodes/{name}.json").write_text(json.dumps(settings))
@@ -54,6 +55,7 @@ class Cluster(ExitStack):
         with self.log.open("ab") as log:
             node = self.enter_context(subprocess.Popen([*wrapper, PROGRAM, "node", "--config", f"nodes/{name}.json", "--json"],
                                                        cwd=self.work, stdout=subprocess.PIPE, stderr=log))
+        self.nodes[name] = node
         self.callback(node.kill)
         expect(node.stdout and b"ready" in node.stdout.readline(), self.log.read_text())
         return node

@@ -1,4 +1,6 @@
 #include <arpa/inet.h>
+#include <caf/io/broker.hpp>
+#include <caf/io/middleman.hpp>
 #include <doctest/doctest.h>
 #include <fcntl.h>
 #include <future>
@@ -13,6 +15,7 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_port.hpp"
+#include "runtime/net/link_scribe.hpp"
 #include "runtime/net/publish.hpp"
 #include "runtime/net/test_authority.hpp"
 #include "runtime/net/tls_dial.hpp"
@@ -91,6 +94,31 @@ TEST_CASE("client_port: name servers and brokers answer each request, however it
     client.say({many.begin() + 5, many.end()});
     CHECK(client.codes(1'000) == std::vector<std::int32_t>(1'000, not_supported));
   }
+}
+
+TEST_CASE("client_port: a connection that is paused and resumed in one turn reads on") {
+  int ends[2];
+  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
+  REQUIRE(::write(ends[1], "a", 1) == 1);
+  std::promise<void> second;
+  auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 1});
+  const visit here;
+  const auto reader = system->middleman().spawn_broker([&](caf::io::broker* self) -> caf::behavior {
+    const auto scribe =
+      make_link_scribe(self->system().middleman().backend(), ends[0], writing::at_once);
+    self->add_scribe(scribe);
+    self->configure_read(scribe->hdl(), caf::io::receive_policy::at_most(16));
+    return {[&, self](const caf::io::new_data_msg& data) {
+      if (data.buf.front() == 'b') return second.set_value();
+      self->halt(data.handle);
+      self->trigger(data.handle);
+      CHECK(::write(ends[1], "b", 1) == 1);
+    }};
+  });
+  constexpr std::chrono::seconds limit{30};
+  CHECK(second.get_future().wait_for(limit) == std::future_status::ready);
+  CHECK(end_actor(*system, reader, "reader", std::chrono::steady_clock::now() + limit));
+  ::close(ends[1]);
 }
 
 TEST_CASE("client_port: where TLS or a certificate is required, clear text gets an error") {

@@ -31,6 +31,7 @@ TEST_CASE("resource_limits: the lowest limit of a cgroup and its parents counts"
                                                 {"pods/b/memory.max", "4096"}});
   CHECK(found.memory_bytes == 536'870'912);
   CHECK(found.cores == 2);
+  CHECK(found.millicores == 1'500);
 }
 
 TEST_CASE("resource_limits: a container with cgroup v1 has its own group mounted") {
