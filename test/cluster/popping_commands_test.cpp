@@ -33,6 +33,24 @@ TEST_CASE("M13 consume --pop: the most urgent comes first, and what is not done 
   CHECK(nodes.ask({"group", "show", "workers"}).at(0).at("lag") == 0);
 }
 
+TEST_CASE("consume --pop --count: it takes no message beyond the count") {
+  cluster nodes;
+  nodes.start_name_server("ns");
+  nodes.start_broker("broker-a");
+  nodes.ask({"topic", "create", "jobs", "--queues", "1"});
+  nodes.ask({"produce", "jobs", "--count", "200"});
+  int next = 0;
+  for (const int count : {70, 1, 129}) {
+    const auto got = nodes.ask({"consume", "jobs", "--group", "workers", "--from", "first", "--pop",
+                                "--count", std::to_string(count)});
+    CHECK(std::ssize(got) == count);
+    for (const auto& one : got) {
+      CHECK(one.at("queueOffset") == next++);
+      CHECK(one.at("reconsumeTimes") == 0);
+    }
+  }
+}
+
 TEST_CASE("request: a command answers, and nobody does") {
   cluster nodes;
   nodes.start_name_server("ns");

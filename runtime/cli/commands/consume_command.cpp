@@ -164,6 +164,12 @@ public:
     std::lock_guard lock{mutex_};
     return closed_;
   }
+  /// How many to pop, so that none beyond --count is taken from the other members.
+  std::int32_t next_batch_size() const {
+    const std::int64_t most = options_.exec.empty() ? print_batch_max : 1;
+    return static_cast<std::int32_t>(options_.count > 0 ? std::min(most, options_.count - printed())
+                                                        : most);
+  }
   /// All messages that were asked for have come; without --count, any.
   bool satisfied() const { return printed() >= std::max<std::int64_t>(options_.count, 1); }
 
@@ -273,13 +279,13 @@ void push(const client& shared, const consumer_config& config, const consume_opt
 }
 
 /// Takes messages, and says of each what became of it, until `is_over`.
-void pop_until(simple_consumer& consumer, const consumer_config& config,
-               const consume_options& options, printer& out, const std::atomic<bool>& is_over) {
+void pop_until(simple_consumer& consumer, const consume_options& options, printer& out,
+               const std::atomic<bool>& is_over) {
   constexpr std::chrono::seconds wait{1};
   const auto invisible = std::chrono::duration_cast<std::chrono::milliseconds>(
     std::chrono::duration<double>{options.invisible_seconds});
-  while (!is_over) {
-    const auto batch = consumer.receive(config.consume_message_batch_max_size, invisible, wait);
+  for (auto count = out.next_batch_size(); !is_over && count > 0; count = out.next_batch_size()) {
+    const auto batch = consumer.receive(count, invisible, wait);
     if (!batch || batch->empty()) continue; // the end says why
     const std::vector<received_message> messages{batch->begin(), batch->end()};
     const auto outcome = handle(options, out, messages);
@@ -304,7 +310,7 @@ void pop(const client& shared, const consumer_config& config, const consume_opti
   std::atomic<bool> is_over{false};
   std::vector<std::thread> workers;
   for (int i = 0; i < options.parallel; ++i)
-    workers.emplace_back([&] { pop_until(consumer, config, options, out, is_over); });
+    workers.emplace_back([&] { pop_until(consumer, options, out, is_over); });
   await_end_of(consumer, options, out, stop);
   is_over = true;
   for (auto& worker : workers)
