@@ -36,5 +36,5 @@ class SecuredCluster(OurCluster):
         super()._start_node(name)
 
     def _command(self, *words: str) -> list[str]:
-        who = USER if words[0] in ("produce", "consume") else "operator"
+        who = USER if words[0] in ("produce", "consume", "bench") else "operator"
         return [*super()._command(*words), "--config", f"{self._directory}/security/{who}.json"]
