@@ -8,6 +8,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <functional>
 #include <map>
+#include <new>
 #include <string>
 #include <utility>
 
@@ -66,6 +67,16 @@ void deliver_read(cold_reader_pointer self, caf::typed_response_promise<T>& prom
     promise.deliver(std::move(found.error()));
 }
 
+/// A read changes nothing, so the actor can go on after a failed allocation.
+template <class Promise, class Read>
+void read_or_refuse(Promise& promise, Read& read) {
+  try {
+    read(promise);
+  } catch (const std::bad_alloc&) {
+    promise.deliver(make_error(errc::system_busy, "the broker is out of memory; try again"));
+  }
+}
+
 /// Calls `read(promise)` when the budget has room.
 template <class T, class Read>
 caf::result<T> when_admitted(cold_reader_pointer self, Read read) {
@@ -79,11 +90,12 @@ caf::result<T> when_admitted(cold_reader_pointer self, Read read) {
         + " reads wait for memory (node.clientMemoryBytes), which is the limit; try again");
   caf::typed_response_promise<T> promise = self->make_response_promise<T>();
   if (waiting.empty() && !self->state.responses.is_exhausted()) {
-    read(promise);
+    read_or_refuse(promise, read);
     return promise;
   }
   if (waiting.empty()) self->send(self, resume_reads{});
-  waiting.push(sender, [promise, later = std::move(read)]() mutable { later(promise); });
+  waiting.push(sender,
+               [promise, later = std::move(read)]() mutable { read_or_refuse(promise, later); });
   return promise;
 }
 
