@@ -19,6 +19,7 @@
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
 #include "actors/broker/read_budget.hpp"
 #include "actors/broker/store/store_directory.hpp"
+#include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
@@ -60,6 +61,7 @@ struct broker_ports {
   caf::execution_unit* disk_home = nullptr;
   std::vector<reader_place> readers{}; ///< empty: the queues read the log themselves
   read_budgets reads{};
+  std::shared_ptr<object_store> tier{}; ///< null: tieredStoreFilePath is empty
 };
 
 /// The actors of a broker, wired. A node, an embedded node and a simulated cluster all build their
