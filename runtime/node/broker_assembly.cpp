@@ -83,9 +83,13 @@ auto resident_reads(const std::shared_ptr<const store_view>& view,
     if (responses.is_exhausted() && pull.from.value >= 0
         && pull.from < view->shown_max({pull.topic, pull.queue}))
       return std::nullopt;
-    auto found = view->read_resident(pull);
-    if (found) found->charge = responses.charge(found->records.size());
-    return found;
+    try {
+      auto found = view->read_resident(pull);
+      if (found) found->charge = responses.charge(found->records.size());
+      return found;
+    } catch (const std::bad_alloc&) {
+      return std::nullopt; // the cold reader tries again, or refuses it
+    }
   };
 }
 
