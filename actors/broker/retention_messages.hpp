@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "messages/codec/metadata_records.hpp"
@@ -24,6 +25,9 @@ struct retention_facts {
   std::vector<group_progress> groups;
   topic_retentions topics;
   log_expiry expiry{}; ///< of the master
+  std::set<topic_name> compacted{};
+  std::string log_id{};
+  bool is_leading = false; ///< so the tables have all that the log has
 };
 using position_source_handle = typed_handle<retention_facts(get_consumer_positions)>;
 

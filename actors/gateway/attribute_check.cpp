@@ -1,6 +1,7 @@
 #include "actors/gateway/attribute_check.hpp"
 
 #include "actors/rules/lite_rules.hpp"
+#include "messages/compaction.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 #include "messages/topic_retention.hpp"
@@ -9,8 +10,7 @@ namespace cafmq::gateway {
 
 caf::error check_attributes(const attribute_changes& changes) {
   // RocketMQ's defaults (TopicAttributes.java) describe what every topic does here.
-  const std::map<std::string_view, std::string> fixed{{"queue.type", "SimpleCQ"},
-                                                      {"cleanup.policy", "DELETE"}};
+  const std::map<std::string_view, std::string> fixed{{"queue.type", "SimpleCQ"}};
   for (const auto& [name, value] : changes) {
     if (value && name == message_type_attribute && !parse_message_type(*value))
       return make_error(
@@ -22,14 +22,15 @@ caf::error check_attributes(const attribute_changes& changes) {
                         name + " must be a number of minutes of at most 30 days, or -1");
     // Exported metadata holds the broker's own attributes, too.
     if (!value || name == message_type_attribute || name == retention_attribute
-        || name == lite_expiration_attribute || name.starts_with("cafmq."))
+        || name == cleanup_policy_attribute || name == lite_expiration_attribute
+        || name.starts_with("cafmq."))
       continue;
     const auto known = fixed.find(name);
     if (known == fixed.end())
-      return make_error(
-        errc::invalid_parameter,
-        "the topic attribute " + name
-          + " is not supported; only message.type, reserve.time and lite.topic.expiration are");
+      return make_error(errc::invalid_parameter,
+                        "the topic attribute " + name
+                          + " is not supported; only cleanup.policy, message.type, reserve.time "
+                            "and lite.topic.expiration are");
     if (*value != known->second)
       return make_error(errc::invalid_parameter, "the topic attribute " + name + " must be "
                                                    + known->second + "; " + *value

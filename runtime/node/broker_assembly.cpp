@@ -24,6 +24,7 @@
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/tier/catalog_records.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/message_id.hpp"
@@ -232,11 +233,20 @@ void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_par
       return queue.topic.value != metadata_topic && view->shown_max(queue) < view->max(queue);
     });
   };
-  to.stored_queues = [view] { return view->queues(); };
+  to.stored_queues = [view] {
+    auto queues = view->queues();
+    std::erase(queues, catalog_queue());
+    return queues;
+  };
   to.last_stored = [view](const local_queue& queue) {
     const auto end = view->max(queue);
     return end.value == 0 ? 0 : view->store_time(queue, {end.value - 1});
   };
+}
+
+std::optional<std::string> metadata_snapshot(const std::shared_ptr<const store_view>& view) {
+  const auto logged = replay(metadata_log_of(view, 0), {});
+  return logged ? std::optional{encode_metadata_change(logged->tables.snapshot())} : std::nullopt;
 }
 
 /// The tables as files and log have them together.
@@ -292,7 +302,8 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   auto metadata = open_metadata(std::move(*loaded), *store, in_force);
   metadata.is_new_identity = is_new;
   store->find_starts(consumer_positions{metadata.tables.progress(), metadata.tables.retentions(),
-                                        metadata.tables.expiry()},
+                                        metadata.tables.expiry(),
+                                        metadata.tables.compacted_topics()},
                      ports.clock());
   broker_assembly made;
   made.live_ = std::make_shared<live_config>(in_force);
@@ -310,18 +321,20 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   const auto past = past_of(view);
   const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
   const auto lease = std::make_shared<write_lease>();
-  commit_log_ = spawn_commit_log(system, ports.where, config.store,
-                                 {store, counters, ports.clock, ports.local_hour, ports.log, lease,
-                                  config.slave_timeout, config.slow_request,
-                                  config.min_in_sync_replicas, live});
+  commit_log_ = spawn_commit_log(
+    system, ports.where, config.store,
+    {store, counters, ports.clock, ports.local_hour, ports.log, lease, config.slave_timeout,
+     config.slow_request, config.min_in_sync_replicas, live, ports.tier,
+     loaded.identity.id + ports.new_store_id, [view] { return metadata_snapshot(view); }});
   loaded.files = ports.metadata;
   loaded.clock = ports.clock;
   loaded.commit_log = commit_log_;
   metadata_store_ = spawn_metadata_store(system, ports.where, loaded);
   caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
                  use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
-  cold_reader_ = spawn_cold_reader(system, ports.where, view, counters, config.slow_request,
-                                   ports.reads.responses);
+  cold_reader_ =
+    spawn_cold_reader(system, ports.where, view, counters, config.slow_request,
+                      ports.reads.responses, {ports.tier, config.store.tiered_store_cache_bytes});
   if (!ports.readers.empty())
     readers_ = std::make_shared<const pull_readers>(
       system, ports.readers,

@@ -14,6 +14,7 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/version.hpp"
+#include "messages/compaction.hpp"
 
 namespace cafmq::front_door {
 
@@ -120,6 +121,7 @@ caf::result<found_messages> find_by_key(pointer self, const query_messages& quer
   }
   const auto* topic = open_topic(broker, query.topic);
   if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
+  bounded.wants_latest = query.count_max == 1 && is_compacted(*topic);
   return self->delegate(broker.parts.cold_reader, bounded);
 }
 

@@ -137,7 +137,8 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
     if (open.messages == 0)
       return fail_for(key + " was already delivered, or moved to another broker by a drain");
     make_request(self, self->state.parts.cold_reader, caf::infinite,
-                 query_messages{answer.topic, key, copies_max})
+                 query_messages{
+                   .topic = answer.topic, .key = key, .count_max = copies_max, .skips_tier = true})
       .then(recall, fail);
   };
   const auto& deliverers = self->state.delays->deliverers;

@@ -8,6 +8,7 @@
 #include "actors/rules/property_limit.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/compaction.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 
@@ -67,6 +68,22 @@ caf::error check_broadcasting(const group_settings* known, const group_name& gro
                     "group " + group.value + " may not broadcast (consumeBroadcastEnable)");
 }
 
+/// A deferred message could replace a newer value of its key.
+caf::error check_compacted(const send_batch& batch) {
+  const char* fault = nullptr;
+  for_each_record(batch.drafts.span(), [&](const record_view& draft) {
+    if (find_property(draft.properties, property::keys).find_first_not_of(' ')
+        == std::string_view::npos)
+      fault = "each message needs a key";
+    if (const auto type = type_of(draft.properties, batch.half);
+        type == message_type::delay || type == message_type::transaction)
+      fault = "it takes no delayed or transactional messages";
+  });
+  if (fault == nullptr) return {};
+  return make_error(errc::message_illegal,
+                    "topic " + batch.topic.value + " is compacted, so " + fault);
+}
+
 /// Native clients of earlier releases leave no room. Only large drafts are parsed, and the log
 /// refuses malformed ones.
 caf::error check_properties(const send_batch& batch) {
@@ -122,6 +139,8 @@ caf::error check_send_topic(const broker_config& config, const topic_config& top
 }
 
 caf::error check_type(const topic_config& topic, const send_batch& batch) {
+  if (is_compacted(topic))
+    if (auto why = check_compacted(batch)) return why;
   const auto wanted = type_of(topic);
   if (wanted == message_type::any || batch.any_type) return {};
   caf::error refused;

@@ -5,6 +5,7 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
+#include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/topic_retention.hpp"
 
@@ -51,6 +52,30 @@ caf::expected<void> check(const topic_config& topic) {
                     "dead letters for deadLetterReservedTime");
   }
   return caf::unit;
+}
+
+/// `former`: null for a new topic.
+caf::error check_compaction(const topic_config* former, const topic_config& topic) {
+  const auto refuse = [&](const char* why) {
+    return make_error(errc::invalid_parameter, "topic " + topic.topic.value + ": " + why);
+  };
+  if (former != nullptr && is_compacted(*former) != is_compacted(topic))
+    return refuse("cleanup.policy is fixed when a topic is created");
+  if (!is_compacted(topic)) {
+    const auto policy = topic.attributes.find(cleanup_policy_attribute);
+    return policy == topic.attributes.end() || policy->second == "DELETE"
+             ? caf::error{}
+             : refuse("cleanup.policy must be DELETE or COMPACTION");
+  }
+  if (const auto type = type_of(topic);
+      is_retry_topic(topic.topic) || is_dead_letter_topic(topic.topic)
+      || (type != message_type::any && type != message_type::normal && type != message_type::fifo))
+    return refuse("only normal and FIFO topics can be compacted");
+  if (former != nullptr
+      && (former->read_queues != topic.read_queues || former->write_queues != topic.write_queues))
+    return refuse(
+      "a compacted topic keeps its number of queues, because keys would move to other queues");
+  return {};
 }
 
 caf::error system_topic_error(const topic_name& topic) {
@@ -182,6 +207,7 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
     return make_error(errc::topic_exist_already, "topic " + wanted.topic.value
                                                    + " already exists on broker "
                                                    + config_.broker_name);
+  if (auto refused = check_compaction(find(wanted.topic), wanted)) return refused;
   if (known == topics_.end()) return insert(std::move(wanted), now);
   wanted.created = known->second.created;
   wanted.attributes.erase(layout_attribute);

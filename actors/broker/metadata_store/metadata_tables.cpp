@@ -8,6 +8,7 @@
 
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_merging.hpp"
+#include "messages/compaction.hpp"
 #include "messages/delay.hpp"
 #include "messages/topic_retention.hpp"
 
@@ -275,6 +276,13 @@ std::map<topic_name, std::chrono::milliseconds> metadata_tables::retentions() co
   std::map<topic_name, std::chrono::milliseconds> result;
   for (const auto& [name, topic] : topics())
     if (const auto own = retention_of(topic); own.count() > 0) result.emplace(name, own);
+  return result;
+}
+
+std::set<topic_name> metadata_tables::compacted_topics() const {
+  std::set<topic_name> result;
+  for (const auto& [name, topic] : topics())
+    if (is_compacted(topic)) result.insert(name);
   return result;
 }
 

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +34,7 @@ public:
   const std::map<topic_name, topic_config>& topics() const { return topics_.topics; }
   /// Of the topics that have one of their own.
   std::map<topic_name, std::chrono::milliseconds> retentions() const;
+  std::set<topic_name> compacted_topics() const;
   const std::map<group_name, group_settings>& groups() const { return groups_.groups; }
 
   const data_version& groups_version() const { return groups_.version; }

@@ -15,6 +15,7 @@
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
+#include "actors/broker/store/posted_task_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
 #include "actors/support/fair_queue.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -41,8 +42,9 @@ caf::result<T> reply(caf::expected<T> answer) {
   return std::move(*answer);
 }
 
-using cold_reader_inbox = extended_handle<cold_reader_handle, void(offer_restoring),
-                                          damage_restored(restore_log_end), void(resume_reads)>;
+using cold_reader_inbox =
+  extended_handle<cold_reader_handle, void(offer_restoring), damage_restored(restore_log_end),
+                  void(resume_reads), void(posted_task)>;
 
 using filter_ptr = std::shared_ptr<const property_filter>;
 
@@ -53,6 +55,8 @@ struct cold_reader_state {
   std::shared_ptr<broker_counters> counters; ///< null: not counted
   slow_requests slow_pulls;
   read_budget responses;
+  std::unique_ptr<task_mailbox> tasks;
+  std::unique_ptr<tier_cache> tier;
   fair_queue<caf::actor_id, std::function<void()>> waiting; ///< for `responses`, by sender
 };
 
@@ -65,6 +69,36 @@ void deliver_read(cold_reader_pointer self, caf::typed_response_promise<T>& prom
     promise.deliver(self->state.responses.charged(std::move(*found)));
   else
     promise.deliver(std::move(found.error()));
+}
+
+/// Calls `done` at once, or when the tier has responded. Other requests are served meanwhile.
+template <class T, class Attempt>
+void read_across_tier(cold_reader_pointer self, Attempt attempt,
+                      const object_store::callback<T>& done,
+                      std::chrono::milliseconds limit = std::chrono::seconds{8}) {
+  const auto guarded = [=, is_first = true](tier_access& tier) mutable -> caf::expected<T> {
+    // Many reads can wait for one block, and none of them is charged yet.
+    if (!std::exchange(is_first, false) && self->state.responses.is_exhausted())
+      return make_error(errc::system_busy,
+                        "reads are at their memory limit (node.clientMemoryBytes); try again");
+    try {
+      return attempt(tier);
+    } catch (const std::bad_alloc&) {
+      return make_error(errc::system_busy, "the broker is out of memory; try again");
+    }
+  };
+  if (const auto id = self->state.tier->run<T>(guarded, done); id != 0)
+    self->delayed_send(self, limit, posted_task{[=] {
+                         self->state.tier->give_up(id, "it did not respond in time");
+                       }});
+}
+
+template <class T, class Attempt>
+void respond_across_tier(cold_reader_pointer self, caf::typed_response_promise<T> promise,
+                         Attempt attempt) {
+  read_across_tier<T>(self, std::move(attempt), [=](caf::expected<T> found) mutable {
+    deliver_read(self, promise, std::move(found));
+  });
 }
 
 /// A read changes nothing, so the actor can go on after a failed allocation.
@@ -137,9 +171,10 @@ void deliver_sound(cold_reader_pointer self, const store_view& view, pull_messag
 
 /// Reads, and tells when the disk was slow.
 caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& view,
-                                    const pull_messages& pull, const filter_ptr& filter) {
+                                    const pull_messages& pull, const filter_ptr& filter,
+                                    tier_access& tier) {
   const auto begun = self->clock().now();
-  auto found = view.read(pull, filter.get());
+  auto found = view.read(pull, filter.get(), &tier);
   const auto now = self->clock().now();
   auto& slow = self->state.slow_pulls;
   if (!slow.is_slow(now - begun)) return found;
@@ -155,11 +190,9 @@ caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& 
 }
 
 /// Another member may have sound copies of what the disk has damaged here.
-void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
-               const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise) {
-  const auto filter = filter_of(self, pull);
-  if (!filter) return deliver_read<pulled_messages>(self, promise, filter.error());
-  auto found = read(self, *view, pull, *filter);
+void finish_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
+                 const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise,
+                 const filter_ptr& filter, caf::expected<pulled_messages> found) {
   const auto& restorer = self->state.restorer;
   if (const auto& counters = self->state.counters; found && counters)
     counters->count_pulled(pull, *found, counters->topics.find(pull.topic).get(),
@@ -168,12 +201,10 @@ void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>
     return deliver_read(self, promise, std::move(found));
   self->request(restorer, caf::infinite, restore_damage{})
     .then(
-      [=](damage_restored) mutable {
-        deliver_read(self, promise, view->read(pull, filter->get()));
-      },
+      [=](damage_restored) mutable { deliver_read(self, promise, view->read(pull, filter.get())); },
       [=, damaged = std::move(*found)](caf::error& why) mutable {
         if (code_of(why) == errc::service_not_available) {
-          deliver_sound(self, *view, pull, *filter, damaged.damaged.front(), std::move(why),
+          deliver_sound(self, *view, pull, filter, damaged.damaged.front(), std::move(why),
                         promise);
           return;
         }
@@ -182,12 +213,61 @@ void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>
       });
 }
 
+void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
+               const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise) {
+  const auto parsed = filter_of(self, pull);
+  if (!parsed) return deliver_read<pulled_messages>(self, promise, parsed.error());
+  read_across_tier<pulled_messages>(
+    self, [=](tier_access& tier) { return read(self, *view, pull, *parsed, tier); },
+    [=](caf::expected<pulled_messages> found) {
+      finish_pull(self, view, pull, promise, *parsed, std::move(found));
+    });
+}
+
+caf::result<found_offset> search_by_time(cold_reader_pointer self,
+                                         const std::shared_ptr<const store_view>& view,
+                                         const search_offset& request) {
+  auto promise = self->make_response_promise<found_offset>();
+  read_across_tier<queue_offset>(
+    self, [=](tier_access& tier) { return view->search(request, tier); },
+    [=](const caf::expected<queue_offset>& found) mutable {
+      if (found)
+        promise.deliver(found_offset{*found});
+      else
+        promise.deliver(found.error());
+    });
+  return promise;
+}
+
+/// Monitoring must work without the bucket, so it then gets the times of the catalog.
+caf::result<store_times> find_store_times(cold_reader_pointer self,
+                                          const std::shared_ptr<const store_view>& view,
+                                          const get_store_times& request) {
+  const auto times = [=](tier_access* tier) {
+    store_times result;
+    for (const auto& message : request.messages)
+      result.times.push_back(view->store_time(message.queue, message.offset, tier));
+    return result;
+  };
+  auto promise = self->make_response_promise<store_times>();
+  read_across_tier<store_times>(
+    self, [=](tier_access& tier) { return times(&tier); },
+    [=](const caf::expected<store_times>& found) mutable {
+      promise.deliver(found ? *found : times(nullptr));
+    },
+    std::chrono::milliseconds{200});
+  return promise;
+}
+
 cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
                                                    const std::shared_ptr<const store_view>& view,
                                                    std::shared_ptr<broker_counters> counters,
                                                    std::chrono::milliseconds slow_request,
-                                                   read_budget responses) {
+                                                   read_budget responses, cold_tier tier) {
   make_safe(self);
+  self->state.tasks = std::make_unique<task_mailbox>(self->address());
+  self->state.tier = std::make_unique<tier_cache>(std::move(tier.objects), view->tier(),
+                                                  tier.cache_bytes, self->state.tasks->poster());
   self->state.responses = std::move(responses);
   self->state.counters = std::move(counters);
   self->state.slow_pulls = slow_requests{slow_request};
@@ -196,29 +276,26 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
       return when_admitted<pulled_messages>(
         self, [=](auto& promise) { take_pull(self, view, pull, promise); });
     },
+    [](const posted_task& task) { task.run(); },
     [=](resume_reads) { resume_waiting(self); },
     [=](const get_queue_bounds& question) {
       return view->bounds({question.topic, question.queue});
     },
-    [=](const search_offset& question) {
-      return found_offset{
-        view->search({question.topic, question.queue}, question.timestamp, question.boundary)};
-    },
+    [=](const search_offset& question) { return search_by_time(self, view, question); },
     [=](const view_message& question) {
       return when_admitted<found_messages>(self, [=](auto& promise) {
-        deliver_read(self, promise, view->view_message(question.position));
+        respond_across_tier(self, promise, [=](tier_access& access) {
+          return view->view_message(question.position, &access);
+        });
       });
     },
     [=](const query_messages& question) {
-      return when_admitted<found_messages>(
-        self, [=](auto& promise) { deliver_read(self, promise, view->query(question)); });
+      return when_admitted<found_messages>(self, [=](auto& promise) {
+        respond_across_tier(self, promise,
+                            [=](tier_access& access) { return view->query(question, &access); });
+      });
     },
-    [=](const get_store_times& question) {
-      store_times answer;
-      for (const auto& message : question.messages)
-        answer.times.push_back(view->store_time(message.queue, message.offset));
-      return answer;
-    },
+    [=](const get_store_times& question) { return find_store_times(self, view, question); },
     [=](const follow_log& request) { return view->compare(request.log); },
     [=](const copy_log& request) { return reply(view->read_log(request.from, request.bytes_max)); },
     [=](const get_records& request) {
@@ -244,14 +321,14 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
 cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
                                      std::shared_ptr<const store_view> view,
                                      std::shared_ptr<broker_counters> counters,
-                                     std::chrono::milliseconds slow_request,
-                                     read_budget responses) {
+                                     std::chrono::milliseconds slow_request, read_budget responses,
+                                     cold_tier tier) {
   return caf::actor_cast<cold_reader_handle>(
     where == placement::own_thread
       ? system.spawn<caf::detached>(cold_reader_actor, std::move(view), std::move(counters),
-                                    slow_request, std::move(responses))
+                                    slow_request, std::move(responses), std::move(tier))
       : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request,
-                     std::move(responses)));
+                     std::move(responses), std::move(tier)));
 }
 
 } // namespace cafmq

@@ -6,6 +6,7 @@
 #include "actors/broker/load.hpp"
 #include "actors/broker/read_budget.hpp"
 #include "actors/broker/store/store_view.hpp"
+#include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/handles.hpp"
 
@@ -15,6 +16,11 @@ class actor_system;
 
 namespace cafmq {
 
+struct cold_tier {
+  std::shared_ptr<object_store> objects; ///< null: there is none
+  std::int64_t cache_bytes = 0;
+};
+
 /// Starts the actor that answers what may have to wait for the disk, so that no other
 /// actor does. It does no long polling: a pull that finds nothing is answered so. `counters`: null
 /// where nobody wants to know. `slow_request`: a pull that takes longer is told of; 0: none is.
@@ -23,6 +29,6 @@ cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
                                      std::shared_ptr<const store_view> view,
                                      std::shared_ptr<broker_counters> counters = nullptr,
                                      std::chrono::milliseconds slow_request = {},
-                                     read_budget responses = {});
+                                     read_budget responses = {}, cold_tier tier = {});
 
 } // namespace cafmq

@@ -256,6 +256,8 @@ store_status commit_log_state::status() {
                       store().retained_bytes(),
                       store().messages_end(),
                       last_backup};
+  result.tier = store().tier();
+  if (!result.tier.problem.empty()) result.problems.push_back(result.tier.problem);
   for (const auto& alert : result.alerts)
     if (!alert.sentence.empty()) result.problems.push_back(alert.sentence);
   return result;
@@ -275,6 +277,7 @@ void commit_log_state::stop(caf::error reason) {
   if (ending) return;
   ending = std::move(reason);
   close_burst();
+  if (sealer) self->send_exit(sealer, caf::exit_reason::user_shutdown);
   if (!under_way) end_flusher();
 }
 
@@ -283,6 +286,7 @@ void commit_log_state::close() {
   if (auto closed = store().close(); !closed)
     log::error("store-not-closed", sentence(closed.error()));
   watchers.clear();
+  sealing.reset();
   source = nullptr;
   position_source = nullptr;
   // With controllers another member becomes the master, perhaps without these messages.
@@ -324,7 +328,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
   start(self, where, config, *parts);
   self->set_exit_handler(
     [self](caf::exit_msg& message) { self->state.stop(std::move(message.reason)); });
-  self->set_down_handler([self](caf::down_msg& down) { self->state.flusher_ended(down.reason); });
+  self->set_down_handler([self](caf::down_msg& down) { self->state.child_ended(down); });
   self->delayed_send(self, config.flush_interval_commit_log, flush_store{});
   self->state.last_retention_tick = self->state.now();
   self->delayed_send(self, config.clean_resource_interval, clean_store{});
@@ -363,8 +367,9 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
     },
     [=](const append_metadata& records) { return self->state.append_records(records); },
     [=](const confirm_log& request) { return self->state.confirm_all(request); },
+    [=](const catalog_change& change) { return self->state.append_catalog(change); },
     [=](continue_cleaning) {
-      if (!self->state.was_suspended()) self->state.clean();
+      if (!self->state.was_suspended() || !self->state.clean_waiters.empty()) self->state.clean();
     },
     [=](const run_retention& request) { return self->state.clean_now(request); },
     [=](const use_position_source& given) {

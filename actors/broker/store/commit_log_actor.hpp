@@ -3,6 +3,8 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "actors/broker/load.hpp"
 #include "actors/broker/write_lease.hpp"
@@ -19,6 +21,7 @@ namespace cafmq {
 
 class log_home;
 class message_store;
+class object_store;
 
 struct commit_log_parts {
   /// Opened by the owner (`message_store::open`); the actor is its only user from now on. Readers
@@ -33,6 +36,10 @@ struct commit_log_parts {
   std::chrono::milliseconds slow_request{0};   ///< a send that takes longer is told of; 0: none is
   std::int32_t replicas_min = 1;               ///< minInSyncReplicas
   config_follower live{};
+  std::shared_ptr<object_store> tier{}; ///< null: there is none
+  std::string store_id{};
+  /// For any thread: the metadata as the log has it, encoded; nullopt: it has no snapshot.
+  std::function<std::optional<std::string>()> metadata_snapshot{};
 };
 
 /// Starts the only writer of a store, with a flusher that ends before it. An exit message is the

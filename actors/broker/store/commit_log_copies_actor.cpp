@@ -103,6 +103,8 @@ caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected
   close_burst();
   auto promise = self->make_response_promise<log_extent>();
   auto go_on = [=, this]() mutable {
+    watch_clock();
+    tier_facts = nullptr;
     const auto changed = change();
     tell_source(); // the log may end earlier now
     if (changed)
@@ -110,10 +112,8 @@ caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected
     else
       promise.deliver(changed.error());
   };
-  if (under_way)
-    after_flush = go_on;
-  else
-    go_on();
+  log_changes.emplace_back(go_on);
+  continue_when_idle();
   return promise;
 }
 
@@ -172,6 +172,7 @@ caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
     if (!written) done = written;
   }
   tell_advanced(store().confirm(piece.confirmed));
+  if (parts.tier) store().refresh_catalog();
   if (metadata_end() != former_metadata_end) tell_metadata_store();
   tell_source(); // a master that has lost messages may come for them
   if (store().is_disk_filling()) clean();

@@ -30,9 +30,12 @@ void commit_log_state::flush_tick() {
   bool thorough = now() >= thorough_due || store().wants_thorough_flush();
   bool enough = store().unsynced_bytes() >= config.flush_commit_log_least_pages * page_bytes;
   if (thorough || enough || now() >= log_flush_due) flush(thorough);
+  run_sealing_if_synced();
+  advance_tier();
 }
 
 void commit_log_state::flush_if_large() {
+  if (!log_changes.empty()) return;
   const bool thorough = store().bytes_since_checkpoint() > checkpoint_bytes_max;
   if (thorough || store().unsynced_bytes() > unsynced_bytes_max) flush(thorough);
 }
@@ -59,8 +62,12 @@ void commit_log_state::finish(std::shared_ptr<const flush_job> job, const caf::e
   store().finish_flush(*job, problem);
   if (waited && !store().retention_waits() && !ending) start_cleaning();
   tell_change();
+  if (!problem)
+    syncs.settle(store().progress(), [](auto& promise) { promise.deliver(log_synced{}); });
+  continue_when_idle(); // before the next flush begins
   answer_syncs(problem);
-  if (auto go_on = std::exchange(after_flush, nullptr)) go_on();
+  run_sealing_if_synced();
+  advance_tier();
   if (ending) end_flusher();
 }
 
@@ -77,8 +84,8 @@ void commit_log_state::flusher_ended(const caf::error& why) {
   flusher = nullptr;
   if (under_way)
     finish(under_way, make_error(errc::io_error, "the flusher has died: " + sentence(why)));
-  if (ending) return close();
-  start_flusher();
+  if (!ending) return start_flusher();
+  if (!sealer) close();
 }
 
 caf::result<log_synced> commit_log_state::sync_now() {

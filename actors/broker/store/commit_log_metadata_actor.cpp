@@ -2,29 +2,11 @@
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
-#include "messages/codec/record.hpp"
+#include "actors/broker/store/tier/catalog_records.hpp"
 
 // The records of the broker's metadata, and confirmations of what is not a send.
 
 namespace cafmq::writing {
-
-namespace {
-
-send_batch metadata_batch(std::string_view body, wall_time_ms now) {
-  draft record;
-  record.topic = metadata_topic;
-  record.born_timestamp = now;
-  record.body = body;
-  byte_block::bytes bytes;
-  encode_draft(bytes, record);
-  send_batch batch;
-  batch.topic.value = metadata_topic;
-  batch.drafts = byte_block{std::move(bytes)};
-  batch.was_accepted = true;
-  return batch;
-}
-
-} // namespace
 
 queue_offset commit_log_state::metadata_end() {
   static const local_queue queue{{std::string{metadata_topic}}, {0}};
@@ -37,7 +19,7 @@ caf::result<metadata_saved> commit_log_state::append_records(const append_metada
   if (!has_led || !may_store() || metadata_end() != records.first) return not_master();
   const auto time = parts.clock();
   for (const auto& body : records.bodies)
-    if (const auto receipt = store().append(metadata_batch(body, time), time); !receipt) {
+    if (const auto receipt = store().append(metadata_batch({0}, body, time), time); !receipt) {
       append_failed(receipt.error());
       close_burst(); // an unfinished change counts for nothing
       return receipt.error();

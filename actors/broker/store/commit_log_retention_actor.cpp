@@ -18,11 +18,16 @@ constexpr std::int64_t rounds_per_search = 6;
 /// After a start, other replicas get this long to repair damaged records before these can expire.
 constexpr std::chrono::seconds repair_patience{60};
 
-void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin) {
+void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin, bool has_tier) {
   if (cleaned.carried > 0)
     log::info("messages-retained", cleaned.carried,
               " pending messages were copied out of expiring segments");
-  if (cleaned.unexpired > 0)
+  if (cleaned.segments > 0 && has_tier)
+    log::info("messages-expired", cleaned.segments,
+              " files of the log are in tiered storage, and are deleted from the disk; the log "
+              "begins at position ",
+              log::as{"position", begin.value});
+  else if (cleaned.unexpired > 0)
     log::warn("messages-deleted-early", "the disk is nearly full: the oldest ", cleaned.segments,
               " files of the log are deleted, ", cleaned.unexpired,
               " of them before they expired (cleanFileForciblyEnable); the log begins at position ",
@@ -47,21 +52,31 @@ get_consumer_positions commit_log_state::positions_query() {
   return {store().next_begin(time, cleans_at_any_hour ? any_delete_hour : parts.local_hour(time))};
 }
 
-void commit_log_state::take_facts(retention_facts& facts) {
-  consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics), facts.expiry};
-  master_expiry = facts.expiry;
+void commit_log_state::request_facts(const std::function<void(const caf::error&)>& then) {
+  if (parts.tier) watch_clock();
+  const auto epoch = has_led ? store().view()->log_epoch() : -1;
+  make_request(self, position_source, caf::infinite, positions_query())
+    .then(
+      [=, this, time = parts.clock(), end = store().end()](retention_facts& facts) {
+        consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics),
+                                       facts.expiry, std::move(facts.compacted)};
+        master_expiry = facts.expiry;
+        if (parts.tier && facts.is_leading && epoch == store().view()->log_epoch()
+            && !was_suspended())
+          tier_facts = std::make_shared<tier_policy>(
+            tier_policy{consumers, config, store().jumps(), time, end, facts.log_id});
+        then({});
+        if (parts.tier) advance_tier();
+      },
+      then);
 }
 
 void commit_log_state::fetch_positions(bool then_clean) {
-  make_request(self, position_source, caf::infinite, positions_query())
-    .then(
-      [=, this](retention_facts& facts) {
-        take_facts(facts);
-        if (!then_clean) return;
-        awaits_positions = false;
-        if (!was_suspended()) clean();
-      },
-      [](const caf::error&) {}); // the broker is stopping
+  request_facts([=, this](const caf::error& why) {
+    if (why || !then_clean) return; // an error: the broker is stopping
+    awaits_positions = false;
+    if (!was_suspended()) clean();
+  });
 }
 
 /// After the process was suspended, the groups get one round to save their last pops.
@@ -101,43 +116,47 @@ void commit_log_state::watch_clock() {
 caf::result<retention_done> commit_log_state::clean_now(const run_retention& request) {
   auto promise = self->make_response_promise<retention_done>();
   cleans_at_any_hour |= request.at_any_hour;
-  auto run = [=, this]() mutable {
+  const auto run = [=, this](const caf::error& why) {
+    if (why) return static_cast<void>(decltype(promise){promise}.deliver(why));
     cleans_at_any_hour |= request.at_any_hour; // a round in between may have ended it
-    if (auto problem = clean())
-      promise.deliver(std::move(problem));
-    else
-      promise.deliver(retention_done{});
+    clean_waiters.push_back(promise);
+    clean();
   };
-  if (!position_source) {
-    run();
-    return promise;
-  }
-  make_request(self, position_source, caf::infinite, positions_query())
-    .then(
-      [=, this](retention_facts& facts) mutable {
-        take_facts(facts);
-        run();
-      },
-      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  position_source ? request_facts(run) : run({});
   return promise;
 }
 
-caf::error commit_log_state::clean() {
-  if (position_source && !consumers.is_known()) return {}; // a topic may keep its messages longer
+void commit_log_state::clean() {
+  if (position_source && !consumers.is_known()) return; // a topic may keep its messages longer
   follow_settings();
   close_burst(); // under load one is always open
+  is_clean_due = sealing || !log_changes.empty() || ending;
+  if (is_clean_due) return;
   watch_clock();
   const auto time = parts.clock();
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(time);
   // D23: only the master knows all pops, so only it decides what expires.
   const bool decides = has_led || !position_source;
-  const auto done =
-    store().clean(time, hour, consumers, decides ? std::nullopt : std::optional{master_expiry});
+  const auto job = store().begin_clean(time, hour, consumers,
+                                       decides ? std::nullopt : std::optional{master_expiry});
+  sealing = std::make_unique<sealing_round>(
+    sealing_round{job, time, store().end(), std::exchange(clean_waiters, {})});
+  if (job && !store().is_clean_urgent()) return run_sealing_if_synced();
+  if (job) store().run_clean();
+  finish_clean();
+}
+
+void commit_log_state::finish_clean() {
+  close_burst();
+  const auto round = std::exchange(sealing, nullptr);
+  const auto time = round->time;
+  const auto done = store().finish_clean(consumers);
   if (!done) log::error("clean-failed", sentence(done.error()));
   const auto& cleaned = store().cleaned();
-  if (cleaned.segments == 0 && !cleaned.has_more && !store().wants_thorough_flush())
+  if (cleaned.segments == 0 && !cleaned.has_more && !store().wants_thorough_flush()
+      && clean_waiters.empty())
     cleans_at_any_hour = false;
-  tell_cleaned(cleaned, store().begin());
+  tell_cleaned(cleaned, store().begin(), parts.tier != nullptr);
   if (has_led && position_source
       && (cleaned.has_expired || master_expiry.begin < store().begin())) {
     master_expiry = {store().begin(), time};
@@ -146,10 +165,24 @@ caf::error commit_log_state::clean() {
   }
   if (!is_copy) // the master reports them
     drop(cleaned.dropped);
-  if (cleaned.has_more && !ending) self->send(self, continue_cleaning{});
+  is_clean_due |= cleaned.has_more;
   if (std::exchange(is_search_due, false)) search_stalls();
   tell_change();
-  return done ? caf::error{} : done.error();
+  for (auto& waiter : round->waiters)
+    if (done)
+      waiter.deliver(retention_done{});
+    else
+      waiter.deliver(done.error());
+  continue_when_idle();
+}
+
+void commit_log_state::continue_when_idle() {
+  if (sealing) return;
+  if (!log_changes.empty()) close_burst();
+  if (under_way && !log_changes.empty()) return;
+  for (const auto& change : std::exchange(log_changes, {}))
+    change();
+  if (std::exchange(is_clean_due, false) && !ending) self->send(self, continue_cleaning{});
 }
 
 /// One line of each kind: an expiring segment can concern thousands of queues.

@@ -15,6 +15,7 @@
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/copy_waiters.hpp"
 #include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/sealer_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/type_ids.hpp"
@@ -28,11 +29,11 @@ CAFMQ_LOCAL_MESSAGE(cafmq::writing::continue_cleaning)
 
 namespace cafmq::writing {
 
-using inbox =
-  extended_handle<commit_log_handle, void(commit_burst), void(flush_store), void(clean_store),
-                  void(expire_copies), void(continue_cleaning), void(use_position_source),
-                  copy_appended(append_retained), retention_done(run_retention),
-                  metadata_saved(append_metadata), send_receipt(confirm_log)>;
+using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
+                              void(clean_store), void(expire_copies), void(continue_cleaning),
+                              void(use_position_source), copy_appended(append_retained),
+                              retention_done(run_retention), metadata_saved(append_metadata),
+                              send_receipt(confirm_log), metadata_saved(catalog_change)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -78,12 +79,12 @@ struct commit_log_state {
   std::shared_ptr<topic_meter> meter;
   std::map<local_queue, message_queue_handle> watchers;
   slow_requests slow_sends;
-  bool is_copy = false;              // of a master's log
-  bool has_led = false;              // since it was a copy last, or since the start
-  copy_waiters<waiting_send> copies; // sends that are stored, and not acknowledged yet
-  bool expiry_due = false;           // a reminder is under way
-  log_source_handle source;          // lets slaves copy; null: there are none
-  std::function<void()> after_flush; // a change of the log waits until nobody syncs it
+  bool is_copy = false;                           // of a master's log
+  bool has_led = false;                           // since it was a copy last, or since the start
+  copy_waiters<waiting_send> copies;              // sends that are stored, and not acknowledged yet
+  bool expiry_due = false;                        // a reminder is under way
+  log_source_handle source;                       // lets slaves copy; null: there are none
+  std::vector<std::function<void()>> log_changes; // they wait for the flusher and the sealer
 
   std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
   log_waiters<caf::typed_response_promise<log_synced>> syncs;
@@ -101,6 +102,19 @@ struct commit_log_state {
   bool skips_retention_round = false;
   bool is_search_due = false;      // for stalls
   bool cleans_at_any_hour = false; // an operator has asked; until nothing more has expired
+  struct sealing_round {
+    std::shared_ptr<sealing_job> job;
+    wall_time_ms time = 0;
+    log_position log_end; // is synced first
+    std::vector<caf::typed_response_promise<retention_done>> waiters;
+    bool is_running = false;
+  };
+  std::unique_ptr<sealing_round> sealing;
+  bool is_clean_due = false; // when `sealing` or a change of the log is done
+  std::vector<caf::typed_response_promise<retention_done>> clean_waiters; // for the next round
+  sealer_handle sealer;                                                   // null: it is not running
+  std::shared_ptr<const tier_policy> tier_facts;                          // of this master epoch
+  std::pair<std::int64_t, log_position> tier_seen{-1, {}};
   alert_table alerts;
   wall_time_ms last_backup = 0;
 
@@ -137,20 +151,29 @@ struct commit_log_state {
 
   // Retention: commit_log_retention_actor.cpp.
   get_consumer_positions positions_query();
-  void take_facts(retention_facts& facts);
+  void request_facts(const std::function<void(const caf::error&)>& then);
   void fetch_positions(bool then_clean);
   bool was_suspended() const;
   bool is_tick_overdue() const;
   void retention_tick();
   void start_cleaning();
   void watch_clock();
-  caf::error clean();
+  void clean();
+  void finish_clean();
+  void continue_when_idle();
   caf::result<retention_done> clean_now(const run_retention& request);
   void drop(const std::vector<store_alert>& dropped);
   void search_stalls();
   /// With the drops and the backup from before the start.
   void load_alerts();
   std::vector<store_alert> all_alerts();
+
+  // The background job: commit_log_sealing_actor.cpp.
+  const sealer_handle& running_sealer();
+  void child_ended(const caf::down_msg& down);
+  void run_sealing_if_synced();
+  void advance_tier();
+  caf::result<metadata_saved> append_catalog(const catalog_change& change);
 
   // Metadata records: commit_log_metadata_actor.cpp.
   caf::result<metadata_saved> append_records(const append_metadata& records);

@@ -84,6 +84,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   directory.keep_reserve();
   look_at_disk();
   begin_manifest();
+  if (auto loaded = load_catalog(); !loaded) return loaded;
   if (writer == store_writer::open) return caf::unit;
   // Before anything is written where the log may have lost its end.
   if (exit == last_exit::crash || contents_->epochs.newest() == 0)
@@ -286,7 +287,8 @@ bool message_store::is_disk_filling() {
   look_at_disk();
   const auto& directory = contents_->directory;
   const auto& config = contents_->config;
-  return (config.clean_file_forcibly_enable || !directory.keeps_messages())
+  return !contents_->has_tier()
+         && (config.clean_file_forcibly_enable || !directory.keeps_messages())
          && directory.used_percent() > config.disk_space_clean_forcibly_ratio;
 }
 

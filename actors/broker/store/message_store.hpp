@@ -19,8 +19,8 @@
 #include "actors/broker/store/recovery/log_healing.hpp"
 #include "actors/broker/store/recovery/store_recovery.hpp"
 #include "actors/broker/store/recovery/store_repair.hpp"
-#include "actors/broker/store/sealed/carry_forward.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
+#include "actors/broker/store/sealed/sealing_job.hpp"
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "actors/broker/store/store_view.hpp"
@@ -150,6 +150,18 @@ public:
   /// disk is full. Pre: no burst is open.
   caf::expected<void> clean(wall_time_ms now, int hour, const consumer_positions& consumers = {},
                             std::optional<log_expiry> limit = {});
+  /// `clean` in parts, so that sends need not wait. Null: there is nothing to run. Until
+  /// `finish_clean`, the log must not be truncated or cleaned.
+  std::shared_ptr<sealing_job> begin_clean(wall_time_ms now, int hour,
+                                           const consumer_positions& consumers,
+                                           std::optional<log_expiry> limit);
+  /// Whether the job makes room that the next sends need.
+  bool is_clean_urgent() const {
+    return cleaning_.decision.unexpired > 0 || !contents_->directory.keeps_messages();
+  }
+  /// Syncs the log, and runs the job in this thread.
+  void run_clean();
+  caf::expected<void> finish_clean(const consumer_positions& consumers);
   /// Where the log would begin after `clean`; 0: where it does.
   log_position next_begin(wall_time_ms now, int hour) const;
   /// Lets each queue begin where its topic's retention has it, for a store that begins to serve.
@@ -161,7 +173,7 @@ public:
     std::int64_t carried = 0;  ///< pending records
     std::vector<store_alert> dropped;
     bool has_more = false;       ///< call `clean` again soon
-    std::size_t short_lived = 0; ///< so many were mostly of topics with a shorter retention
+    std::size_t short_lived = 0; ///< so many were uploaded, or had mostly expired
     bool has_expired = false;    ///< anything, also within a segment or a retained file
   };
   /// What the last `clean` did, also when it ended in an error.
@@ -188,6 +200,25 @@ public:
   /// takes their segments. Pre: no burst is open. Error: io_error; a restart completes what was
   /// begun.
   caf::expected<void> remove_topic(const topic_name& topic);
+
+  // -- the tier (message_store_tier.cpp) ----------------------------------------------------------
+
+  /// For the uploader, which only reads it.
+  std::shared_ptr<const store_contents> contents() const { return contents_; }
+  const clock_jumps& jumps() const { return jumps_; }
+  /// Takes over the newest confirmed catalog of the log. Returns whether that is another one.
+  bool refresh_catalog();
+  /// The log is synced and confirmed up to here.
+  log_position stable_end() const { return std::min(synced_, acknowledged_); }
+  /// Whether all catalogs in the log are synced, shown, and taken over.
+  bool is_catalog_settled() const;
+  /// Whether the catalog came with a copy of the directory.
+  bool is_catalog_restored() const { return is_catalog_restored_; }
+  /// Adds it to the burst, also on a full disk, since it is what frees the disk. Error:
+  /// service_not_available.
+  caf::expected<void> append_catalog(std::string_view encoded, wall_time_ms now);
+  tier_status tier() const;
+
   // -- a log that has copies, or is one (message_store_copies.cpp). Pre: no burst is open --------
 
   /// The log goes on as a master's, in a new epoch (`log_epochs::begin_next`). Error: io_error.
@@ -235,6 +266,8 @@ private:
   caf::expected<void> prepare_truncation(log_position end);
   caf::expected<void> cut_back(log_position end, bool is_redundant);
   caf::expected<void> begin_anew(const cafmq::begin_copy& how);
+  log_position resumable_until(const cafmq::begin_copy& how) const;
+  std::optional<std::string> copy_refusal() const;
   void truncate_hidden(log_position end);
   void go_on_at(log_position end);
   void find_messages_end();
@@ -256,15 +289,18 @@ private:
   // message_store_retention.cpp
   retention_decision due_segments(wall_time_ms now, int hour) const;
   void keep_unchecked(retention_decision& decision);
-  caf::expected<void> expire(const retention_decision& decision,
-                             const consumer_positions& consumers, wall_time_ms now,
-                             bool reviews_retained);
-  caf::expected<void> remove_segments(const retention_decision& decision, carry_forward& steps);
-  caf::expected<void> review_retained(carry_forward& steps);
+  std::shared_ptr<sealing_job> make_job(const consumer_positions& consumers, wall_time_ms now);
+  caf::expected<void> apply_job(const sealing_job& job, const consumer_positions& consumers);
+  caf::expected<void> remove_segments(const retention_decision& decision);
   caf::expected<void> expire_derived(const consumer_positions& consumers, wall_time_ms now);
   void note_expired_dead_letters(const consumer_positions& consumers, const local_queue& queue,
                                  const carry_forward::offset_range& expired);
   void remove_unacknowledged(wall_time_ms now);
+
+  // message_store_tier.cpp
+  caf::expected<void> load_catalog();
+  void reload_catalog();
+  void apply_catalog();
 
   // message_store_manifest.cpp
   caf::expected<void> check_manifest(wall_time_ms now, bool has_crashed);
@@ -305,9 +341,24 @@ private:
   recent_drops drops_;
   log_position looked_at_disk_; ///< the log's end then
   clock_jumps jumps_;
-  log_position carried_until_;              ///< pending records before this are retained
-  std::optional<log_position> review_from_; ///< the next retained file to look at
+  std::shared_ptr<sealing_progress> sealing_ = std::make_shared<sealing_progress>();
   wall_time_ms next_review_ = 0;
+  struct cleaning {
+    std::shared_ptr<sealing_job> job;
+    retention_decision decision;
+    wall_time_ms now = 0;
+    bool repeats = false;
+    caf::error problem; ///< why the job has not run
+  };
+  cleaning cleaning_;
+  // As of the last `observe_clock`, and when retained records were last copied from or to here.
+  std::chrono::steady_clock::time_point steady_now_, retained_read_at_;
+  std::optional<std::chrono::steady_clock::time_point> retained_copied_at_;
+
+  queue_offset catalog_first_ = no_offset;
+  queue_offset catalog_end_; ///< of its queue, as far as it was read
+  log_position catalog_position_{-1};
+  bool is_catalog_restored_ = false;
 
   store_manifest manifest_; ///< as it was saved last
   std::shared_ptr<manifest_file> manifest_file_;

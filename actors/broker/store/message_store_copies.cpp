@@ -6,6 +6,8 @@
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
 #include "actors/broker/store/recovery/store_inventory.hpp"
+#include "actors/broker/store/store_stalls.hpp"
+#include "actors/broker/store/tier/catalog_records.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/metadata_log.hpp"
 
@@ -64,7 +66,8 @@ caf::expected<void> message_store::lead(std::int64_t epoch) {
 
 caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   assert(!has_burst());
-  if (auto reason = refusal()) return unavailable(*reason);
+  if (auto reason = refusal(); reason && (repair_.is_due() || !contents_->has_tier()))
+    return unavailable(*reason);
   if (!how.is_anew && how.common_bytes > 0
       && crc_before(*contents_, how.keep_until, how.common_bytes) != how.common_crc
       && sound_before(*contents_, how.keep_until, how.common_bytes) == how.common_bytes) {
@@ -77,6 +80,7 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   }
   if (auto saved = set_acknowledges_all(false); !saved) return saved;
   auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
+  if (how.is_anew || view_->max(catalog_queue()) < catalog_end_) reload_catalog();
   if (!changed) return changed;
   is_copy_ = true;
   contents_->is_copy = true;
@@ -106,7 +110,7 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
   if (!forget_checkpoint())
     return make_error(errc::io_error, "the checkpoint of the store cannot be written");
   acknowledged_ = std::min(acknowledged_, end);
-  carried_until_ = {};
+  *sealing_ = sealing_progress{};
   manifest_.synced = {};
   if (auto saved = save_manifest(std::min(end, begin()), {INT64_MAX}); !saved) return saved;
   return contents_->retained.remove_from(std::min(end, begin()));
@@ -142,6 +146,19 @@ void message_store::truncate_hidden(log_position end) {
   }
 }
 
+/// The source of a copy keeps its tombstones for an hour. After a longer pause, or with another
+/// source, a key that was copied may have been deleted without a trace.
+log_position message_store::resumable_until(const cafmq::begin_copy& how) const {
+  constexpr std::chrono::minutes pause_max{30};
+  if (retained_copied_at_ && steady_now_ - *retained_copied_at_ < pause_max
+      && how.epochs == contents_->epochs.all())
+    return {INT64_MAX};
+  for (const auto& file : contents_->retained.files())
+    for (const auto& section : file->sections())
+      if (!outlives_segments(section.queue.topic)) return file->begin();
+  return {INT64_MAX};
+}
+
 /// Without epochs a log is no copy of anything: a start after a crash in here begins anew again.
 caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   // An empty copy of the same log keeps the retained records that it has fetched so far.
@@ -154,6 +171,10 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   manifest_.begin = std::max(begin(), how.begin);
   if (auto prepared = prepare_truncation(is_resumed ? begin() : log_position{}); !prepared)
     return prepared;
+  if (const auto kept = resumable_until(how); kept < contents_->retained.end()) {
+    if (auto saved = save_manifest(kept, {INT64_MAX}); !saved) return saved;
+    if (auto removed = contents_->retained.remove_from(kept); !removed) return removed;
+  }
   if (auto adopted = contents_->epochs.adopt({}); !adopted) return adopted;
   if (auto cleared = contents_->queues.clear(); !cleared) return cleared;
   if (auto cleared = contents_->index.truncate({0}); !cleared) return cleared;
@@ -222,12 +243,20 @@ caf::expected<log_position> message_store::append_retained(std::span<const std::
        one = check_record(records)) {
     const auto position = one.record.position;
     if (position < end || position + one.size > begin()) return misfit(position);
-    if (!contents_->deletions.covers(one.record.topic, position)) file.add(position, records);
+    // A replica with a log has copied all that it needs. What it lacks since, it has compacted.
+    const auto queue =
+      visible_ > begin() ? contents_->queues.find(one.record.topic, one.record.queue) : nullptr;
+    if (!contents_->deletions.covers(one.record.topic, position) && !(queue && queue->is_compacted))
+      file.add(position, records);
     end = position + one.size;
     records = records.subspan(static_cast<std::size_t>(one.size));
   }
-  if (!file.empty())
-    if (auto written = retained.put(from, end, file); !written) return written.error();
+  if (file.empty()) return end;
+  const auto change = retained.write(from, end, file);
+  if (!change) return change.error();
+  if (auto installed = retained.install(*change); !installed) return installed.error();
+  retained_copied_at_ = steady_now_;
+  if (contents_->tier.catalog()->sequence == 0) catalog_end_ = {}; // it may be among them
   return end;
 }
 
@@ -243,8 +272,18 @@ caf::expected<void> message_store::copy_deletions(const std::vector<topic_deleti
   return caf::unit;
 }
 
+/// With a tier, only the master's next catalog lets a slave free its disk. So the slave uses half
+/// of the rest to get there.
+std::optional<std::string> message_store::copy_refusal() const {
+  auto reason = refusal();
+  if (reason && contents_->has_tier() && !repair_.is_due()
+      && 2 * disk_used_percent() <= 100 + contents_->config.disk_space_warning_level_ratio)
+    return std::nullopt;
+  return reason;
+}
+
 caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time_ms now) {
-  if (auto reason = refusal()) return unavailable(*reason);
+  if (auto reason = copy_refusal()) return unavailable(*reason);
   if (piece.from != writer_.end())
     return make_error(errc::invalid_parameter, "the replicated data continues at log position "
                                                  + std::to_string(piece.from.value)

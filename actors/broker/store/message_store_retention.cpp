@@ -4,7 +4,6 @@
 
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
-#include "actors/broker/store/sealed/carry_forward.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_stalls.hpp"
@@ -18,6 +17,8 @@ namespace {
 
 /// How often finished records are removed from the retained files.
 constexpr wall_time_ms review_interval = 3'600'000;
+/// A replica that is copying the retained files may have a value, and still lack its tombstone.
+constexpr std::chrono::hours retained_copy_time_max{1};
 
 /// Takes the segments out of a decision that do not end before `position`.
 void keep_from(retention_decision& decision, const segmented_log& log, log_position position) {
@@ -34,6 +35,8 @@ void keep_from(retention_decision& decision, const segmented_log& log, log_posit
 
 std::optional<clock_jump>
 message_store::observe_clock(wall_time_ms wall, std::chrono::steady_clock::time_point steady) {
+  steady_now_ = steady;
+  if (contents_->was_retained_read.exchange(false)) retained_read_at_ = steady;
   const auto jump = jumps_.observe(wall, steady);
   if (jump) static_cast<void>(save_manifest());
   return jump;
@@ -47,12 +50,20 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
   const bool keeps_messages = contents_->directory.keeps_messages();
   auto config = contents_->config;
   config.clean_file_forcibly_enable |= !keeps_messages;
-  auto decision =
-    decide_retention(modified, now, hour, contents_->directory.used_percent(), config);
-  if (const auto count = std::min(mostly_expired_segments(*contents_),
-                                  static_cast<std::size_t>(config.delete_file_batch_max));
+  const bool has_tier = contents_->has_tier();
+  config.clean_file_forcibly_enable &= !has_tier;
+  const auto used = contents_->directory.used_percent();
+  auto decision = decide_retention(modified, now, hour, used, config);
+  const bool needs_room =
+    has_tier
+    && used > std::min(config.disk_max_used_space_ratio, config.disk_space_warning_level_ratio)
+    && !log.empty();
+  if (const auto count =
+        std::min(needs_room ? log.segment_count() - 1 : mostly_expired_segments(*contents_),
+                 static_cast<std::size_t>(config.delete_file_batch_max));
       decision.unexpired == 0 && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
+  if (has_tier) keep_from(decision, log, contents_->tier.catalog()->uploaded_until);
   return decision;
 }
 
@@ -71,115 +82,142 @@ void message_store::keep_unchecked(retention_decision& decision) {
 caf::expected<void> message_store::clean(wall_time_ms wall, int hour,
                                          const consumer_positions& consumers,
                                          std::optional<log_expiry> limit) {
+  if (begin_clean(wall, hour, consumers, std::move(limit))) run_clean();
+  return finish_clean(consumers);
+}
+
+std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int hour,
+                                                        const consumer_positions& consumers,
+                                                        std::optional<log_expiry> limit) {
+  refresh_catalog();
   cleaned_ = {};
+  cleaning_ = cleaning{};
+  const bool is_follower = limit.has_value();
   if (!limit) cleaned_.dropped = std::exchange(unreported_, {});
   cleaned_.has_expired = !cleaned_.dropped.empty();
-  auto decision = due_segments(wall, hour);
+  auto& decision = cleaning_.decision = due_segments(wall, hour);
   if (decision.refuse_sends || decision.unexpired > 0 || refusal()) limit.reset();
   if (limit) keep_from(decision, contents_->log, limit->begin);
   keep_unchecked(decision);
   // Ages count until the master's last round, whose pops and offsets this replica has.
-  const auto now = limit ? std::min(wall, limit->time) : wall;
+  const auto now = cleaning_.now = limit ? std::min(wall, limit->time) : wall;
   repair_.set_disk_full(decision.refuse_sends);
-  if (!review_from_ && (wall >= next_review_ || wall < next_review_ - review_interval)) {
+  auto& review_from = sealing_->review_from;
+  if (!review_from && (wall >= next_review_ || wall < next_review_ - review_interval)) {
     next_review_ = wall + review_interval;
-    if (!contents_->retained.files().empty()) review_from_ = log_position{};
+    if (!contents_->retained.files().empty()) review_from = log_position{};
     remove_unacknowledged(wall);
   }
-  if (now == 0) return caf::unit; // the master has expired nothing so far
-  caf::expected<void> removed = caf::unit;
+  if (now == 0) return nullptr; // the master has expired nothing so far
+  // A start shows all records, but a failover may still truncate the last ones.
+  if (contents_->has_tier() && catalog_position_ >= acknowledged_) return nullptr;
   // D23: what the master has dropped stays dropped, even if a retention has grown since.
   const auto& logged = consumers.master_expiry();
   auto decided = decision;
   keep_from(decided, contents_->log, logged.begin);
   if (decided.segments_to_remove > 0 && !logged.former_retentions.empty()) {
-    removed = expire(decided, consumers.at_master_expiry(), logged.time, false);
-    cleaned_.has_more = static_cast<bool>(removed);
-  } else if (decision.segments_to_remove > 0 || review_from_) {
-    removed = expire(decision, consumers, now, true);
+    decision = decided;
+    cleaning_.repeats = true;
+    return make_job(consumers.at_master_expiry(), logged.time);
   }
+  if (decision.segments_to_remove > 0) return make_job(consumers, now);
+  // A new replica has the retained records before it knows their topics.
+  const bool may_lack_topics = is_follower && logged.begin < begin();
+  return review_from ? make_job(consumers, may_lack_topics ? std::min(now, logged.time) : now)
+                     : nullptr;
+}
+
+std::shared_ptr<sealing_job> message_store::make_job(const consumer_positions& consumers,
+                                                     wall_time_ms now) {
+  const auto& decision = cleaning_.decision;
+  sealing_job::order order{consumers, jumps_, now, sealing_->review_cause, std::nullopt};
+  if (decision.segments_to_remove > 0) {
+    order.carry_until = log_position{contents_->log.first_of(decision.segments_to_remove)};
+    order.cause = decision.unexpired > 0     ? expiry_cause::disk_full
+                  : decision.short_lived > 0 ? expiry_cause::short_lived
+                                             : expiry_cause::age;
+    sealing_->carried_until = std::max(sealing_->carried_until, begin());
+  }
+  order.may_drop_tombstones = !contents_->retained.has_stray_files()
+                              && !contents_->was_retained_read
+                              && steady_now_ - retained_read_at_ >= retained_copy_time_max;
+  return cleaning_.job = std::make_shared<sealing_job>(contents_, sealing_, std::move(order));
+}
+
+/// A record counts as finished only if a power failure cannot undo what finished it. A broken store
+/// cannot sync, and may need the room to recover.
+void message_store::run_clean() {
+  if (!repair_.is_broken())
+    if (auto synced = sync(); !synced) cleaning_.problem = synced.error();
+  if (!cleaning_.problem) cleaning_.job->run();
+}
+
+caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
+  if (cleaning_.now == 0) return caf::unit;
+  caf::expected<void> removed = caf::unit;
+  if (const auto job = std::exchange(cleaning_.job, nullptr))
+    removed = cleaning_.problem ? cleaning_.problem : apply_job(*job, consumers);
   // Even when nothing went now: a former round may have failed here.
-  if (auto expired = expire_derived(consumers, now); !expired) return expired;
+  if (auto expired = expire_derived(consumers, cleaning_.now); !expired) return expired;
   // What went may have made room enough.
   const bool is_full =
-    decision.refuse_sends
+    (cleaning_.decision.refuse_sends || repair_.is_disk_full())
     && contents_->directory.used_percent() > contents_->config.disk_space_warning_level_ratio;
   repair_.set_disk_full(is_full);
   if (!is_full) contents_->directory.keep_reserve();
   return removed;
 }
 
-caf::expected<void> message_store::expire(const retention_decision& decision,
-                                          const consumer_positions& consumers, wall_time_ms now,
-                                          bool reviews_retained) {
-  // A record counts as finished only if a power failure cannot undo what finished it. A broken
-  // store cannot sync, and may need the room to recover.
-  if (!repair_.is_broken())
-    if (auto synced = sync(); !synced) return synced;
-  const auto cause = decision.unexpired > 0     ? expiry_cause::disk_full
-                     : decision.short_lived > 0 ? expiry_cause::short_lived
-                                                : expiry_cause::age;
-  pending_rules rules{*contents_, consumers, jumps_, now, cause};
-  carry_forward steps{*contents_, rules};
-  auto done = remove_segments(decision, steps);
-  if (done && !cleaned_.has_more && reviews_retained) done = review_retained(steps);
-  cleaned_.carried = steps.done().carried;
-  if (const auto count = steps.done().damaged; count > 0)
+caf::expected<void> message_store::apply_job(const sealing_job& job,
+                                             const consumer_positions& consumers) {
+  auto problem = job.problem();
+  const auto note = [&](const caf::expected<void>& step) {
+    if (!step && !problem) problem = step.error();
+    return static_cast<bool>(step);
+  };
+  const auto& decision = cleaning_.decision;
+  const bool is_review = decision.segments_to_remove == 0;
+  for (const auto& change : job.done().changes) {
+    // A new file covers all that it replaces, so the manifest holds in any case.
+    if (!change.file && !note(save_manifest(change.begin, change.end))) continue;
+    note(contents_->retained.install(change));
+    if (is_review) note(save_manifest());
+    cleaned_.has_expired |= is_review;
+  }
+  if (!is_review) note(remove_segments(decision));
+  if (problem) sealing_->carried_until = std::exchange(*sealing_, sealing_progress{}).carried_until;
+  cleaned_.has_more = !problem
+                      && (cleaned_.segments < decision.segments_to_remove || sealing_->review_from
+                          || cleaning_.repeats);
+  cleaned_.carried = job.done().carried;
+  if (const auto count = job.done().damaged; count > 0)
     cleaned_.dropped.push_back(
       {store_alert::damaged, count, "pending messages were corrupt when their segment expired"});
-  for (const auto& [queue, offsets] : steps.done().dead_letters_expired)
+  for (const auto& [queue, offsets] : job.done().dead_letters_expired)
     note_expired_dead_letters(consumers, queue, offsets);
-  return done;
+  if (problem) return problem;
+  return caf::unit;
 }
 
-caf::expected<void> message_store::remove_segments(const retention_decision& decision,
-                                                   carry_forward& steps) {
+caf::expected<void> message_store::remove_segments(const retention_decision& decision) {
   auto& log = contents_->log;
-  const auto segment = log.segment_bytes();
-  const auto target =
-    log.begin() + segment * static_cast<std::int64_t>(decision.segments_to_remove);
-  carried_until_ = std::max(carried_until_, log.begin());
-  caf::expected<void> result = caf::unit;
-  while (result && carried_until_ < target && !steps.is_exhausted()) {
-    const auto reached = steps.carry(
-      carried_until_, carried_until_ + (segment - (carried_until_ - begin()) % segment));
-    if (reached)
-      carried_until_ = *reached;
-    else
-      result = reached.error();
-  }
-  cleaned_.has_more = result && carried_until_ < target;
   const auto count =
-    static_cast<std::size_t>((std::min(carried_until_, target) - begin()) / segment);
-  if (count == 0) return result;
+    std::min(decision.segments_to_remove,
+             static_cast<std::size_t>((sealing_->carried_until - begin()) / log.segment_bytes()));
+  if (count == 0) return caf::unit;
   manifest_.begin = {log.first_of(count)};
   if (auto saved = save_manifest(); !saved) return saved;
   const auto segments = log.segment_count();
-  if (auto removed = log.remove_oldest(count); !removed) result = removed;
+  auto result = log.remove_oldest(count);
   cleaned_.segments = segments - log.segment_count();
   cleaned_.has_expired = true;
   const auto of_age = decision.segments_to_remove - decision.unexpired - decision.short_lived;
   (decision.unexpired > 0 ? cleaned_.unexpired : cleaned_.short_lived) =
     cleaned_.segments - std::min(cleaned_.segments, of_age);
-  if (!review_from_ && !contents_->retained.files().empty()) review_from_ = log_position{};
+  if (contents_->retained.files().empty()) return result;
+  if (!sealing_->review_from) sealing_->review_from = log_position{};
+  if (decision.unexpired > 0) sealing_->review_cause = expiry_cause::disk_full;
   return result;
-}
-
-caf::expected<void> message_store::review_retained(carry_forward& steps) {
-  while (review_from_ && !steps.is_exhausted()) {
-    const auto files = steps.plan_merge(*review_from_);
-    review_from_.reset();
-    if (files.begin == files.end) break;
-    if (files.is_needed) {
-      if (auto saved = save_manifest(files.begin, files.end); !saved) return saved;
-      if (auto rewritten = steps.rewrite(files); !rewritten) return rewritten;
-      cleaned_.has_expired = true;
-      if (auto saved = save_manifest(); !saved) return saved;
-    }
-    review_from_ = files.end;
-  }
-  cleaned_.has_more = review_from_.has_value();
-  return caf::unit;
 }
 
 /// Those that were sent again are not lost.
@@ -195,6 +233,7 @@ void message_store::note_expired_dead_letters(const consumer_positions& consumer
 }
 
 void message_store::find_starts(const consumer_positions& consumers, wall_time_ms now) {
+  refresh_catalog();
   const auto reported_at = consumers.master_expiry().time;
   const auto former = consumers.at_master_expiry();
   const auto former_clock = jumps_.as_of(reported_at);

@@ -18,10 +18,12 @@
 #include "actors/broker/store/log/log_epochs.hpp"
 #include "actors/broker/store/log/segmented_log.hpp"
 #include "actors/broker/store/sealed/retained_log.hpp"
+#include "actors/broker/store/tier/tier_catalog.hpp"
 #include "config/store_config.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
+#include "messages/metadata_log.hpp"
 
 namespace cafmq {
 
@@ -40,6 +42,9 @@ struct stored_queue {
   std::atomic<std::int64_t> first_kept{-1};    ///< below 0: the first unit
   std::atomic<std::int64_t> first_readable{0}; ///< less while pops before `first_kept` are open
   std::atomic<std::int64_t> retention_ms{-1};  ///< below 0: not known yet
+  std::atomic<std::int64_t> expired_until{0};  ///< `first_readable`, were it not compacted
+  std::atomic<bool> is_compacted{false};
+  std::atomic<std::int64_t> tier_first{-1}; ///< below 0: the tier has nothing of it
 };
 
 /// All queues of a store. The writer adds and removes, any thread finds. The lock is never held
@@ -89,7 +94,18 @@ struct store_contents {
 
   /// For the writer: no record before this can be read.
   log_position oldest_position() const {
-    return retained.files().empty() ? log.begin() : std::min(retained.begin(), log.begin());
+    const auto local =
+      retained.files().empty() ? log.begin() : std::min(retained.begin(), log.begin());
+    const bool may_have_catalog = has_tier() || queues.find(metadata_topic, catalog_queue_id);
+    return may_have_catalog ? std::min(local, tier.catalog()->begin()) : local;
+  }
+
+  bool has_tier() const { return !opened_with.tiered_store_file_path.empty(); }
+  /// Null: the tier has nothing of this queue.
+  std::shared_ptr<const tier_queue> in_tier(const stored_queue& queue) const {
+    if (queue.tier_first < 0) return nullptr;
+    const auto catalog = tier.catalog();
+    return {catalog, catalog->find(queue.name)};
   }
 
   /// Whether the log holds, or has held, anything but metadata.
@@ -101,6 +117,9 @@ struct store_contents {
   delay_levels delays;
   segmented_log log;
   retained_log retained;
+  mutable tier_state tier;
+  /// Another replica has copied retained records since the writer last looked.
+  mutable std::atomic<bool> was_retained_read{true};
   queue_table queues;
   key_index index;
   deleted_topics deletions; ///< the writer's

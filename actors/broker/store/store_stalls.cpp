@@ -124,7 +124,7 @@ std::vector<store_alert> find_stalls(const store_contents& contents,
 std::vector<store_alert> find_unread(const consumer_positions& consumers, const local_queue& queue,
                                      queue_offset begin, queue_offset end) {
   std::vector<store_alert> found;
-  if (outlives_segments(queue.topic)) return found;
+  if (outlives_segments(queue.topic) || consumers.is_compacted(queue.topic)) return found;
   for (const auto& group : consumers.groups()) {
     const auto position =
       std::ranges::lower_bound(group.offsets, queue, {}, &queue_position::queue);

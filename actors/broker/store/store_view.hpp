@@ -17,10 +17,15 @@
 namespace cafmq {
 
 class property_filter;
+class tier_access;
+class tier_state;
 struct store_contents;
 
 /// The reading side of a store, for any thread. Shows what is published: written, indexed and,
 /// under SYNC_FLUSH, synced.
+///
+/// Functions with a `tier_access` also read the tier, and have the error service_not_available
+/// where they need it and cannot.
 class store_view {
 public:
   explicit store_view(std::shared_ptr<const store_contents> contents)
@@ -42,7 +47,8 @@ public:
   /// answer's history has the topic of the request's. `condition`: what the request's filter says
   /// on properties; null: nothing. Error: io_error.
   caf::expected<pulled_messages> read(const pull_messages& request,
-                                      const property_filter* condition = nullptr) const;
+                                      const property_filter* condition = nullptr,
+                                      tier_access* tier = nullptr) const;
   /// The same where it needs no disk; nullopt where it might, or where reading failed: then it is
   /// the cold reader's.
   std::optional<pulled_messages> read_resident(const pull_messages& request) const;
@@ -51,8 +57,11 @@ public:
   bool is_cold(const pull_messages& request) const;
   /// The offset for a time, within min..max (RocketMQ 5: ConsumeQueue.getOffsetInQueueByTime).
   queue_offset search(const local_queue& queue, wall_time_ms time, time_boundary boundary) const;
+  caf::expected<queue_offset> search(const search_offset& request, tier_access& tier) const;
   /// When a message was stored; 0 where there is none, or where the disk has damaged it.
-  wall_time_ms store_time(const local_queue& queue, queue_offset offset) const;
+  /// For the tier it may be the time of an earlier message.
+  wall_time_ms store_time(const local_queue& queue, queue_offset offset,
+                          tier_access* tier = nullptr) const;
   /// The position and the body of a record, also of one that consumers cannot see yet. nullopt: it
   /// has expired or is corrupt.
   std::optional<std::pair<log_position, std::string>> read_body(const local_queue& queue,
@@ -60,9 +69,12 @@ public:
   /// False: the log has never held anything but metadata. Cheap.
   bool has_messages() const;
   /// The record that begins at `position`. Error: message_not_found.
-  caf::expected<found_messages> view_message(log_position position) const;
+  caf::expected<found_messages> view_message(log_position position,
+                                             tier_access* tier = nullptr) const;
   /// Records whose key has the hash of `query.key`, ascending. Error: io_error.
-  caf::expected<found_messages> query(const query_messages& query) const;
+  caf::expected<found_messages> query(const query_messages& query,
+                                      tier_access* tier = nullptr) const;
+  tier_state& tier() const;
   std::vector<local_queue> queues() const;
   /// Calls `visit` with the offsets and tags codes of a queue's units from `from` on. Returns the
   /// offset to continue from: the end, unless the disk does not answer.

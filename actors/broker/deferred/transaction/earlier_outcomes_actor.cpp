@@ -37,6 +37,7 @@ void search_on(pointer self, const std::shared_ptr<search>& open) {
   const auto wanted = check_record(open->records.back().draft).record;
   query_messages query{
     {std::string{wanted.topic}}, std::string{facts_of(wanted).unique_key}, same_hash_max};
+  query.skips_tier = true; // pending messages never depend on it
   make_request(self, self->state.parts.cold_reader, caf::infinite, std::move(query))
     .then(
       [=](const found_messages& found) {

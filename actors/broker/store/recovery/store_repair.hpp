@@ -29,6 +29,7 @@ public:
   void fail_to_sync(const caf::error& why, const derived_files& files);
   /// Removes refused bytes behind `end`; a repair does it when the disk refuses now.
   void cut_log(log_position end);
+  bool is_disk_full() const { return disk_full_; }
   void set_disk_full(bool is_full) { disk_full_ = is_full; }
 
   /// Tries to mend everything. Returns whether sends are accepted. `synced`: up to where the log is

@@ -29,8 +29,9 @@ bool carry_forward::is_exhausted() const {
 
 caf::expected<log_position> carry_forward::carry(log_position begin, log_position end) {
   std::vector<pending_unit> pending;
-  for (const auto& queue : contents_.queues.all()) {
-    if (queue->units.min() == queue->units.max() || queue->units.min_position() >= end) continue;
+  const auto queues = contents_.queues.all();
+  for (const auto& queue : queues) {
+    if (queue->units.min() == queue->units.max() || queue->units.end_position() <= begin) continue;
     const auto* rule = rules_.of(queue->name);
     if (rule == nullptr || rule->from >= queue->units.max()) continue;
     const auto first = queue->units.first_at_or_behind(begin);
@@ -60,11 +61,21 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
                            && file.add(unit.position, record.bytes);
     if (queue->topic.value != metadata_topic) ++(is_intact ? counted.carried : counted.damaged);
   }
-  if (!file.empty())
-    if (auto written = contents_.retained.put(begin, end, file); !written) return written.error();
+  if (file.empty())
+    done_ = std::move(counted);
+  else if (auto written = write(begin, end, file, std::move(counted)); !written)
+    return written.error();
+  return end;
+}
+
+caf::expected<void> carry_forward::write(log_position begin, log_position end,
+                                         const retained_file_writer& file, tally counted) {
+  auto change = contents_.retained.write(begin, end, file);
+  if (!change) return change.error();
   bytes_written_ += file.record_bytes();
   done_ = std::move(counted);
-  return end;
+  done_.changes.push_back(std::move(*change));
+  return caf::unit;
 }
 
 void carry_forward::for_each_judged(const retained_file& file, const record_visitor& visit) {
@@ -72,7 +83,7 @@ void carry_forward::for_each_judged(const retained_file& file, const record_visi
   for (const auto& section : file.sections()) {
     const auto& queue = section.queue;
     const bool is_deleted =
-      contents_.deletions.covers(queue.topic.value, file.entry(section.first).unit.position);
+      deletions_.covers(queue.topic.value, file.entry(section.first).unit.position);
     const auto* rule = is_deleted ? nullptr : rules_.of(queue);
     for (auto i = section.first; i < section.end; ++i) {
       const auto one = file.entry(i);
@@ -87,14 +98,14 @@ void carry_forward::for_each_judged(const retained_file& file, const record_visi
 carry_forward::merge carry_forward::plan_merge(log_position begin) {
   merge plan{begin, begin, false};
   std::int64_t merged_bytes = 0;
-  for (const auto& file : contents_.retained.files()) {
+  for (const auto& file : retained_->files()) {
     if (file->begin() < begin) continue;
-    if (file->end() > contents_.log.begin()) break;
+    if (file->end() > contents_.log.read_begin()) break;
     std::int64_t pending = 0, finished = 0;
     bool has_expired = false;
     for_each_judged(*file, [&](const local_queue& queue, const retained_record& one, bool holds) {
       (holds ? pending : finished) += one.unit.size;
-      has_expired |= !holds && is_dead_letter_topic(queue.topic);
+      has_expired |= !holds && (is_dead_letter_topic(queue.topic) || rules_.has_plan(queue));
     });
     const bool is_first = plan.begin == plan.end;
     if (!is_first && merged_bytes + pending > retained_file_bytes / 2) break;
@@ -110,14 +121,14 @@ carry_forward::merge carry_forward::plan_merge(log_position begin) {
 caf::expected<void> carry_forward::rewrite(const merge& files) {
   retained_file_writer merged{contents_.delays};
   auto counted = done_;
-  for (const auto& file : contents_.retained.files()) {
+  for (const auto& file : retained_->files()) {
     if (file->begin() < files.begin || file->begin() >= files.end) continue;
     std::vector<retained_record> kept;
     for_each_judged(*file, [&](const local_queue& queue, const retained_record& one, bool holds) {
       if (holds)
         kept.push_back(one);
       else if (is_dead_letter_topic(queue.topic)
-               && !contents_.deletions.covers(queue.topic.value, one.unit.position))
+               && !deletions_.covers(queue.topic.value, one.unit.position))
         counted.dead_letters_expired.try_emplace(queue, offset_range{one.offset, {}})
           .first->second.end = one.offset + 1;
     });
@@ -125,11 +136,7 @@ caf::expected<void> carry_forward::rewrite(const merge& files) {
     for (const auto& one : kept)
       if (!merged.add(one.unit.position, one.bytes)) ++counted.damaged;
   }
-  if (auto written = contents_.retained.put(files.begin, files.end, merged); !written)
-    return written;
-  bytes_written_ += merged.record_bytes();
-  done_ = std::move(counted);
-  return caf::unit;
+  return write(files.begin, files.end, merged, std::move(counted));
 }
 
 } // namespace cafmq

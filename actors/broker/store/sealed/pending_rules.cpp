@@ -6,6 +6,7 @@
 
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
+#include "actors/broker/store/store_stalls.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
@@ -44,10 +45,12 @@ pending_rule either(const std::optional<pending_rule>& one, const pending_rule& 
 
 } // namespace
 
+bool may_be_tiered(const topic_name& topic) { return !outlives_segments(topic); }
+
 consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics,
-                                       log_expiry expiry)
+                                       log_expiry expiry, std::set<topic_name> compacted)
     : is_known_(true), groups_(std::move(groups)), topics_(std::move(topics)),
-      expiry_(std::move(expiry)) {
+      expiry_(std::move(expiry)), compacted_(std::move(compacted)) {
   std::ranges::sort(groups_, {}, &group_progress::group);
   for (const auto& group : groups_)
     for (const auto& progress : group.popped) {
@@ -77,6 +80,20 @@ std::optional<std::chrono::milliseconds>
 consumer_positions::retention(const topic_name& topic) const {
   const auto found = topics_.find(topic);
   return found == topics_.end() ? std::nullopt : std::optional{found->second};
+}
+
+std::chrono::milliseconds consumer_positions::retention(const topic_name& topic,
+                                                        const store_config& config) const {
+  if (const auto own = retention(topic)) return *own;
+  if (config.tiered_store_file_path.empty() || !is_tiered(topic)) return config.file_reserved_time;
+  return std::max(config.file_reserved_time, config.tiered_store_file_reserved_time);
+}
+
+bool consumer_positions::is_unread(const local_queue& queue, queue_offset offset) const {
+  return std::ranges::any_of(groups_, [&](const group_progress& group) {
+    const auto found = std::ranges::lower_bound(group.offsets, queue, {}, &queue_position::queue);
+    return found != group.offsets.end() && found->queue == queue && found->offset <= offset;
+  });
 }
 
 consumer_positions consumer_positions::at_master_expiry() const {
@@ -117,6 +134,11 @@ const pending_rule* pending_rules::of(const local_queue& queue) {
   auto& rule = known->second;
   if (is_new) {
     rule = by_topic(queue);
+    if (consumers_.is_compacted(queue.topic))
+      rule =
+        either(rule, {{}, [this, queue](queue_offset offset, const queue_unit& unit) {
+                        return !has_plan(queue) || plans_->at(queue).keeps(offset, unit.position);
+                      }});
     if (const auto* popped = consumers_.popped(queue))
       rule = either(rule, {*popped->begin(), [popped](queue_offset offset, const queue_unit&) {
                              return popped->contains(offset);
@@ -216,9 +238,9 @@ pending_rule pending_rules::of_parked(const local_queue& queue) const {
 }
 
 pending_rule pending_rules::of_dead_letters() const {
-  std::chrono::milliseconds reserved = contents_.config.dead_letter_reserved_time;
+  std::chrono::milliseconds reserved = config_.dead_letter_reserved_time;
   if (cause_ != expiry_cause::disk_full)
-    reserved = std::max<std::chrono::milliseconds>(reserved, contents_.config.file_reserved_time);
+    reserved = std::max<std::chrono::milliseconds>(reserved, config_.file_reserved_time);
   return {{}, [this, reserved](queue_offset, const queue_unit& unit) {
             const auto found = read_record(contents_, unit.position);
             return found && clock_.age(found->record.store_timestamp, now_) < reserved.count();
@@ -227,14 +249,21 @@ pending_rule pending_rules::of_dead_letters() const {
 
 /// A full disk does not shorten a retention that is longer than the broker's: sends are refused.
 std::optional<pending_rule> pending_rules::of_young(const local_queue& queue) const {
-  const std::chrono::milliseconds usual = contents_.config.file_reserved_time;
-  const auto retention = consumers_.retention(queue.topic).value_or(usual);
+  const std::chrono::milliseconds usual = config_.file_reserved_time;
+  const auto retention = consumers_.retention(queue.topic, config_);
   const auto stored = contents_.queues.find(queue.topic.value, queue.id);
   const bool may_be_young =
     retention > usual || cause_ == expiry_cause::short_lived
     || (cause_ == expiry_cause::age && contents_.retained.snapshot()->first(queue));
   if (!stored || !may_be_young) return std::nullopt;
-  return pending_rule{first_younger(contents_, *stored, {clock_, now_, retention})};
+  const auto from = first_younger(contents_, *stored, {clock_, now_, retention});
+  const auto* uploaded =
+    contents_.has_tier() && stored->tier_first >= 0 ? tier_->find(queue) : nullptr;
+  if (uploaded == nullptr) return pending_rule{from};
+  const bool has_all = uploaded->first <= from && uploaded->gaps.empty();
+  return pending_rule{
+    has_all ? std::max(from, uploaded->end) : from,
+    [uploaded](queue_offset offset, const queue_unit&) { return !uploaded->has(offset); }};
 }
 
 } // namespace cafmq

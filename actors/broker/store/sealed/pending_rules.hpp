@@ -9,10 +9,14 @@
 
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/clock_jumps.hpp"
+#include "actors/broker/store/sealed/compaction_plan.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "messages/replication.hpp"
 
 namespace cafmq {
+
+/// Pending messages never depend on the tier.
+bool may_be_tiered(const topic_name& topic);
 
 /// The committed offsets and open pops of all groups, and how long topics keep their messages.
 class consumer_positions {
@@ -20,11 +24,21 @@ public:
   /// Nothing is known, so every retry counts as unread.
   consumer_positions() = default;
   explicit consumer_positions(std::vector<group_progress> groups, topic_retentions topics = {},
-                              log_expiry expiry = {});
+                              log_expiry expiry = {}, std::set<topic_name> compacted = {});
 
   bool is_known() const { return is_known_; }
   /// nullopt: the topic has the broker's retention.
   std::optional<std::chrono::milliseconds> retention(const topic_name& topic) const;
+  /// Its own, or else the broker's, with the time in the tier.
+  std::chrono::milliseconds retention(const topic_name& topic, const store_config& config) const;
+  const topic_retentions& retentions() const { return topics_; }
+  bool is_compacted(const topic_name& topic) const { return compacted_.contains(topic); }
+  /// Whether a tier takes its messages, if there is one.
+  bool is_tiered(const topic_name& topic) const {
+    return may_be_tiered(topic) && !is_compacted(topic);
+  }
+  /// Whether a group that consumes the queue has not passed this offset.
+  bool is_unread(const local_queue& queue, queue_offset offset) const;
 
   const log_expiry& master_expiry() const { return expiry_; }
   /// With the retentions that the master applied then.
@@ -58,6 +72,7 @@ private:
   std::map<local_queue, std::vector<unsaved_range>> unsaved_;
   topic_retentions topics_;
   log_expiry expiry_;
+  std::set<topic_name> compacted_;
 };
 
 /// Which records of one queue retention must keep.
@@ -71,7 +86,7 @@ struct pending_rule {
 /// Why segments are deleted.
 enum class expiry_cause : std::uint8_t {
   age,         ///< they are older than fileReservedTime
-  short_lived, ///< they are younger, and most of their messages have a shorter retention
+  short_lived, ///< they are younger, and are uploaded or have mostly expired
   disk_full,   ///< they are younger, and cleanFileForciblyEnable gives their messages up
 };
 
@@ -81,12 +96,19 @@ enum class expiry_cause : std::uint8_t {
 /// offsets, so it works on a slave and without a master. Pre: the log is synced.
 class pending_rules {
 public:
-  pending_rules(const store_contents& contents, const consumer_positions& consumers,
-                const clock_jumps& clock, wall_time_ms now, expiry_cause cause)
-      : contents_(contents), consumers_(consumers), clock_(clock), now_(now), cause_(cause) {}
+  pending_rules(const store_contents& contents, const store_config& config,
+                const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now,
+                expiry_cause cause)
+      : contents_(contents), config_(config), tier_(contents.tier.catalog()), consumers_(consumers),
+        clock_(clock), now_(now), cause_(cause) {}
 
   /// Null: nothing in the queue is pending.
   const pending_rule* of(const local_queue& queue);
+  /// Of a compacted queue without a plan, all records are kept.
+  void use_plans(const compaction_plans& plans) { plans_ = &plans; }
+  bool has_plan(const local_queue& queue) const {
+    return plans_ != nullptr && plans_->contains(queue);
+  }
 
 private:
   std::optional<pending_rule> by_topic(const local_queue& queue) const;
@@ -99,6 +121,9 @@ private:
   std::optional<pending_rule> of_young(const local_queue& queue) const;
 
   const store_contents& contents_;
+  const store_config& config_;
+  std::shared_ptr<const tier_catalog> tier_;
+  const compaction_plans* plans_ = nullptr;
   const consumer_positions& consumers_;
   const clock_jumps& clock_;
   wall_time_ms now_;

@@ -28,6 +28,14 @@ std::optional<queue_offset> retained_set::first(const local_queue& queue) const 
   return oldest.file->entry(oldest.section->first).offset;
 }
 
+std::int64_t retained_set::count(const local_queue& queue) const {
+  std::int64_t sum = 0;
+  if (const auto found = queues_.find(queue); found != queues_.end())
+    for (const auto& one : found->second)
+      sum += one.section->end - one.section->first;
+  return sum;
+}
+
 std::map<local_queue, queue_offset> retained_set::ends() const {
   std::map<local_queue, queue_offset> result;
   for (const auto& [queue, parts] : queues_)
@@ -111,17 +119,23 @@ std::shared_ptr<const retained_set> retained_log::snapshot() const {
   return published_;
 }
 
-caf::expected<void> retained_log::put(log_position begin, log_position end,
-                                      const retained_file_writer& contents) {
-  if (contents.empty()) return remove_between(begin, end);
+caf::expected<retained_change> retained_log::write(log_position begin, log_position end,
+                                                   const retained_file_writer& contents) const {
+  if (contents.empty()) return retained_change{begin, end};
   const auto path = path_of(begin);
   if (auto written = directory_.write_small(path, contents.text(begin, end)); !written)
-    return written;
+    return written.error();
   auto file = retained_file::open(directory_, path);
   if (!file) return file.error();
-  std::erase_if(files_, [begin](const auto& one) { return one->begin() == begin; });
-  files_.insert(std::ranges::upper_bound(files_, begin, {}, &retained_file::begin), *file);
-  return remove_between(begin + 1, end);
+  return retained_change{begin, end, std::move(*file)};
+}
+
+caf::expected<void> retained_log::install(const retained_change& change) {
+  if (!change.file) return remove_between(change.begin, change.end);
+  std::erase_if(files_, [&](const auto& one) { return one->begin() == change.begin; });
+  files_.insert(std::ranges::upper_bound(files_, change.begin, {}, &retained_file::begin),
+                change.file);
+  return remove_between(change.begin + 1, change.end);
 }
 
 caf::expected<void> retained_log::remove_from(log_position position) {
@@ -136,6 +150,7 @@ caf::expected<void> retained_log::remove_between(log_position begin, log_positio
     if (auto removed = directory_.remove(path_of(one->begin())); !removed) result = removed;
     return true;
   });
+  has_stray_files_ |= !result;
   publish();
   return result;
 }

@@ -30,6 +30,7 @@ public:
 
   /// The lowest retained offset of a queue.
   std::optional<queue_offset> first(const local_queue& queue) const;
+  std::int64_t count(const local_queue& queue) const;
   /// For each queue, the offset behind its last retained record.
   std::map<local_queue, queue_offset> ends() const;
   /// Calls `visit` for the queue's records from `from` on, until it returns false.
@@ -54,6 +55,13 @@ private:
   std::map<local_queue, std::vector<part>> queues_;
 };
 
+/// All that is retained of a range.
+struct retained_change {
+  log_position begin;
+  log_position end;
+  std::shared_ptr<const retained_file> file{}; ///< null: nothing
+};
+
 /// The folder of records that were still pending when their segment expired. They keep their log
 /// positions and queue offsets. One thread writes; any thread takes a `snapshot`.
 class retained_log {
@@ -69,10 +77,14 @@ public:
   log_position end() const { return files_.empty() ? log_position{} : files_.back()->end(); }
   const retained_files& files() const { return files_; }
 
-  /// Makes `contents` all that is retained of a range. It replaces the files that begin in the
-  /// range, and is on disk when the call returns. Error: io_error; a crash leaves either version.
-  caf::expected<void> put(log_position begin, log_position end,
-                          const retained_file_writer& contents);
+  /// For any thread: the file is on disk when the call returns, and a start takes it in place of
+  /// the others of its range. Error: io_error; a crash leaves either version.
+  caf::expected<retained_change> write(log_position begin, log_position end,
+                                       const retained_file_writer& contents) const;
+  /// Shows it to readers, and removes the other files that begin in its range. Error: io_error.
+  caf::expected<void> install(const retained_change& change);
+  /// Whether a file could not be removed, so that the next start may find its records again.
+  bool has_stray_files() const { return has_stray_files_; }
   /// Removes the files that begin at or after `position`. Error: io_error.
   caf::expected<void> remove_from(log_position position);
   /// Hides the records of these topics.
@@ -87,6 +99,7 @@ private:
   store_directory& directory_;
   retained_files files_;
   topic_deletions deletions_;
+  bool has_stray_files_ = false;
   mutable std::mutex mutex_;
   std::shared_ptr<const retained_set> published_ = std::make_shared<retained_set>();
 };

@@ -14,7 +14,7 @@ struct retention_decision {
   std::size_t segments_to_remove = 0; ///< the oldest ones
   std::size_t unexpired = 0;          ///< so many of them are younger than fileReservedTime
   bool refuse_sends = false;          ///< the disk is too full
-  std::size_t short_lived = 0; ///< so many are younger, and consist mostly of expired messages
+  std::size_t short_lived = 0; ///< so many are younger, and are uploaded or have mostly expired
 };
 
 /// `modified`: when each segment was last written, oldest first. `hour`: of the day, local time,

@@ -32,15 +32,12 @@ std::int64_t mean_size(const stored_queue& queue, queue_offset begin, queue_offs
 std::int64_t expired_bytes(const stored_queue& queue, log_position before) {
   const auto begin = queue.units.min();
   const auto behind = queue.units.first_at_or_behind(before);
-  const auto end = behind ? std::min(*behind, queue_offset{queue.first_readable}) : begin;
+  const auto end = behind ? std::min(*behind, queue_offset{queue.expired_until}) : begin;
   return end > begin ? (end - begin) * mean_size(queue, begin, end) : 0;
 }
 
-} // namespace
-
 queue_offset first_younger(const store_contents& contents, const stored_queue& queue,
-                           const age_limit& limit) {
-  const auto log_min = first_in_log(contents, queue);
+                           const age_limit& limit, queue_offset log_min) {
   const auto retained = contents.retained.snapshot();
   const auto next_present = [&](queue_offset from) {
     auto found = std::max(from, log_min);
@@ -63,44 +60,72 @@ queue_offset first_younger(const store_contents& contents, const stored_queue& q
   return next_present(stays ? former : first_wanted(first, end, young));
 }
 
+/// With the broker's retention a message is readable until its segment goes, unless that was early.
+queue_offset usual_start(const store_contents& contents, const stored_queue& queue,
+                         const age_limit& limit, queue_offset log_min) {
+  auto kept = no_offset;
+  if (const auto retained = contents.retained.snapshot(); retained->first(queue.name))
+    retained->for_each(queue.name, first_younger(contents, queue, limit, log_min),
+                       [&](const retained_record& one) {
+                         if (one.unit.position < contents.log.begin()) kept = one.offset;
+                         return false;
+                       });
+  return kept;
+}
+
+} // namespace
+
+queue_offset first_younger(const store_contents& contents, const stored_queue& queue,
+                           const age_limit& limit) {
+  return first_younger(contents, queue, limit, queue.units.min());
+}
+
 queue_offset first_kept(const stored_queue& queue) {
-  const queue_offset kept{queue.first_kept};
-  return kept.value < 0 ? queue.units.min() : std::min(kept, queue.units.shown_max());
+  if (const queue_offset kept{queue.first_kept}; kept.value >= 0)
+    return std::min(kept, queue.units.shown_max());
+  const queue_offset uploaded{queue.tier_first};
+  return uploaded.value < 0 ? queue.units.min() : std::min(uploaded, queue.units.min());
 }
 
 void move_start(const store_contents& contents, stored_queue& queue,
                 const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now) {
-  if (outlives_segments(queue.name.topic)) return;
-  const auto own = consumers.retention(queue.name.topic);
-  const age_limit limit{clock, now, own.value_or(contents.config.file_reserved_time)};
-  queue.retention_ms = limit.retention.count();
-  if (own) {
-    const auto first = first_younger(contents, queue, limit);
-    const auto* popped = consumers.popped(queue.name);
-    queue.first_kept = first.value;
-    auto readable = std::min(first, popped == nullptr ? first : *popped->begin());
+  const auto& topic = queue.name.topic;
+  if (outlives_segments(topic)) return;
+  const bool has_own = consumers.retention(topic).has_value();
+  const age_limit limit{clock, now, consumers.retention(topic, contents.config)};
+  const bool is_same_limit =
+    queue.retention_ms.exchange(limit.retention.count()) == limit.retention.count();
+  const auto log_min = first_in_log(contents, queue);
+  auto kept = has_own ? first_younger(contents, queue, limit, log_min)
+                      : usual_start(contents, queue, limit, log_min);
+  if (const auto uploaded = contents.in_tier(queue); uploaded && kept <= log_min) {
+    if (kept == no_offset) kept = log_min;
+    // The tier expires whole ranges, but what has expired in the log does not come back.
+    const queue_offset former{has_own && is_same_limit ? queue.first_kept.load() : 0};
+    if (!clock.has_expired(uploaded->last_time, now, limit.retention.count()))
+      kept = std::min(kept, std::max(uploaded->first, former));
+  }
+  auto readable = has_own ? kept : queue_offset{};
+  if (has_own) {
+    if (const auto* popped = consumers.popped(queue.name))
+      readable = std::min(readable, *popped->begin());
     for (const auto& range : consumers.maybe_popped(contents, queue.name))
       readable = std::min(readable, range.begin);
-    queue.first_readable = readable.value;
-    return;
   }
-  // With the broker's retention a message is readable until its segment goes, unless that was
-  // early.
-  queue.first_readable = 0;
-  std::int64_t kept = -1;
-  if (const auto retained = contents.retained.snapshot(); retained->first(queue.name))
-    retained->for_each(queue.name, first_younger(contents, queue, limit),
-                       [&](const retained_record& one) {
-                         if (one.unit.position < contents.log.begin()) kept = one.offset.value;
-                         return false;
-                       });
-  queue.first_kept = kept;
+  queue.expired_until = readable.value;
+  queue.is_compacted = consumers.is_compacted(topic);
+  if (queue.is_compacted) {
+    kept = std::min(log_min, contents.retained.snapshot()->first(queue.name).value_or(log_min));
+    readable = {};
+  }
+  queue.first_kept = kept.value;
+  queue.first_readable = readable.value;
 }
 
 std::size_t mostly_expired_segments(const store_contents& contents) {
   auto queues = contents.queues.all();
   std::erase_if(queues,
-                [](const auto& one) { return one->first_readable <= one->units.min().value; });
+                [](const auto& one) { return one->expired_until <= one->units.min().value; });
   const auto& log = contents.log;
   if (queues.empty() || log.segment_count() < 2) return 0;
   const auto closed = log.segment_count() - 1;

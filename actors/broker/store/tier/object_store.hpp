@@ -28,8 +28,7 @@ public:
 
   virtual ~object_store() = default;
 
-  /// Succeeds when the whole object is durable, and the receiver has verified its checksum. A name
-  /// is never written with different contents.
+  /// Succeeds when the whole object is durable, and the receiver has verified its checksum.
   virtual void put(std::string name, byte_block contents, callback<void> done) = 0;
   /// Exactly `bytes` bytes from `at` on. Pre: `bytes` is positive.
   virtual void get(std::string name, std::int64_t at, std::int64_t bytes,

@@ -1,0 +1,78 @@
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/support/request_actor.hpp"
+
+namespace cafmq::writing {
+
+/// A store that deletes nothing needs no thread for it.
+const sealer_handle& commit_log_state::running_sealer() {
+  if (sealer) return sealer;
+  sealer = spawn_sealer(
+    self->system(), where,
+    {store().contents(), parts.tier, parts.store_id, {}, {}, {}, parts.metadata_snapshot},
+    parts.lease);
+  self->monitor(sealer);
+  return sealer;
+}
+
+void commit_log_state::child_ended(const caf::down_msg& down) {
+  if (!sealer || down.source != sealer.address()) return flusher_ended(down.reason);
+  sealer = nullptr;
+  tier_facts = nullptr;
+  if (sealing && sealing->is_running) finish_clean();
+  if (ending && !flusher) close();
+}
+
+/// As `message_store::run_clean`, but the flusher syncs and the sealer runs the job.
+void commit_log_state::run_sealing_if_synced() {
+  if (!sealing || sealing->is_running || ending) return;
+  if (store().synced_end() < sealing->log_end && !store().is_broken()) {
+    close_burst();
+    return flush(false);
+  }
+  sealing->is_running = true;
+  const auto done = [this, job = std::weak_ptr{sealing->job}](const auto&) {
+    if (sealing && sealing->job == job.lock()) finish_clean();
+  };
+  make_request(self, running_sealer(), caf::infinite, run_sealing{sealing->job}).then(done, done);
+}
+
+void commit_log_state::advance_tier() {
+  store().refresh_catalog();
+  if (!parts.tier || ending) return;
+  const auto contents = store().contents();
+  const auto catalog = contents->tier.catalog();
+  // A small disk cannot wait for the next round: there is a segment to upload, or one to delete.
+  const std::pair state{store().end().value / config.mapped_file_size_commit_log,
+                        catalog->uploaded_until};
+  if (!awaits_positions && std::exchange(tier_seen, state) != state) start_cleaning();
+  if (!has_led || !tier_facts || !may_store() || store().needs_probe()
+      || !store().is_catalog_settled())
+    return;
+  self->send(running_sealer(),
+             tier_round{tier_facts, catalog, contents->epochs.all().back(), store().stable_end(),
+                        store().is_catalog_restored(), now()});
+}
+
+caf::result<metadata_saved> commit_log_state::append_catalog(const catalog_change& change) {
+  const auto contents = store().contents();
+  if (!has_led || !may_store() || ending || contents->epochs.all().back() != change.epoch)
+    return not_master();
+  if (!store().is_catalog_settled() || contents->tier.catalog()->sequence != change.former_sequence)
+    return make_error(errc::service_not_available, "the catalog has changed meanwhile");
+  close_burst();
+  const auto appended = store().append_catalog(change.encoded.view(), parts.clock());
+  const auto end = store().burst_end();
+  sync_asked |= config.flush_disk == flush_disk_type::sync_flush;
+  close_burst();
+  if (!appended) return appended.error();
+  if (store().end() < end)
+    return make_error(errc::service_not_available, store().refusal().value_or("the write failed"));
+  log_flush_due = now();
+  flush(false);
+  return metadata_saved{};
+}
+
+} // namespace cafmq::writing

@@ -1,0 +1,260 @@
+#include "actors/broker/store/pull_reading.hpp"
+
+#include <algorithm>
+
+#include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/queue_reading.hpp"
+#include "actors/broker/store/sealed/pending_rules.hpp"
+#include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/filter/property_filter.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// What a pull asks of a record's properties.
+struct property_check {
+  const property_filter* condition = nullptr;
+  const record_selector* selects = nullptr;
+
+  bool accepts(queue_offset offset, std::span<const std::uint8_t> record) const {
+    if (condition == nullptr && selects == nullptr) return true;
+    const auto properties = check_record(record).record.properties;
+    return (condition == nullptr || condition->accepts(properties))
+           && (selects == nullptr || (*selects)(offset, properties));
+  }
+};
+
+bool is_pull_full(const pull_messages& request, std::int32_t count, std::int64_t bytes_with_next) {
+  return count > 0 && (count >= request.count_max || bytes_with_next > request.bytes_max);
+}
+
+/// What stands where a unit points to.
+enum class unit_target : std::uint8_t {
+  sound,
+  damaged, ///< bytes that are not the unit's record
+  gone,    ///< retention was faster
+  refused, ///< by the filter
+};
+
+/// Collects records of one queue into a block; neighbours in the log are copied as one run.
+class record_collector {
+public:
+  record_collector(const store_contents& contents, const local_queue& queue,
+                   const property_check& wanted)
+      : contents_(contents), queue_(queue), wanted_(wanted) {}
+
+  /// Adds the record of the unit at `offset` when it is sound and wanted.
+  unit_target add(const queue_unit& unit, queue_offset offset, bool has_wanted_tag) {
+    if (contents_.damage.covers(unit.position)) return unit_target::damaged;
+    auto bytes = !run_.empty() && unit.position == run_end_ ? reading_.bytes.subspan(run_.size())
+                                                            : std::span<const std::uint8_t>{};
+    const bool follows = !bytes.empty();
+    stored_bytes other;
+    if (!follows) {
+      other = read_bytes(contents_, unit.position);
+      bytes = other.bytes;
+    }
+    if (bytes.empty()) return unit_target::gone;
+    if (!is_record_of(unit, queue_, offset, bytes, check_of(unit.position))) {
+      if (is_damaged_record(unit, bytes))
+        contents_.damage.add({unit.position, unit.position + unit.size});
+      return unit_target::damaged;
+    }
+    if (!has_wanted_tag || !wanted_.accepts(offset, bytes)) return unit_target::refused;
+    if (!follows) {
+      finish_run();
+      reading_ = std::move(other);
+    }
+    run_ = reading_.bytes.first(run_.size() + static_cast<std::size_t>(unit.size));
+    run_end_ = unit.position + unit.size;
+    ++count_;
+    return unit_target::sound;
+  }
+  void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
+  std::int32_t count() const { return count_; }
+  byte_block take() {
+    finish_run();
+    return byte_block{std::move(bytes_)};
+  }
+
+private:
+  /// Bodies are checked where they may come from the disk. What this process has written or checked
+  /// is in memory until newer messages push it out.
+  body_check check_of(log_position position) const {
+    const bool is_fresh =
+      position.value >= contents_.checked_from.load(std::memory_order_relaxed)
+      && position.value >= contents_.log_end.load(std::memory_order_relaxed) - recent_log_bytes;
+    return is_fresh ? body_check::skip : body_check::crc;
+  }
+
+  void finish_run() {
+    bytes_.insert(bytes_.end(), run_.begin(), run_.end());
+    run_ = {};
+  }
+
+  const store_contents& contents_;
+  const local_queue& queue_;
+  property_check wanted_;
+  byte_block::bytes bytes_;
+  stored_bytes reading_;
+  std::span<const std::uint8_t> run_;
+  log_position run_end_;
+  std::int32_t count_ = 0;
+};
+
+/// Units that a pull examines. Retained ones have gaps between their offsets.
+struct examined_units {
+  std::vector<queue_unit> units;
+  std::vector<queue_offset> offsets; ///< of retained units; empty: the units follow each other
+  queue_offset end;                  ///< the pull goes on here after all of them
+};
+
+caf::expected<examined_units> units_for(const store_contents& contents, const stored_queue& queue,
+                                        queue_offset from, queue_offset log_min,
+                                        std::int64_t count) {
+  examined_units result;
+  if (from >= log_min) {
+    auto units = queue.units.read(from, static_cast<std::size_t>(count));
+    if (!units) return units.error();
+    result.end = from + std::ssize(*units);
+    result.units = std::move(*units);
+    return result;
+  }
+  // In this order: a record is in the catalog before it leaves the retained files.
+  const auto retained = contents.retained.snapshot();
+  const bool is_unsure = may_have_unlisted(contents, queue);
+  const auto uploaded = contents.in_tier(queue);
+  const auto skip_end = [&](queue_offset missing) {
+    if (is_unsure) return missing;
+    return uploaded && missing < uploaded->end ? std::clamp(uploaded->first, missing, log_min)
+                                               : log_min;
+  };
+  result.end = skip_end(from);
+  retained->for_each(queue.name, from, [&](const retained_record& one) {
+    if (one.offset > result.end || one.offset >= log_min) return false;
+    result.end = one.offset;
+    if (std::ssize(result.units) == count) return false;
+    result.units.push_back(one.unit);
+    result.offsets.push_back(one.offset);
+    result.end = skip_end(one.offset + 1);
+    return true;
+  });
+  return result;
+}
+
+void collect(const store_contents& contents, const stored_queue& queue,
+             const pull_messages& request, const property_check& wanted, const examined_units& from,
+             pulled_messages& reply) {
+  record_collector records{contents, queue.name, wanted};
+  std::int64_t bytes = 0;
+  for (const auto& unit : from.units)
+    if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
+  records.reserve(static_cast<std::size_t>(std::min<std::int64_t>(bytes, request.bytes_max)));
+  bytes = 0;
+  reply.next = from.end;
+  for (std::size_t i = 0; i < from.units.size(); ++i) {
+    const auto& unit = from.units[i];
+    const auto offset =
+      from.offsets.empty() ? request.from + static_cast<std::int64_t>(i) : from.offsets[i];
+    // A lost message has no tags code: it may have been any.
+    const bool may_be_lost = unit.tags_code == 0 && contents.damage.any();
+    const bool has_wanted_tag = request.filter.accepts(unit.tags_code);
+    if (unit.size == pre_blank_size || !(has_wanted_tag || may_be_lost)) continue;
+    if (is_pull_full(request, records.count(), bytes + unit.size)) {
+      reply.next = offset;
+      break;
+    }
+    const auto target = records.add(unit, offset, has_wanted_tag);
+    if (target == unit_target::sound) bytes += unit.size;
+    if (target == unit_target::damaged) reply.damaged.push_back(offset);
+    if (target != unit_target::gone) continue;
+    if (const auto uploaded = contents.in_tier(queue); uploaded && uploaded->has(offset)) {
+      reply.next = offset; // the next pull finds it there
+      break;
+    }
+  }
+  reply.count = records.count();
+  reply.records = records.take();
+}
+
+caf::expected<void> collect_from_tier(const store_contents& contents, const local_queue& queue,
+                                      const pull_messages& request, const property_check& wanted,
+                                      tier_access* tier, pulled_messages& reply) {
+  const auto catalog = contents.tier.catalog();
+  const auto* entry = catalog->find(queue);
+  if (entry == nullptr || !entry->has(request.from)) {
+    if (contents.tier.is_incomplete) return catalog_incomplete();
+    if (entry != nullptr && entry->first <= request.from && request.from < entry->end) {
+      constexpr std::int64_t reported_max = 1'024;
+      reply.next =
+        std::min({entry->next_present(request.from), request.from + reported_max, reply.max});
+      static_cast<void>(
+        for_each_unit(contents, queue, request.from, [&](queue_offset local, const auto&) {
+          reply.next = std::min(reply.next, local);
+          return false;
+        }));
+      for (auto offset = request.from; offset < reply.next; offset = offset + 1)
+        reply.damaged.push_back(offset);
+    }
+    return caf::unit; // else it has just expired, and the next pull goes on
+  }
+  byte_block::bytes records;
+  tier_reader reader{*catalog, tier};
+  auto read = reader.read(
+    *entry, request.from, [&](queue_offset offset, std::span<const std::uint8_t> record) {
+      if (is_pull_full(request, reply.count, std::ssize(records) + std::ssize(record)))
+        return false;
+      reply.next = offset + 1;
+      const bool has_tag =
+        request.filter.codes.empty()
+        || request.filter.accepts(tags_code(check_record(record).record.properties));
+      if (!has_tag || !wanted.accepts(offset, record)) return true;
+      if (reply.count++ == 0)
+        records.reserve(static_cast<std::size_t>(
+          std::min<std::int64_t>(std::ssize(record) * request.count_max, request.bytes_max)));
+      records.insert(records.end(), record.begin(), record.end());
+      return true;
+    });
+  if (read && request.count_max > 1) reader.read_ahead(*entry, request.from);
+  reply.records = byte_block{std::move(records)};
+  return read;
+}
+
+} // namespace
+
+bool may_have_unlisted(const store_contents& contents, const stored_queue& queue) {
+  return contents.tier.is_incomplete && !queue.is_compacted && may_be_tiered(queue.name.topic);
+}
+
+caf::error catalog_incomplete() {
+  return make_error(errc::service_not_available,
+                    "this replica does not have the catalog of its tiered storage yet; try again");
+}
+
+caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,
+                              const pull_messages& request, const property_filter* condition,
+                              tier_access* tier, pulled_messages& reply) {
+  const auto count =
+    std::min(reply.max - request.from,
+             std::max<std::int64_t>(contents.opened_with.max_filter_message_size / queue_unit_bytes,
+                                    request.count_max));
+  const auto log_min = queue.units.min();
+  const auto examined = units_for(contents, queue, request.from, log_min, count);
+  if (!examined) return examined.error();
+  if (const auto far = contents.old_reads_behind; far > 0 && !examined->units.empty())
+    if (contents.log_end.load(std::memory_order_relaxed) - examined->units.front().position.value
+        > far)
+      reply.suggested_member = contents.old_reads_member;
+  const property_check wanted{condition, request.selects.get()};
+  if (request.from >= log_min || examined->end > request.from)
+    collect(contents, queue, request, wanted, *examined, reply);
+  else if (auto read = collect_from_tier(contents, queue.name, request, wanted, tier, reply); !read)
+    return read;
+  // Damage is news to a consumer, too: it must not wait for the next message.
+  reply.status = reply.count > 0 || !reply.damaged.empty() ? pull_status::found
+                                                           : pull_status::no_matched_message;
+  return caf::unit;
+}
+
+} // namespace cafmq

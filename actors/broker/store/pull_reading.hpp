@@ -1,0 +1,23 @@
+#pragma once
+
+#include "actors/broker/store/store_contents.hpp"
+#include "messages/consuming.hpp"
+
+namespace cafmq {
+
+class property_filter;
+class tier_access;
+
+/// Whether the tier may have messages of this queue that its catalog does not list yet.
+bool may_have_unlisted(const store_contents& contents, const stored_queue& queue);
+/// The refusal to pass over such messages.
+caf::error catalog_incomplete();
+
+/// Fills in the records, the status and the next offset of a response, from the log, the retained
+/// files or the tier. Pre: `reply` has the bounds, and the offset lies within them. Errors:
+/// io_error, service_not_available.
+caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,
+                              const pull_messages& request, const property_filter* condition,
+                              tier_access* tier, pulled_messages& reply);
+
+} // namespace cafmq

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "actors/broker/store/sealed/sealing_job.hpp"
+#include "actors/broker/store/tier/tier_uploader.hpp"
+#include "actors/broker/write_lease.hpp"
+#include "actors/support/ports.hpp"
+#include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
+
+namespace cafmq {
+
+/// Response: an empty one, when the job has run.
+struct run_sealing {
+  std::shared_ptr<sealing_job> job;
+};
+
+using sealer_handle = typed_handle<run_sealing(run_sealing), void(tier_round)>;
+/// The sender of a `tier_round`. Errors: is_slave, service_not_available.
+using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
+
+/// Starts the background job of a store, which writes retained files and maintains the tier. It
+/// fills in `post`, `commit` and `has_lease` of `tier`.
+sealer_handle spawn_sealer(caf::actor_system& system, placement where, tier_uploader_parts tier,
+                           std::shared_ptr<const write_lease> lease);
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::run_sealing)
+CAFMQ_LOCAL_MESSAGE(cafmq::tier_round)
+CAFMQ_LOCAL_MESSAGE(cafmq::catalog_change)

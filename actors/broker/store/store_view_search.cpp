@@ -1,0 +1,220 @@
+#include <algorithm>
+#include <limits>
+
+#include "actors/broker/store/binary_search.hpp"
+#include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/pull_reading.hpp"
+#include "actors/broker/store/queue_reading.hpp"
+#include "actors/broker/store/sealed/topic_expiry.hpp"
+#include "actors/broker/store/store_clock.hpp"
+#include "actors/broker/store/store_view.hpp"
+#include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/codec/java_hash.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/metadata_log.hpp"
+
+namespace cafmq {
+
+namespace {
+
+bool is_before_time(wall_time_ms stored, const search_offset& request) {
+  return request.boundary == time_boundary::lower ? stored < request.timestamp
+                                                  : stored <= request.timestamp;
+}
+
+/// The first local offset of `low`..`high` whose store time is not before the request's.
+///
+/// Store times grow with the offsets, but for messages that were stored while the clock was far
+/// ahead. These count as stored just before the next that has a sound time.
+queue_offset search_locally(const store_contents& contents, const search_offset& request,
+                            queue_offset low, queue_offset high) {
+  const auto known = contents.newest_time.load(std::memory_order_relaxed);
+  const auto newest = known != 0 ? known : std::numeric_limits<wall_time_ms>::max() / 2;
+  // A damaged message has no time: that of the next one counts.
+  const auto time_of = [&](queue_offset offset) {
+    return first_store_time(contents, {request.topic, request.queue}, offset);
+  };
+  const auto is_sound = [=](wall_time_ms stored) { return stored <= newest + store_time_lead_max; };
+  if (is_before_time(newest, request)) return high;
+  while (low < high) {
+    const auto middle = low + (high - low) / 2;
+    auto sound = middle;
+    auto stored = time_of(sound);
+    if (!is_sound(stored)) {
+      sound =
+        first_wanted(middle + 1, high, [&](auto offset) { return is_sound(time_of(offset)); });
+      if (sound < high) stored = time_of(sound);
+    }
+    if (sound < high && is_before_time(stored, request))
+      low = sound + 1;
+    else
+      high = middle;
+  }
+  return low;
+}
+
+caf::expected<queue_offset> search_queue(const store_contents& contents,
+                                         const search_offset& request, tier_access* tier) {
+  const auto queue = contents.queues.find(request.topic.value, request.queue);
+  if (!queue) return queue_offset{};
+  const auto min = first_kept(*queue), max = queue->units.shown_max();
+  auto found = search_locally(contents, request, min, max);
+  // Else a message in the log is older, and so is all of the tier before it.
+  if (const auto log_min = queue->units.min();
+      tier != nullptr && found <= log_min && log_min.value > 0) {
+    if (may_have_unlisted(contents, *queue)) return catalog_incomplete();
+    const auto catalog = contents.tier.catalog();
+    if (const auto* uploaded =
+          queue->tier_first >= 0 && min < log_min ? catalog->find(queue->name) : nullptr) {
+      const auto there = tier_reader{*catalog, tier}.search(
+        *uploaded, [&](wall_time_ms stored) { return is_before_time(stored, request); });
+      if (!there) return there.error();
+      if (*there == uploaded->first)
+        found = std::min(found, *there);
+      else
+        found = *there == uploaded->end ? std::max(found, *there) : *there;
+      found = std::max(min, std::min(found, max));
+    }
+  }
+  return request.boundary == time_boundary::lower || found == min ? found : found + -1;
+}
+
+/// The tier still has records that have expired, or whose topic was just deleted.
+bool is_readable_in_tier(const store_contents& contents, const byte_block& bytes) {
+  const auto record = check_record(bytes.span()).record;
+  const auto queue = contents.queues.find(record.topic, record.queue);
+  return queue && queue->tier_first >= 0 && record.offset.value >= queue->first_readable;
+}
+
+std::int32_t key_hash(const topic_name& topic, std::string_view key) {
+  return index_hash(java_hash(key, java_hash("#", java_hash(topic.value))));
+}
+
+/// The newest message whose whole KEYS property is the key; none if there is no such message.
+caf::expected<found_messages> find_latest(const store_view& view, const store_contents& contents,
+                                          const query_messages& query) {
+  if (!contents.opened_with.message_index_enable)
+    return make_error(errc::not_supported, "a read by key needs store.messageIndexEnable");
+  std::int32_t hash = 0;
+  for_each_key(query.key, [&](std::string_view word) { hash = key_hash(query.topic, word); });
+  const auto deletions = contents.deletions.shared();
+  const auto newest_of =
+    [&](const std::vector<log_position>& positions) -> caf::expected<found_messages> {
+    for (auto i = positions.rbegin();
+         i != positions.rend() && !deletions.covers(query.topic.value, *i); ++i) {
+      auto one = view.view_message(*i);
+      if (!one && code_of(one.error()) == errc::message_damaged) return one; // not an older value
+      const auto record = one ? check_record(one->records.span()).record : record_view{};
+      if (record.topic == query.topic.value
+          && find_property(record.properties, property::keys) == query.key
+          && record.store_timestamp >= query.begin && record.store_timestamp <= query.end)
+        return one;
+    }
+    return found_messages{};
+  };
+  for (const std::size_t count : {std::size_t{16}, std::size_t{1'024}, SIZE_MAX}) {
+    auto positions = contents.index.find(hash, 0, INT64_MAX, count);
+    if (!positions) return positions.error();
+    std::erase_if(*positions,
+                  [begin = contents.log.read_begin()](auto one) { return one < begin; });
+    if (auto found = newest_of(*positions); !found || found->count > 0) return found;
+  }
+  return newest_of(contents.retained.snapshot()->find(hash));
+}
+
+} // namespace
+
+queue_offset store_view::search(const local_queue& queue, wall_time_ms time,
+                                time_boundary boundary) const {
+  return *search_queue(*contents_, {queue.topic, queue.id, time, boundary}, nullptr);
+}
+
+caf::expected<queue_offset> store_view::search(const search_offset& request,
+                                               tier_access& tier) const {
+  return search_queue(*contents_, request, &tier);
+}
+
+caf::expected<found_messages> store_view::view_message(log_position position,
+                                                       tier_access* tier) const {
+  auto missing = make_error(errc::message_not_found,
+                            "no message begins at log position " + std::to_string(position.value));
+  if (position.value < 0 || position.value >= contents_->log_end.load(std::memory_order_acquire))
+    return missing;
+  const auto damaged =
+    make_error(errc::message_damaged, "the disk has corrupted the message at log position "
+                                        + std::to_string(position.value));
+  if (contents_->damage.covers(position)) return damaged;
+  auto reading = read_bytes(*contents_, position);
+  if (reading.bytes.empty() && tier != nullptr) {
+    if (contents_->tier.is_incomplete) return catalog_incomplete();
+    const auto catalog = contents_->tier.catalog();
+    const auto record = tier_reader{*catalog, tier}.at(position);
+    if (!record) return record.error();
+    if (is_readable_in_tier(*contents_, *record)) return found_messages{1, *record};
+  }
+  auto checked = check_record(reading.bytes, body_check::crc);
+  if (checked.kind != record_kind::valid || checked.record.position != position) {
+    const auto framed = check_record(reading.bytes);
+    if (framed.kind != record_kind::valid || framed.record.position != position) return missing;
+    contents_->damage.add({position, position + framed.size});
+    return damaged;
+  }
+  if (checked.record.topic == metadata_topic) return missing;
+  if (checked.record.born_timestamp == lost_born_time) return damaged;
+  if (const auto queue = contents_->queues.find(checked.record.topic, checked.record.queue);
+      queue && checked.record.offset.value < queue->first_readable)
+    return missing;
+  auto bytes = reading.bytes.first(static_cast<std::size_t>(checked.size));
+  return found_messages{1, byte_block{{bytes.begin(), bytes.end()}}};
+}
+
+caf::expected<found_messages> store_view::query(const query_messages& query,
+                                                tier_access* tier) const {
+  if (query.wants_latest)
+    if (auto latest = find_latest(*this, *contents_, query); !latest || latest->count > 0)
+      return latest;
+  const auto hash = key_hash(query.topic, query.key);
+  auto count_max = std::clamp(query.count_max, 1, contents_->opened_with.max_msgs_num_batch);
+  auto positions =
+    contents_->index.find(hash, query.begin, query.end, static_cast<std::size_t>(count_max));
+  if (!positions) return positions.error();
+  auto retained = contents_->retained.snapshot()->find(hash);
+  std::ranges::reverse(retained); // the newest count
+  for (const auto position : retained) {
+    if (std::ssize(*positions) >= count_max) break;
+    const auto place = std::ranges::lower_bound(*positions, position);
+    const auto time = store_time(position);
+    if ((place == positions->end() || *place != position) && time >= query.begin
+        && time <= query.end)
+      positions->insert(place, position);
+  }
+  std::map<log_position, byte_block> found;
+  std::size_t size = 0;
+  for (auto i = positions->rbegin(); i != positions->rend() && size < key_query_bytes_max; ++i)
+    if (const auto one = view_message(*i)) // else its segment has gone
+      size += (found[*i] = one->records).size();
+  auto bounded = query;
+  bounded.count_max = count_max;
+  if (tier != nullptr && !query.skips_tier && !query.wants_latest && may_be_tiered(query.topic)
+      && !is_search_complete(found, bounded)) {
+    if (contents_->tier.is_incomplete) return catalog_incomplete();
+    const auto catalog = contents_->tier.catalog();
+    const auto older = tier_reader{*catalog, tier}.find(bounded, hash, contents_->log.read_begin());
+    if (!older) return older.error();
+    for (const auto& one : *older)
+      if (is_readable_in_tier(*contents_, one.second)) found.insert(one);
+  }
+  std::vector<byte_block> newest_first;
+  size = 0;
+  for (auto i = found.rbegin();
+       i != found.rend() && size < key_query_bytes_max && std::ssize(newest_first) < count_max; ++i)
+    size += newest_first.emplace_back(i->second).size();
+  byte_block::bytes bytes;
+  bytes.reserve(size);
+  for (auto i = newest_first.rbegin(); i != newest_first.rend(); ++i)
+    bytes.insert(bytes.end(), i->data(), i->data() + i->size());
+  return found_messages{static_cast<std::int32_t>(newest_first.size()),
+                        byte_block{std::move(bytes)}};
+}
+
+} // namespace cafmq

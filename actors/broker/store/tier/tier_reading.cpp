@@ -1,0 +1,235 @@
+#include "actors/broker/store/tier/tier_reading.hpp"
+
+#include <algorithm>
+
+#include "messages/codec/big_endian.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr int read_ahead_frames = 24;
+constexpr std::size_t ranges_searched_together = 16;
+
+caf::error not_readable() {
+  return make_error(
+    errc::service_not_available,
+    "the message is in tiered storage, but was not found there; run cafmq store verify");
+}
+
+bool matches_query(const record_view& record, const query_messages& query) {
+  if (record.topic != query.topic.value || record.store_timestamp < query.begin
+      || record.store_timestamp > query.end)
+    return false;
+  bool has_key = find_property(record.properties, property::unique_key) == query.key;
+  for_each_key(find_property(record.properties, property::keys),
+               [&](std::string_view key) { has_key |= key == query.key; });
+  return has_key;
+}
+
+} // namespace
+
+bool is_search_complete(const std::map<log_position, byte_block>& found,
+                        const query_messages& query) {
+  std::size_t bytes = 0;
+  for (const auto& [position, record] : found) {
+    if (find_property(check_record(record.span()).record.properties, property::unique_key)
+        == query.key)
+      return true;
+    bytes += record.size();
+  }
+  return std::ssize(found) >= query.count_max || bytes >= key_query_bytes_max;
+}
+
+const tier_frame* tier_reader::need(const frame_address& address) {
+  return access_ == nullptr ? nullptr : access_->need(address);
+}
+
+/// Interpolation needs one or two tables if the traffic was even. Each third step bisects, which
+/// bounds the other cases.
+std::optional<tier_reader::place> tier_reader::locate(const tier_queue& queue,
+                                                      queue_offset offset) {
+  auto ranges = catalog_.ranges_of(queue.since, queue.last);
+  auto first = queue.first, end = queue.end;
+  for (int step = 1; !ranges.empty(); ++step) {
+    const auto share =
+      step % 3 == 0 ? 0.5 : static_cast<double>(offset - first) / static_cast<double>(end - first);
+    const auto guess = std::min(
+      ranges.size() - 1, static_cast<std::size_t>(share * static_cast<double>(ranges.size())));
+    const auto* frame = need(table_address(ranges[guess]));
+    const auto* section = frame == nullptr ? nullptr : frame->table.find(queue.queue);
+    if (section == nullptr) break;
+    if (offset < section->first) {
+      ranges = ranges.first(guess);
+      end = section->first;
+    } else if (offset >= section->end) {
+      ranges = ranges.subspan(guess + 1);
+      first = section->end;
+    } else {
+      const auto blocks = frame->table.blocks_of(*section);
+      const auto behind = std::ranges::upper_bound(blocks, offset, {}, &tier_block::first);
+      if (behind == blocks.begin()) break;
+      return place{&ranges[guess], {behind - 1, blocks.end()}};
+    }
+  }
+  return std::nullopt;
+}
+
+caf::expected<void> tier_reader::read(const tier_queue& queue, queue_offset from,
+                                      const record_visitor& visit) {
+  const auto found = locate(queue, from);
+  if (!found) return not_readable();
+  const auto* block = need(block_address(*found->range, found->blocks.front()));
+  auto number = static_cast<std::size_t>(from - found->blocks.front().first);
+  if (block == nullptr || number >= block->records.size()) return not_readable();
+  while (number < block->records.size() && visit(from, block->record(number++)))
+    from = from + 1;
+  return caf::unit;
+}
+
+void tier_reader::read_ahead(const tier_queue& queue, queue_offset from) {
+  const auto found = locate(queue, from);
+  if (!found) return;
+  int left = read_ahead_frames;
+  const auto prefetch = [&](const tier_range& range, std::span<const tier_block> blocks) {
+    for (auto block = blocks.begin(); block != blocks.end() && left > 0; ++block, --left)
+      access_->prefetch(block_address(range, *block));
+  };
+  prefetch(*found->range, found->blocks.subspan(1));
+  for (const auto& range : catalog_.ranges_of(found->range->end, queue.last)) {
+    if (left-- <= 0) break;
+    const auto* frame = access_->prefetch(table_address(range));
+    if (const auto* section = frame == nullptr ? nullptr : frame->table.find(queue.queue))
+      prefetch(range, frame->table.blocks_of(*section));
+  }
+}
+
+caf::expected<wall_time_ms> tier_reader::rough_time(const tier_queue& queue, queue_offset offset) {
+  const auto found = locate(queue, offset);
+  if (!found) return not_readable();
+  return found->blocks.front().oldest;
+}
+
+caf::expected<queue_offset>
+tier_reader::search(const tier_queue& queue, const std::function<bool(wall_time_ms)>& is_before) {
+  if (!is_before(queue.first_time)) return queue.first;
+  const auto ranges = catalog_.ranges_of(queue.since, queue.last);
+  const auto range = std::ranges::find_if_not(ranges, is_before, &tier_range::newest);
+  if (is_before(queue.last_time) || range == ranges.end()) return queue.end;
+  const auto* frame = need(table_address(*range));
+  const auto* section = frame == nullptr ? nullptr : frame->table.find(queue.queue);
+  if (section == nullptr) return not_readable();
+  const auto blocks = frame->table.blocks_of(*section);
+  const auto block = std::ranges::find_if_not(blocks, is_before, &tier_block::newest);
+  if (block == blocks.end()) return section->end;
+  const auto* records = need(block_address(*range, *block));
+  if (records == nullptr) return not_readable();
+  std::size_t older = 0;
+  while (older < records->records.size()
+         && is_before(check_record(records->record(older)).record.store_timestamp))
+    ++older;
+  return block->first + static_cast<std::int64_t>(older);
+}
+
+/// The numbers of the blocks that have this hash.
+std::optional<std::vector<std::uint32_t>> tier_reader::look_up(const tier_range& range,
+                                                               std::uint32_t hash) {
+  const auto* slot = need(slot_address(range, hash % range.pages));
+  const auto address = slot == nullptr ? std::nullopt : page_address(range, slot->contents);
+  const auto* page = address ? need(*address) : nullptr;
+  if (page == nullptr) return std::nullopt;
+  std::vector<std::uint32_t> blocks;
+  const auto* entries = reinterpret_cast<const std::uint8_t*>(page->contents.data());
+  for (std::size_t i = 0; i + page_entry_bytes <= page->contents.size(); i += page_entry_bytes)
+    if (load_big_endian<std::uint32_t>(entries + i) == hash)
+      blocks.push_back(load_big_endian<std::uint32_t>(entries + i + 4));
+  blocks.erase(std::unique(blocks.begin(), blocks.end()), blocks.end());
+  return blocks;
+}
+
+/// Visits the unexpired records of the blocks with this hash, the newest block first. False: a
+/// frame is missing.
+bool tier_reader::visit_candidates(
+  const tier_range& range, std::uint32_t hash, const block_filter& is_wanted,
+  const std::function<void(const record_view&, std::span<const std::uint8_t>)>& visit) {
+  auto numbers = look_up(range, hash);
+  if (!numbers || numbers->empty()) return numbers.has_value();
+  const auto* frame = need(table_address(range));
+  if (frame == nullptr || std::ranges::max(*numbers) >= frame->table.blocks.size()) return false;
+  const auto& blocks = frame->table.blocks;
+  std::ranges::reverse(*numbers);
+  std::ranges::stable_sort(*numbers, std::greater{}, [&](auto one) { return blocks[one].newest; });
+  for (const auto number : *numbers) {
+    const auto object = static_cast<std::size_t>(blocks[number].object);
+    if (object >= range.object_bytes.size() || range.object_bytes[object] == 0
+        || !is_wanted(blocks[number]))
+      continue;
+    const auto* block = need(block_address(range, blocks[number]));
+    if (block == nullptr || block->records.empty()) return false;
+    const auto first = check_record(block->record(0)).record;
+    const auto* queue = catalog_.find({{std::string{first.topic}}, first.queue});
+    if (queue == nullptr || queue->since > range.begin) continue;
+    for (auto i = block->records.size(); i-- > 0;)
+      visit(check_record(block->record(i)).record, block->record(i));
+  }
+  return true;
+}
+
+caf::expected<byte_block> tier_reader::at(log_position position) {
+  byte_block found;
+  const auto take = [&](const record_view& record, std::span<const std::uint8_t> bytes) {
+    if (record.position == position) found = byte_block{{bytes.begin(), bytes.end()}};
+  };
+  for (const auto& range : catalog_.ranges_of(position, position))
+    if (!visit_candidates(
+          range, lookup_hash(position), [&](const auto&) { return found.empty(); }, take))
+      return not_readable();
+  return found;
+}
+
+caf::expected<std::map<log_position, byte_block>>
+tier_reader::find(const query_messages& query, std::int32_t key_hash, log_position before) {
+  log_position first{INT64_MAX}, last;
+  for (const auto& one : catalog_.queues) {
+    if (one.queue.topic != query.topic) continue;
+    first = std::min(first, one.since);
+    last = std::max(last, one.last);
+  }
+  tier_access::key_search none;
+  auto& state = access_ == nullptr ? none : access_->search;
+  std::vector<const tier_range*> ranges;
+  for (const auto& range : catalog_.ranges_of(first, last))
+    if (range.begin < std::min(before, state.before) && range.newest >= query.begin
+        && range.oldest <= query.end)
+      ranges.push_back(&range);
+  const auto hash = lookup_hash(key_hash);
+  const auto is_wanted = [&](const tier_block& block) {
+    return block.newest >= query.begin && block.oldest <= query.end
+           && !is_search_complete(state.found, query);
+  };
+  const auto take = [&](const record_view& record, std::span<const std::uint8_t> bytes) {
+    if (std::ssize(state.found) < query.count_max && matches_query(record, query))
+      state.found.try_emplace(record.position, byte_block::bytes{bytes.begin(), bytes.end()});
+  };
+  while (!ranges.empty() && !is_search_complete(state.found, query)) {
+    if (state.ranges >= searched_ranges_max)
+      return make_error(errc::invalid_parameter,
+                        "a key query searches at most " + std::to_string(searched_ranges_max)
+                          + " segments in tiered storage; give a shorter time range");
+    const auto batch = std::span{ranges}.last(std::min(ranges.size(), ranges_searched_together));
+    for (const auto* range : batch)
+      look_up(*range, hash); // so that their pages are fetched together
+    for (auto range = batch.rbegin();
+         range != batch.rend() && !is_search_complete(state.found, query); ++range)
+      if (!visit_candidates(**range, hash, is_wanted, take)) return not_readable();
+    state.before = batch.front()->begin;
+    state.ranges += batch.size();
+    ranges.resize(ranges.size() - batch.size());
+    access_->release();
+  }
+  return state.found;
+}
+
+} // namespace cafmq

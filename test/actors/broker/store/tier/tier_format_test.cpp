@@ -1,0 +1,37 @@
+#include <doctest/doctest.h>
+
+#include "actors/broker/store/tier/tier_format.hpp"
+#include "support/tier_stage.hpp"
+
+namespace tier_format_test {
+
+using namespace cafmq;
+using namespace cafmq::test;
+using texts = std::vector<std::string>;
+
+TEST_CASE_FIXTURE(tier_stage, "tier_format: a changed, truncated or misplaced frame is refused") {
+  put_numbered(0, 100);
+  age_out();
+  const std::string bytes{encode_catalog({"name", catalog(), "[]"}).view()};
+  CHECK(decode_catalog("name", bytes).value().catalog == catalog());
+  CHECK_FALSE(decode_catalog("other", bytes));
+  CHECK_FALSE(decode_frame({"name", 1, std::ssize(bytes)}, bytes));
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    auto changed = bytes;
+    changed[i] ^= 4;
+    CHECK_FALSE(decode_catalog("name", changed));
+  }
+  const auto plain = decode_frame({"name", 0, std::ssize(bytes)}, bytes).value().contents;
+  for (std::size_t size = 0; size < plain.size(); ++size) {
+    byte_block::bytes cut;
+    append_frame(cut, "name", plain.substr(0, size), frame_kind::plain);
+    CHECK_FALSE(decode_catalog("name", byte_block{cut}.view()));
+  }
+  for (const auto& name : texts{"../x", "a/../../x", "/x"}) {
+    auto hostile = catalog();
+    hostile.ranges.at(0).name = name;
+    CHECK_FALSE(decode_catalog({}, encode_catalog({{}, hostile}).view()));
+  }
+}
+
+} // namespace tier_format_test
