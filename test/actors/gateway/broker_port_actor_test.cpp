@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(port_stage, "broker_port: an update changes only the attribute
 }
 
 TEST_CASE_FIXTURE(port_stage, "broker_port: an attribute that would have no effect is refused") {
-  for (const auto* changes : {"+no.such.key=1", "+cleanup.policy=COMPACTION", "+reserve.time=soon"})
+  for (const auto* changes : {"+no.such.key=1", "+cleanup.policy=SOMETIMES", "+reserve.time=soon"})
     CHECK_MESSAGE(call("admin", 17, complete({{"attributes", changes}})).code == 29, changes);
   CHECK(call("admin", 17, complete({{"attributes", "+cleanup.policy=DELETE,-other"}})).code == 0);
   const auto* list = R"({"topicConfigList":[{"topicName":"a","attributes":{"+no.such.key":"1"}}]})";
