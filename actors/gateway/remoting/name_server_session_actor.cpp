@@ -100,6 +100,11 @@ void find_route(pointer self, const answer_slip& to, const get_topic_route& quer
   };
   const auto refused = [=](const caf::error& why) { refuse(self, to, why); };
   const auto on_all_brokers = [=](const cluster_info& all) {
+    // The group would join each of them, and then have a retry queue there.
+    constexpr std::size_t proxied_brokers_max = 4;
+    if (!self->state.parts.proxy_address.empty() && all.brokers.size() > proxied_brokers_max)
+      return refused(
+        make_error(errc::topic_not_exist, "topic " + query.topic.value + " does not exist"));
     topic_route route;
     route.brokers = all.brokers;
     for (const auto& broker : all.brokers)

@@ -14,6 +14,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/remoting/bodies.hpp"
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/tunnel_host.hpp"
@@ -44,6 +45,7 @@ struct state {
   /// The one broker that this connection is for; empty: all. nullopt before the first request.
   std::optional<std::string> only_broker;
   key_query_turns key_queries;
+  std::pair<std::size_t, std::chrono::seconds> heartbeat_round; ///< its hash and time
   proxy_table table;
   std::map<proxy_table::tunnel_id, tunnel_handle> tunnels; ///< the open ones, all monitored
   client_session routes;                                   ///< null until it is needed
@@ -73,9 +75,9 @@ void ask_directory(pointer self) {
   session.asks_directory_again = std::exchange(session.is_asking_directory, true);
   if (session.asks_directory_again) return;
   subscribe_routes wanted;
-  for (auto& broker : session.table.brokers())
-    wanted.topics.push_back({std::move(broker)});
-  const auto subscribed = wanted.topics.size();
+  const auto subscribed = session.table.brokers();
+  for (const auto& broker : subscribed)
+    wanted.topics.push_back({broker});
   self->send(session.parts.directory, std::move(wanted)); // first, so that no change is missed
   make_request(self, session.parts.directory, caf::infinite, get_cluster_info{})
     .then(
@@ -83,8 +85,7 @@ void ask_directory(pointer self) {
         auto& later = self->state;
         later.is_asking_directory = false;
         later.table.take_directory(visible_part(cluster, later), self->clock().now());
-        if (later.asks_directory_again || later.table.brokers().size() != subscribed)
-          ask_directory(self);
+        if (later.asks_directory_again || later.table.brokers() != subscribed) ask_directory(self);
         act(self);
       },
       [=](const caf::error&) { self->state.is_asking_directory = false; });
@@ -225,6 +226,46 @@ void take_key_query(pointer self, const remoting::command& request,
     .then(pass_on, [=](const caf::error&) { pass_on({}); });
 }
 
+void add_brokers_of(pointer self, const topic_name& topic) {
+  if (!self->state.table.scope().begin_lookup()) return;
+  const auto take = [=](const topic_route& route) {
+    self->state.table.scope().end_lookup(route);
+    act(self);
+  };
+  make_request(self, caf::actor_cast<name_server_handle>(self->state.parts.directory),
+               caf::infinite, get_topic_route{topic})
+    .then(take, [=](const caf::error&) { take({}); });
+}
+
+/// After a reconnection, a consumer works with its old routes until its next poll.
+void add_subscribed_brokers(pointer self, std::string_view heartbeat) {
+  constexpr std::size_t parsed_bytes_max = std::size_t{64} * 1024; // nobody is authenticated here
+  if (heartbeat.size() > parsed_bytes_max) return self->state.table.scope().give_up();
+  const auto now = self->clock().now();
+  // It comes once for each broker of the client.
+  const std::pair round{std::hash<std::string_view>{}(heartbeat),
+                        std::chrono::floor<std::chrono::seconds>(now.time_since_epoch())};
+  if (std::exchange(self->state.heartbeat_round, round) == round) return;
+  const auto parsed = remoting::read_heartbeat(heartbeat);
+  if (!parsed) return;
+  const bool produces = std::ranges::any_of(
+    parsed->producers, [](const group_name& one) { return one.value != "CLIENT_INNER_PRODUCER"; });
+  self->state.table.scope().note_heartbeat(!parsed->consumers.empty(), produces, now);
+  for (const auto& consumer : parsed->consumers)
+    for (const auto& one : consumer.subscriptions)
+      add_brokers_of(self, one.topic);
+}
+
+void update_scope(pointer self, const remoting::command& request) {
+  using remoting::request_code;
+  if (self->state.only_broker != "") return;
+  const request_code code{request.code};
+  if (code == request_code::heart_beat) return add_subscribed_brokers(self, request.body);
+  if (code == request_code::get_topic_route) self->state.table.scope().note_route_request();
+  if (code == request_code::get_topic_route || code == request_code::query_message)
+    add_brokers_of(self, {std::string{remoting::request_fields{request}.text_or("topic", {})}});
+}
+
 void take_input(pointer self, const client_input& input) {
   auto& table = self->state.table;
   const auto now = self->clock().now();
@@ -237,6 +278,7 @@ void take_input(pointer self, const client_input& input) {
       if (auto& only = self->state.only_broker; !only)
         only =
           remoting::request_fields{request}.text_or(remoting::only_broker_field, {}).substr(0, 256);
+      update_scope(self, request);
       auto route = route_of(request);
       if (is_unaddressed_key_query(self->state, request, route))
         return take_key_query(self, request, to);

@@ -68,8 +68,27 @@ void proxy_table::take_request(const remoting::command& request, request_route r
     return respond(id, remoting::answer{});
   if (target == request_target::farewell) heartbeat_accepted_.reset();
   memberships_.note(request);
-  if (listed_ > 0) return dispatch(id);
-  directory_due_ = now;
+  if (can_dispatch(target)) return dispatch(id);
+  has_unrouted_ = true;
+  if (listed_ == 0) directory_due_ = now;
+}
+
+/// A request for all brokers waits until it is known which they are, and none overtakes it.
+bool proxy_table::can_dispatch(request_target target) const {
+  if (target != request_target::one_broker) return listed_ > 0 && scope_.is_settled();
+  return !first_broker_.empty() && (!has_unrouted_ || scope_.is_settled());
+}
+
+void proxy_table::dispatch_unrouted() {
+  if (!std::exchange(has_unrouted_, false)) return;
+  for (const auto id : requests_.ids()) {
+    const auto& one = requests_.at(id);
+    if (one.parts > 0) continue;
+    if (can_dispatch(one.route.target))
+      dispatch(id);
+    else
+      has_unrouted_ = true;
+  }
 }
 
 /// A client sends each heartbeat once per broker, and here all brokers have one address.
@@ -88,7 +107,9 @@ bool proxy_table::repeats_heartbeat(const remoting::command& request, time_point
 void proxy_table::dispatch(request_id id) {
   auto& one = requests_.at(id);
   if (!one.is_for_one()) {
-    const auto has_address = [](const auto& known) { return !known.second.address.empty(); };
+    const auto has_address = [](const auto& known) {
+      return known.second.is_listed && !known.second.address.empty();
+    };
     const bool any_has_address = std::ranges::any_of(links_, has_address);
     for (auto& known : links_) {
       if (!known.second.is_listed || (any_has_address && !has_address(known))) continue;
@@ -98,15 +119,16 @@ void proxy_table::dispatch(request_id id) {
     return;
   }
   if (one.route.broker.empty()) {
-    if (listed_ > 1)
+    if (has_several_brokers_)
       return respond(id, remoting::native_failure(make_error(
                            errc::invalid_parameter,
                            "the request names no broker, and this proxy serves several; use a "
                            "Java client of version 5, or the name server's own port")));
-    one.route.broker = brokers().front();
+    one.route.broker = first_broker_;
   }
-  if (!links_.contains(one.route.broker)) effects_.wants_directory = true;
-  requests_.hold(id, link_to(one.route.broker).broker);
+  auto& link = link_to(one.route.broker);
+  if (!std::exchange(link.is_named, true) && !link.is_listed) effects_.wants_directory = true;
+  requests_.hold(id, link.broker);
   one.parts = 1;
 }
 
@@ -123,7 +145,7 @@ void proxy_table::take_reply(const remoting::command& reply, const remoting::ans
 
 /// A request that names no broker must not go to the only known one when there are two.
 void proxy_table::expect_brokers() {
-  if (listed_ == 1) effects_.wants_directory = true;
+  if (!first_broker_.empty() && !has_several_brokers_) effects_.wants_directory = true;
 }
 
 void proxy_table::respond(request_id id, std::string_view frame) {
@@ -169,22 +191,33 @@ std::vector<std::string> proxy_table::brokers() const {
   return result;
 }
 
-void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
-  const auto list = [this](const broker_name& name) {
-    if (!std::exchange(link_to(name.value).is_listed, true)) ++listed_;
+void proxy_table::list_brokers(const cluster_info& cluster) {
+  scope_.take_directory(cluster);
+  const auto is_used = [this](const std::string& name) {
+    const auto link = links_.find(name);
+    return scope_.contains(name) || (link != links_.end() && link->second.is_named);
   };
+  const auto list = [&](const std::string& name) {
+    if (first_broker_.empty()) first_broker_ = name;
+    has_several_brokers_ |= name != first_broker_;
+    if (is_used(name) && !std::exchange(link_to(name).is_listed, true)) ++listed_;
+  };
+  for (const auto& one : cluster.brokers)
+    list(one.broker.value);
+  for (const auto& one : cluster.missing)
+    list(one.broker.value);
+  for (auto& [name, link] : links_)
+    if (!is_used(name) && std::exchange(link.is_listed, false)) --listed_;
+}
+
+void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
+  list_brokers(cluster);
   std::map<std::string_view, std::string_view> addresses;
   bool any_has_address = false;
   for (const auto& broker : cluster.brokers) {
-    list(broker.broker);
     const auto use = broker.acting == 0 ? replica_use::master : replica_use::reader;
     any_has_address |= !(addresses[broker.broker.value] = address_of(broker, use)).empty();
   }
-  for (const auto& broker : cluster.missing)
-    list(broker.broker);
-  std::vector<request_id> unrouted;
-  for (const auto id : requests_.ids())
-    if (requests_.at(id).parts == 0 && listed_ > 0) unrouted.push_back(id);
   for (auto& [name, link] : links_) {
     const auto found = addresses.find(name);
     const auto address = found == addresses.end() ? std::string_view{} : found->second;
@@ -201,8 +234,7 @@ void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
       fail_held(link, {}, false);
     }
   }
-  for (const auto id : unrouted)
-    dispatch(id);
+  dispatch_unrouted();
   directory_due_ = now + directory_period;
 }
 
@@ -363,7 +395,8 @@ void proxy_table::pass_to_client(tunnel_id tunnel, const remoting::command& requ
 
 proxy_table::effects proxy_table::advance(time_point now) {
   if (now >= requests_.due()) expire(now);
-  if (now >= directory_due_) {
+  dispatch_unrouted();
+  if (now >= directory_due_ || (!first_broker_.empty() && scope_.needs_directory())) {
     effects_.wants_directory = true;
     directory_due_ = now + directory_period;
   }
@@ -373,7 +406,10 @@ proxy_table::effects proxy_table::advance(time_point now) {
   for (auto& [name, link] : links_)
     serve(link, now);
   std::erase_if(links_, [this](const auto& known) {
-    return !known.second.is_listed && !requests_.holds_any(known.first);
+    const auto& link = known.second;
+    if (link.is_listed || !link.sent.empty() || requests_.holds_any(known.first)) return false;
+    if (link.tunnel != 0) effects_.closes.push_back(link.tunnel);
+    return true;
   });
   return std::exchange(effects_, {});
 }
@@ -401,7 +437,8 @@ void proxy_table::expire(time_point now) {
 }
 
 void proxy_table::serve(broker_tunnel& link, time_point now) {
-  const bool is_member = !memberships_.frames().empty() && link.failures < tunnel_failures_max;
+  const bool is_member = link.is_listed && scope_.is_settled() && !memberships_.frames().empty()
+                         && link.failures < tunnel_failures_max;
   const bool is_idle = !requests_.holds_any(link.broker);
   if (is_idle && (link.tunnel != 0 || !is_member)) return;
   if (link.address.empty()) {

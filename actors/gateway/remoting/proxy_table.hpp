@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/gateway/remoting/broker_scope.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/client_memberships.hpp"
 #include "actors/gateway/remoting/request_route.hpp"
@@ -18,9 +19,9 @@
 
 namespace cafmq::gateway {
 
-/// The open requests of one proxied connection, and its tunnel to each broker name. It holds a
-/// request while its broker has no master, and repeats what a failover has left unanswered. It
-/// applies no rule of a broker: the session at the other end of the tunnel does.
+/// The open requests of one proxied connection, and its tunnel to each broker that it uses. It
+/// holds a request while its broker has no master, and repeats what a failover has left unanswered.
+/// It applies no rule of a broker: the session at the other end of the tunnel does.
 ///
 /// The connection's limit of open bytes bounds the requests. Call `advance` after each event, and
 /// at `due`.
@@ -70,6 +71,8 @@ public:
   void take_reply(const remoting::command& reply, const remoting::answer_slip& to);
   /// The client asks for a route, which may name a new broker.
   void expect_brokers();
+  /// A broker that a request names is used, too.
+  broker_scope& scope() { return scope_; }
   void take_directory(const cluster_info& cluster, time_point now);
 
   /// False: the tunnel is not needed any more.
@@ -81,7 +84,7 @@ public:
 
   effects advance(time_point now);
   time_point due() const;
-  /// All broker names that a directory has listed.
+  /// The broker names that a directory has listed, and that the client uses.
   std::vector<std::string> brokers() const;
 
 private:
@@ -103,6 +106,7 @@ private:
     std::string broker;
     std::string address; ///< of the master, or the acting slave; empty: none
     bool is_listed = false;
+    bool is_named = false; ///< by a request
     tunnel_id tunnel = 0;
     bool is_open = false;
     bool is_replacement = false; ///< the next tunnel follows another one, or an outage
@@ -122,6 +126,9 @@ private:
   broker_tunnel& link_to(const std::string& broker);
   broker_tunnel* link_of(tunnel_id tunnel);
   bool repeats_heartbeat(const remoting::command& request, time_point now);
+  void list_brokers(const cluster_info& cluster);
+  bool can_dispatch(request_target target) const;
+  void dispatch_unrouted();
   void dispatch(request_id id);
   void repeat(broker_tunnel& link, request_id id, attempt_end how, time_point now);
   void lose_tunnel(broker_tunnel& link, time_point now);
@@ -141,7 +148,11 @@ private:
 
   request_table<open_request> requests_;
   std::map<std::string, broker_tunnel> links_;
+  broker_scope scope_;
   std::size_t listed_ = 0;
+  std::string first_broker_; ///< of any directory
+  bool has_several_brokers_ = false;
+  bool has_unrouted_ = false;
   tunnel_id last_tunnel_ = 0;
 
   client_memberships memberships_;

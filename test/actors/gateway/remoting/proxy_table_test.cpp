@@ -27,6 +27,14 @@ struct proxied_client {
     pass(0ms);
   }
 
+  void poll_route(const std::string& broker) {
+    topic_route route;
+    if (!broker.empty()) route.brokers.push_back({{"cluster"}, {broker}, {}});
+    table.scope().note_route_request();
+    REQUIRE(table.scope().begin_lookup());
+    table.scope().end_lookup(route);
+  }
+
   std::int32_t ask(request_code code, const std::string& broker = {}, std::int32_t flag = 0) {
     std::vector<char> frame;
     remoting::append_request(frame, remoting::header_format::json, code, ++last_opaque, flag,
@@ -69,6 +77,7 @@ struct proxied_client {
       last_body = frame.body;
       rest = rest.subspan(frame.frame_bytes);
     }
+    closed.insert(effects.closes.begin(), effects.closes.end());
     settled += effects.output.settled_bytes;
     for (const auto& one : effects.opens)
       if (refusal)
@@ -84,6 +93,7 @@ struct proxied_client {
   caf::error refusal;
   std::int32_t last_opaque = 0;
   std::map<proxy_table::tunnel_id, opaques> sent;
+  std::set<proxy_table::tunnel_id> closed;
   opaques repeated;
   std::map<std::int32_t, errc> responses;
   std::string last_body;
@@ -199,6 +209,53 @@ TEST_CASE_FIXTURE(proxied_client,
     respond(1, ask(code), remoting::native_failure(make_error(errc::no_permission, "no")));
   set_masters({{"a", "second:1"}});
   CHECK(sent[2] == opaques{accepted});
+}
+
+TEST_CASE_FIXTURE(proxied_client, "proxy_table: a client joins only the brokers that it uses") {
+  using names = std::vector<std::string>;
+  const auto refresh = [&] { set_masters({{"a", "a:1"}, {"b", "b:1"}, {"c", "c:1"}}); };
+  SUBCASE("by its routes and its requests") {
+    poll_route("b");
+    refresh();
+    const auto heartbeat = ask(request_code::heart_beat);
+    respond(1, heartbeat);
+    CHECK(sent.size() == 1);
+    CHECK(responses[ask(request_code::send_message)] == errc::invalid_parameter);
+    const auto send = ask(request_code::send_message, "c");
+    refresh();
+    CHECK(sent[2] == opaques{heartbeat, send});
+    CHECK(table.brokers() == names{"b", "c"});
+    poll_route("a");
+    const auto members = ask(request_code::get_consumer_list);
+    refresh();
+    CHECK(sent[3] == opaques{heartbeat, members});
+  }
+  SUBCASE("all of them until it asks for a route") {
+    refresh();
+    const auto heartbeat = ask(request_code::heart_beat);
+    for (proxy_table::tunnel_id tunnel = 1; tunnel <= 3; ++tunnel)
+      respond(tunnel, heartbeat);
+    poll_route("b");
+    refresh();
+    CHECK(closed == std::set<proxy_table::tunnel_id>{1, 3});
+  }
+  SUBCASE("all of them if it also produces, and asks for its routes elsewhere") {
+    table.scope().note_heartbeat(true, true, now);
+    table.scope().note_heartbeat(true, false, now + 60s);
+    refresh();
+    CHECK(table.brokers().size() == 1);
+    table.scope().note_heartbeat(true, true, now + 60s);
+    refresh();
+    CHECK(table.brokers().size() == 3);
+  }
+  SUBCASE("one while its topics do not exist") {
+    poll_route("");
+    refresh();
+    CHECK(table.brokers() == names{"a"});
+    poll_route("c");
+    refresh();
+    CHECK(table.brokers() == names{"c"});
+  }
 }
 
 } // namespace proxy_table_test
