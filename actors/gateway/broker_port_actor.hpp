@@ -108,6 +108,9 @@ public:
     else if constexpr (std::is_same_v<Request, get_drain_status>)
       make_request(session_, caf::actor_cast<operations_handle>(broker_), caf::infinite, message)
         .then(std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, list_scheduled>)
+      make_request(session_, caf::actor_cast<scheduled_handle>(broker_), caf::infinite, message)
+        .then(std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, describe_lanes>)
       make_request(session_, caf::actor_cast<group_flow_handle>(broker_), caf::infinite, message)
         .then(std::move(done), std::move(failed));

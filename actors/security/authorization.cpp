@@ -111,6 +111,12 @@ access_needs needs_of(const read_message& x) {
 access_needs needs_of(const query_messages& x) {
   return x.topic.value.empty() ? access_needs{} : access_needs{topic_need(x.topic, reads)};
 }
+/// Retries and dead letters come from any topic.
+access_needs needs_of(const list_scheduled& x) {
+  auto result = needs_of(read_message{x.topic});
+  if (mixes_topics(x.topic)) result.push_back(topic_need({}, reads));
+  return result;
+}
 access_needs needs_of(const get_queue_bounds& x) { return {topic_need(x.topic, uses)}; }
 access_needs needs_of(const search_offset& x) { return {topic_need(x.topic, uses)}; }
 access_needs needs_of(const get_topic_stats& x) { return {topic_need(x.topic, uses)}; }

@@ -15,6 +15,7 @@
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
+#include "messages/scheduled.hpp"
 #include "messages/transactions.hpp"
 
 // Authorization sees the decoded operation, never a protocol's request: what is checked is what
@@ -85,6 +86,7 @@ access_needs needs_of(const view_message&);
 /// Likewise, each message that it finds. So it may leave out the topic.
 access_needs needs_of(const query_messages&);
 access_needs needs_of(const read_message&);
+access_needs needs_of(const list_scheduled&);
 access_needs needs_of(const get_queue_bounds&);
 access_needs needs_of(const search_offset&);
 access_needs needs_of(const get_topic_stats&);

@@ -270,6 +270,14 @@ result<message_recalled> admin::recall_message(const std::string& id) {
   return result_of([&] { return administration::recall_message(*cluster_, id); });
 }
 
+result<scheduled_list> admin::scheduled_messages(const scheduled_query& query) {
+  return result_of([&] { return administration::scheduled_messages(*cluster_, query); });
+}
+
+result<message_recalled> admin::recall_scheduled(const scheduled_message& message) {
+  return result_of([&] { return administration::recall_scheduled(*cluster_, message); });
+}
+
 result<received_message> admin::view_message(const std::string& id, const topic_name& topic) {
   return result_of([&] { return administration::view_message(*cluster_, id, topic); });
 }

@@ -13,6 +13,10 @@ received_message view_message(const cluster_questions& cluster, const std::strin
                               const topic_name& topic);
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id);
 
+// In scheduled_questions.cpp.
+scheduled_list scheduled_messages(const cluster_questions& cluster, const scheduled_query& query);
+message_recalled recall_scheduled(const cluster_questions& cluster, const scheduled_message& one);
+
 std::vector<received_message> query_messages(const cluster_questions& cluster,
                                              const topic_name& topic, const std::string& key,
                                              int count_max, wall_time_ms begin, wall_time_ms end);

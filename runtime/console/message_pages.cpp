@@ -18,6 +18,13 @@ std::string beginning_of(const received_message& message) {
   return is_utf8(body) ? std::string{body} : std::string{};
 }
 
+wall_time_ms time_in(const page_request& request, const std::string& name, wall_time_ms otherwise) {
+  const auto text = request.field_or(name, "");
+  if (text.empty()) return otherwise;
+  if (const auto time = parse_time(text)) return *time;
+  throw page_refused(status::bad_request, name + " is \"" + text + "\", but must be a time");
+}
+
 namespace {
 
 constexpr int found_max = 100;
@@ -42,13 +49,6 @@ std::string list_of(const page_request& request, const std::vector<received_mess
     if (request.may_read(message)) rows.push_back(listed(message));
   if (rows.empty() && !messages.empty()) throw unreadable_message();
   return json_line{}.raw("messages", json_array(rows)).str();
-}
-
-wall_time_ms time_in(const page_request& request, const std::string& name, wall_time_ms otherwise) {
-  const auto text = request.field_or(name, "");
-  if (text.empty()) return otherwise;
-  if (const auto time = parse_time(text)) return *time;
-  throw page_refused(status::bad_request, name + " is \"" + text + "\", but must be a time");
 }
 
 /// By id, by key, by place, or by time; without any of these the newest of the topic.

@@ -56,6 +56,9 @@ struct page {
 /// Of a body, for lists, which must not weigh hundreds of megabytes; empty when it is no text.
 std::string beginning_of(const received_message& message);
 
+/// Throws page_refused if the field is not a time.
+wall_time_ms time_in(const page_request& request, const std::string& name, wall_time_ms otherwise);
+
 /// Masters that do not answer, as JSON with a sentence each: a page lacks what they have.
 std::string json_of(const std::vector<unreachable_broker>& brokers);
 /// Those of the last look at the cluster.

@@ -179,6 +179,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     [=](const view_message& query) { return view(self, query); },
     [=](const query_messages& query) { return find_by_key(self, query); },
     while_serving(self, service::writing, take_recall),
+    while_serving(self, service::writing, find_scheduled),
     while_serving(self, service::writing, change_group),
     while_serving(self, service::writing, take_endings),
     while_serving(self, service::writing, list_open),

@@ -207,4 +207,24 @@ caf::result<message_recalled> take_recall(pointer self, const recall_message& wi
   return promise;
 }
 
+caf::result<scheduled_page> find_scheduled(pointer self, const list_scheduled& wanted) {
+  constexpr std::int32_t indexed_max = 64;
+  if (wanted.from.level < 0 || wanted.from.offset.value < 0
+      || wanted.key.size() + wanted.topic.value.size() > properties_bytes_max)
+    return make_error(errc::invalid_parameter,
+                      "the search has a negative cursor, or too long a key");
+  const auto& all = self->state.delays->deliverers;
+  const auto deliverer = all.empty()              ? caf::actor{}
+                         : wanted.from.level == 0 ? all.back()
+                                                  : all.front();
+  if (!deliverer)
+    return make_error(errc::system_busy,
+                      "the broker is not delivering scheduled messages now; try again");
+  const auto& store = self->state.config.store;
+  return self->delegate(caf::actor_cast<typed_handle<scheduled_page(search_scheduled)>>(deliverer),
+                        search_scheduled{wanted, store.message_index_enable
+                                                   ? std::min(store.max_msgs_num_batch, indexed_max)
+                                                   : 0});
+}
+
 } // namespace cafmq::front_door

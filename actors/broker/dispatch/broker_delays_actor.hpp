@@ -27,4 +27,6 @@ caf::error take_if_delayed(pointer self, send_batch& batch);
 
 caf::result<message_recalled> take_recall(pointer self, const recall_message& wish);
 
+caf::result<scheduled_page> find_scheduled(pointer self, const list_scheduled& wanted);
+
 } // namespace cafmq::front_door

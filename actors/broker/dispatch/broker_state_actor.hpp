@@ -43,19 +43,20 @@ struct ordering_reminder {
 };
 
 using inbox = extended_handle<
-  broker_handle, duty_changed(change_duty), metadata_taken(take_metadata), void(merge_progress),
-  void(watch_topics), void(topic_route_changed), send_receipt(deliver_due),
-  transactions_checked(check_transactions), reign(force_master),
-  lite_topics_synced(sync_lite_topics), popped_lite(pop_lite), group_updated(configure_group),
-  group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
-  retention_done(run_retention), group_config(get_group_config), settings_changed(change_settings),
-  settings_changed(reload_settings), drain_status(get_drain_status), send_receipt(adopt_messages),
-  group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
-  tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
-  metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
-  election_description(describe_election), void(producer_group_empty),
-  broker_definitions(get_definitions), message_recalled(recall_in_topic),
-  send_receipt(send_ordered), layout_report(get_layout), void(ordering_reminder), void(tick)>;
+  broker_handle, scheduled_page(list_scheduled), duty_changed(change_duty),
+  metadata_taken(take_metadata), void(merge_progress), void(watch_topics),
+  void(topic_route_changed), send_receipt(deliver_due), transactions_checked(check_transactions),
+  reign(force_master), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
+  group_updated(configure_group), group_settings_table(get_group_settings),
+  recent_traffic(get_recent_traffic), retention_done(run_retention), group_config(get_group_config),
+  settings_changed(change_settings), settings_changed(reload_settings),
+  drain_status(get_drain_status), send_receipt(adopt_messages), group_updated(adopt_group),
+  void(drain_progressed), delayed_count(prepare_stop), tunnel_opened(open_tunnel),
+  void(accept_tunnels), void(metadata_learned), metadata_taken(follow_metadata_log),
+  void(retention_applied), log_description(describe_log), election_description(describe_election),
+  void(producer_group_empty), broker_definitions(get_definitions),
+  message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
+  void(ordering_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

@@ -341,6 +341,8 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     [=](const relay_call& relayed) { return pass_on(self, relayed); },
     [=](const route_polled& polled) { update_route(self, polled.route); },
     natively<change_settings>(self),
+    natively<list_scheduled>(self),
+    natively<recall_in_topic>(self),
     natively<get_drain_status>(self),
     natively<configure_group>(self),
   };

@@ -30,7 +30,8 @@ namespace cafmq::remote {
 using broker_inbox =
   extended_handle<broker_handle, void(frames_received), void(look_at_groups), void(route_polled),
                   relayed_reply(relay_call), settings_changed(change_settings),
-                  drain_status(get_drain_status), group_updated(configure_group)>;
+                  drain_status(get_drain_status), group_updated(configure_group),
+                  scheduled_page(list_scheduled), message_recalled(recall_in_topic)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.

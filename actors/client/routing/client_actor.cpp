@@ -249,8 +249,10 @@ struct client_state {
 
   /// A link for tools.
   caf::result<broker_link> lend(const std::string& address) {
-    if (auto link = linked.find(address); link != linked.end()) return broker_link{link->second};
-    if (auto link = lent.find(address); link != lent.end()) return broker_link{link->second};
+    if (auto link = linked.find(address); link != linked.end())
+      return broker_link{link->second, capabilities[address]};
+    if (auto link = lent.find(address); link != lent.end())
+      return broker_link{link->second, capabilities[address]};
     auto promise = self->make_response_promise<broker_link>();
     lending[address].push_back(promise);
     dial(address);

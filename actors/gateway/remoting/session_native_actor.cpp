@@ -40,6 +40,9 @@ void serve_native(session_pointer self, const command& request, const request_co
     broker.read_or_update(to.who, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_message>) {
     broker.recall_by_key(to.who, message->unique_key, done, failed);
+  } else if constexpr (std::is_same_v<Request, recall_in_topic>) {
+    broker.request(to.who, recall_message{message->unique_key, message->topic, message->due}, done,
+                   failed);
   } else if constexpr (std::is_same_v<Request, return_messages>) {
     // The stored message is returned, not the client's copy, which nothing has validated.
     const auto found = check_record(message->records.span());

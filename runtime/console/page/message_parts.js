@@ -3,7 +3,7 @@
 import {h} from './draw.js';
 import {table} from './parts.js';
 import {link} from './route.js';
-import {at, bytes, count} from './text.js';
+import {at, bytes, count, exactTime} from './text.js';
 
 /// JSON over several lines. Its words stay as they are, long numbers too, so it is not parsed for that.
 function spread(json) {
@@ -102,3 +102,16 @@ export const messageTable = (messages, nothing) =>
       {title: 'Offset', is: 'number wide', cell: ({queueOffset}) => count(queueOffset)},
     ],
   });
+
+/// Between the times of a form and those of an address.
+export const utcTime = (local) => (local ? new Date(local).toISOString().slice(0, 19) + 'Z' : '');
+export const localTime = (utc) => (utc ? exactTime(Date.parse(utc)).slice(0, 19).replace(' ', 'T') : '');
+
+/// A field of a search form.
+export const box = (name, label, given) =>
+  h(
+    'label',
+    {class: name},
+    h('span', null, label),
+    h('input', {name, autocomplete: 'off', spellcheck: 'false', ...given}),
+  );

@@ -5,9 +5,10 @@ import * as changes from './changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {action, choice, empty, facts, groupLink, heading, lacking, section, table, tag, topicLink} from './parts.js';
-import {messageBody, messageTable} from './message_parts.js';
+import {box, localTime, messageBody, messageTable, utcTime} from './message_parts.js';
 import {link} from './route.js';
-import {at, bytes, count, counted, exactTime} from './text.js';
+import {at, bytes, count, counted} from './text.js';
+import {scheduledTable} from './waiting.js';
 
 const isId = (text) => /^([0-9A-F]{32}|[0-9A-F]{40}|[0-9A-F]{56})$/i.test(text);
 
@@ -16,29 +17,19 @@ function addressOf(form) {
   const values = Object.fromEntries(new FormData(form));
   const key = values.key.trim();
   if (isId(key)) return link('message', {id: key, topic: values.topic});
-  const utc = (local) => (local ? new Date(local).toISOString().slice(0, 19) + 'Z' : '');
   const [broker, queue] = values.queue.includes('/') ? values.queue.split('/') : ['', values.queue];
   return link('messages', {
     topic: values.topic,
     key,
-    begin: utc(values.begin),
-    end: utc(values.end),
+    begin: utcTime(values.begin),
+    end: utcTime(values.end),
     broker,
     queue,
     offset: queue && (values.offset || '0'),
   });
 }
 
-const localTime = (utc) => (utc ? exactTime(Date.parse(utc)).slice(0, 19).replace(' ', 'T') : '');
-
 function searchForm(fields, topics) {
-  const box = (name, label, given) =>
-    h(
-      'label',
-      {class: name},
-      h('span', null, label),
-      h('input', {name, autocomplete: 'off', spellcheck: 'false', ...given}),
-    );
   const queue = fields.broker ? `${fields.broker}/${fields.queue}` : (fields.queue ?? '');
   return h(
     'form',
@@ -83,14 +74,16 @@ export const messagesPage = {
   title: ({topic}) => (topic ? `Messages of ${topic}` : 'Messages'),
   every: 5_000,
   async load(fields) {
-    const [{topics}, found] = await Promise.all([
+    const [{topics}, found, scheduled] = await Promise.all([
       ask('topics', {sort: 'in'}),
       fields.topic ? ask('messages', fields) : {messages: []},
+      fields.topic && fields.key ? ask('delayed', {topic: fields.topic, key: fields.key}) : {messages: []},
     ]);
-    return {topics, found};
+    return {topics, found, scheduled: scheduled.messages};
   },
-  draw({topics, found}, fields) {
+  draw({topics, found, scheduled}, fields) {
     const isNewest = !fields.key && !fields.begin && !fields.end && fields.queue === undefined;
+    const kind = scheduled.length > 0 ? 'delivered message' : 'message';
     return [
       heading(
         'Messages',
@@ -101,12 +94,13 @@ export const messagesPage = {
       fields.topic
         ? messageTable(
             found.messages,
-            isNewest ? empty(`${fields.topic} has no messages yet.`) : empty('No message matches.'),
+            isNewest ? empty(`${fields.topic} has no messages yet.`) : empty(`No ${kind} matches.`),
           )
         : empty(
             'Choose a topic:',
             topics.slice(0, 12).map(({topic}) => [h('a', {href: link('messages', {topic}), key: topic}, topic), ' ']),
           ),
+      scheduled.length > 0 && section('Scheduled', scheduledTable(scheduled)),
       others(fields, found),
     ];
   },

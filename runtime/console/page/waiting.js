@@ -4,48 +4,84 @@ import {ask} from './ask.js';
 import * as changes from './changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
+import {box, localTime, utcTime} from './message_parts.js';
 import {choice, empty, groupLink, heading, lacking, section, table, topicLink} from './parts.js';
 import {link} from './route.js';
 import {age, count, counted, until} from './text.js';
+
+export const scheduledTable = (messages, nothing) =>
+  table({
+    label: 'Scheduled messages',
+    isStacked: true,
+    rows: messages,
+    keyOf: ({offsetMsgId}) => offsetMsgId,
+    columns: [
+      {title: 'Delivery', cell: ({due}) => until(due)},
+      {
+        title: 'Message',
+        is: 'main long',
+        cell: (one) =>
+          h('a', {href: link('message', {id: one.offsetMsgId, topic: one.waitsIn})}, one.body || 'not text'),
+      },
+      {title: 'To', cell: ({topic}) => topicLink(topic)},
+      {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
+      {title: '', cell: (one) => one.canBeRecalled && change('Recall', () => changes.recallMessage(one))},
+    ],
+    nothing,
+  });
+
+const timersForm = (fields) =>
+  h(
+    'form',
+    {
+      class: 'search',
+      role: 'search',
+      onsubmit: (event) => {
+        event.preventDefault();
+        const {topic, key, begin, end} = Object.fromEntries(new FormData(event.target));
+        const times = {begin: utcTime(begin), end: utcTime(end)};
+        location.hash = link('timers', {...fields, topic: topic.trim(), key: key.trim(), ...times});
+      },
+    },
+    box('topic', 'Topic', {value: fields.topic ?? ''}),
+    box('key', 'Key or message id', {value: fields.key ?? ''}),
+    box('begin', 'Due from', {type: 'datetime-local', step: '1', value: localTime(fields.begin)}),
+    box('end', 'until', {type: 'datetime-local', step: '1', value: localTime(fields.end)}),
+    h('button', {type: 'submit', class: 'main'}, 'Find'),
+  );
+
+const recallByKey = ({topic, key}) => ({
+  title: `Recall all messages with the key ${key}?`,
+  verb: 'Recall them',
+  danger: true,
+  about: `They will never be delivered to ${topic}, whenever they are due.`,
+  command: () => ['message', 'recall', `--topic=${topic}`, `--key=${key}`],
+});
 
 export const timersPage = {
   title: () => 'Timers',
   every: 5_000,
   load: (fields) => ask('delayed', fields),
-  draw: ({total, messages, unreachable}) => [
-    heading('Timers', `${counted(total, 'message is', 'messages are')} scheduled for delivery`),
+  draw: ({total, messages, hasMore, isPartial, unreachable}, fields) => [
+    heading(
+      'Timers',
+      `${counted(total, 'message is', 'messages are')} scheduled for delivery`,
+      Boolean(fields.topic && fields.key) &&
+        messages.some(({canBeRecalled}) => canBeRecalled) &&
+        change('Recall by key', () => recallByKey(fields)),
+    ),
     lacking(unreachable, 'messages'),
-    total > messages.length &&
-      messages.length > 0 &&
-      h(
-        'p',
-        {class: 'soft'},
-        `These are the last ${count(messages.length)} that were sent. To recall another one: cafmq message recall ID`,
-      ),
+    timersForm(fields),
+    isPartial
+      ? h('p', {class: 'soft'}, 'Only the oldest were searched. Search by key, or run: cafmq message scheduled')
+      : hasMore && h('p', {class: 'soft'}, `These are the next ${count(messages.length)}.`),
     choice('Which', 'retries', ['Scheduled', ''], ['With retries of failed messages', 'true']),
-    table({
-      label: 'Scheduled messages',
-      isStacked: true,
-      rows: messages,
-      keyOf: ({offsetMsgId}) => offsetMsgId,
-      columns: [
-        {title: 'Delivery', cell: ({due}) => until(due)},
-        {
-          title: 'Message',
-          is: 'main long',
-          cell: (one) =>
-            h('a', {href: link('message', {id: one.offsetMsgId, topic: one.waitsIn})}, one.body || 'not text'),
-        },
-        {title: 'To', cell: ({topic}) => topicLink(topic)},
-        {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
-        {title: '', cell: (one) => one.canBeRecalled && change('Recall', () => changes.recallMessage(one))},
-      ],
-      nothing: empty(
-        'No messages are scheduled.',
-        'To schedule one: ',
-        h('code', null, 'cafmq produce TOPIC --delay 90s'),
-      ),
-    }),
+    scheduledTable(
+      messages,
+      fields.topic || fields.key || fields.begin || fields.end
+        ? empty('No scheduled message matches.')
+        : empty('No messages are scheduled.', 'To schedule one: ', h('code', null, 'cafmq produce TOPIC --delay 90s')),
+    ),
   ],
 };
 

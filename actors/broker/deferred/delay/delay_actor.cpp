@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/deferred/delay/scheduled_search_actor.hpp"
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
 #include "actors/support/request_actor.hpp"
@@ -178,6 +179,29 @@ delayed_count count_waiting(const delay_state& state) {
   return result;
 }
 
+caf::response_promise search_levels(pointer self, const search_scheduled& request) {
+  const auto& state = self->state;
+  auto promise = self->make_response_promise();
+  if (!state.progress) {
+    promise.deliver(make_error(errc::system_busy, "the delay levels are being loaded; try again"));
+    return promise;
+  }
+  const auto due_time = [self](const record_view& record) -> std::optional<wall_time_ms> {
+    const auto level = static_cast<std::size_t>(record.queue.value);
+    const auto& levels = self->state.levels;
+    if (level >= levels.size() || record.offset < levels[level].delivered) return std::nullopt;
+    return record.store_timestamp + self->state.parts.levels.delay(record.queue.value + 1).count();
+  };
+  scheduled_source source{state.parts.broker, state.parts.deletions(), std::nullopt, due_time};
+  for (auto at = request.wanted.from; !source.first && at.level <= std::ssize(state.levels);
+       at = {at.level + 1}) {
+    at.offset = std::max(at.offset, state.levels[static_cast<std::size_t>(at.level - 1)].delivered);
+    if (at.offset < state.parts.end(at.level - 1)) source.first = at;
+  }
+  search_page(self, source, request, promise);
+  return promise;
+}
+
 /// Messages may wait on levels that messageDelayLevel no longer has. They count as on its last one.
 std::int32_t levels_in_use(const delay_parts& parts) {
   auto count = static_cast<std::int32_t>(delay_levels::count_max);
@@ -200,6 +224,7 @@ caf::behavior delay_actor(pointer self, const delay_parts& parts) {
     [=](const level_used& first) {
       if (first.level != timer_level) use(self, static_cast<std::size_t>(first.level));
     },
+    [=](const search_scheduled& request) { return search_levels(self, request); },
     [=](get_delayed_count) { return count_waiting(self->state); },
     [=](const refused_delivery& one) { deliver_again(self, self->state.parts.broker, one); },
   };

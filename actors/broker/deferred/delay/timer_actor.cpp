@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/broker/deferred/delay/scheduled_search_actor.hpp"
 #include "actors/broker/deferred/delay/timer_index.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
 #include "actors/broker/timer_messages.hpp"
@@ -62,6 +63,8 @@ struct timer_state {
   bool is_moving = false;  ///< `due` goes to the target of a drain
   bool wants_mark = false; ///< there are deliveries that the last mark does not count
   caf::actor_clock::time_point next_mark{};
+  /// They wait until all recalls are known.
+  std::vector<std::pair<search_scheduled, caf::response_promise>> searches;
 };
 
 using timer_pointer = caf::stateful_actor<timer_state>*;
@@ -249,8 +252,31 @@ void read_due(timer_pointer self) {
        });
 }
 
+void start_searches(timer_pointer self) {
+  auto& state = self->state;
+  if (state.searches.empty()
+      || (state.parts.end().value > 0 && (!state.index || state.index->unread())))
+    return;
+  const auto due_time = [self](const record_view& record) -> std::optional<wall_time_ms> {
+    const auto& index = self->state.index;
+    if (!index || index->is_finished(record.offset)
+        || index->is_recalled(recall_name(record.properties)))
+      return std::nullopt;
+    return timer_code(record.properties);
+  };
+  for (auto& [request, promise] : std::exchange(state.searches, {})) {
+    scheduled_source source{state.parts.broker, state.parts.deletions(), std::nullopt, due_time};
+    if (state.index)
+      if (const auto first = state.index->first_open(request.wanted.from.offset);
+          first < state.index->next())
+        source.first = {0, first};
+    search_page(self, source, request, promise);
+  }
+}
+
 void look(timer_pointer self) {
   auto& state = self->state;
+  start_searches(self);
   if (!state.index || state.is_busy) return;
   state.parts.report_due(state.index->next_due().value_or(0));
   if (const auto unread = state.index->unread()) return read_unread(self, *unread);
@@ -273,11 +299,24 @@ void use(timer_pointer self) {
   if (!std::exchange(self->state.has_begun, true)) begin(self);
 }
 
+caf::response_promise take_search(timer_pointer self, const search_scheduled& request) {
+  constexpr std::size_t searches_max = 256;
+  auto promise = self->make_response_promise();
+  if (self->state.searches.size() == searches_max)
+    promise.deliver(make_error(errc::system_busy, "the timers are being loaded; try again"));
+  else
+    self->state.searches.emplace_back(request, promise);
+  self->state.index ? add_new(self) : start_searches(self);
+  return promise;
+}
+
 caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
   make_safe(self);
   self->state.parts = parts;
   self->set_exit_handler([=](caf::exit_msg& message) {
     self->state.parts.report_due(0);
+    for (auto& one : std::exchange(self->state.searches, {}))
+      one.second.deliver(make_error(errc::is_slave, "this broker is no longer the master"));
     self->state.parts = {};
     self->quit(std::move(message.reason));
   });
@@ -302,6 +341,7 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
       return delayed_count{state.index ? state.index->size() + end - state.index->next().value
                                        : end};
     },
+    [=](const search_scheduled& request) { return take_search(self, request); },
     [=](count_timer one) {
       const auto& index = self->state.index;
       return delayed_count{index && index->is_finished(one.offset) ? 0 : 1};

@@ -38,13 +38,14 @@ void timer_index::add(std::int64_t code) {
 
 void timer_index::skip_to(queue_offset offset) { next_ = std::max(next_, offset); }
 
-timer_mark timer_index::mark() const {
-  if (open_.empty()) return {until_, next_, next_};
-  const auto& [first, bits] = *open_.begin();
-  std::size_t place = 0;
-  while (!bits[place])
-    ++place;
-  return {until_, next_, {first + static_cast<std::int64_t>(place)}};
+timer_mark timer_index::mark() const { return {until_, next_, first_open({0})}; }
+
+queue_offset timer_index::first_open(queue_offset from) const {
+  for (auto one = open_.upper_bound(from.value - timers_per_block); one != open_.end(); ++one)
+    for (auto place = std::max<std::int64_t>(from.value - one->first, 0); place < timers_per_block;
+         ++place)
+      if (one->second[static_cast<std::size_t>(place)]) return {one->first + place};
+  return next_;
 }
 
 void timer_index::put(std::int64_t offset, wall_time_ms due) {

@@ -47,6 +47,8 @@ public:
   bool is_recalled(const std::string& name) const { return recalled_.contains(name); }
   /// It was delivered, or moved to another broker.
   bool is_finished(queue_offset offset) const;
+  /// The first offset from `from` on that is not finished; `next` if there is none.
+  queue_offset first_open(queue_offset from) const;
   /// What was taken is delivered.
   void finish();
   /// What holds when everything that was taken is delivered.

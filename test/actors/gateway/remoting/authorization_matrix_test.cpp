@@ -101,7 +101,7 @@ std::vector<row> remoting_rows() {
   add({14}, {on_topic(may_get), on_group(may_get)});
   add({12, 29, 30, 31, 32, 33, 202, 351}, {on_topic(may_get)});
   add({38, 203, 208, 314}, {on_group(may_get)}); // 314 then resets each topic that it finds, as 222
-  add({17, 18}, {on_topic(may_create)});
+  add({17, 18, 513}, {on_topic(may_create)});
   add({215}, {on_topic(may_delete)});
   add({200, 225}, {on_group(may_create)});
   add({207}, {on_group(may_delete)});
@@ -156,6 +156,10 @@ row row_of(const end_transactions& x) { return native(x, {}); }
 row row_of(const recall_message&) {
   return native(recall_message{"later"}, {on_topic(may_publish)});
 }
+row row_of(const recall_in_topic&) {
+  return native(recall_in_topic{"later", wages}, {on_topic(may_publish)});
+}
+row row_of(const list_scheduled&) { return native(list_scheduled{wages}, {on_topic(may_get)}); }
 row row_of(const view_message&) {
   return native(view_message{first_message()}, {on_topic(may_get)});
 }
@@ -329,6 +333,20 @@ std::vector<row> name_server_changes() {
 }
 
 } // namespace
+
+TEST_CASE("authorization: each light queue that a message names, and the origins of retries") {
+  first_message();
+  for (const auto& one : std::vector<row>{
+         {10,
+          {on_topic(may_publish), {"Topic:%LMQ%a", may_publish}, {"Topic:%LMQ%b", may_publish}},
+          {{"properties", "INNER_MULTI_DISPATCH\1%LMQ%a,%LMQ%b\2"}},
+          "body"},
+         {11, {{"Topic:%LMQ%a", may_subscribe}, on_group(may_subscribe)}, {{"topic", "%LMQ%a"}}}})
+    broker_with_users{users_for(one.needs)}.client.check_all_users(one);
+  broker_with_users stage{users_for(consuming())};
+  for (const auto* topic : {"", "%RETRY%pay"})
+    CHECK(stage.client.call("permitted", native(list_scheduled{{topic}}, {})).is_refusal());
+}
 
 TEST_CASE("authorization: each request of a broker, from each kind of client") {
   first_message(); // before another cluster exists

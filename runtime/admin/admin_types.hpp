@@ -1,0 +1,315 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "messages/access.hpp"
+#include "messages/admin.hpp"
+#include "messages/codec/trace_records.hpp"
+#include "messages/controlling.hpp"
+#include "messages/group_flow.hpp"
+#include "messages/group_target.hpp"
+#include "messages/message_type.hpp"
+#include "messages/name_server.hpp"
+#include "messages/operations.hpp"
+#include "messages/received_message.hpp"
+#include "messages/topic.hpp"
+#include "messages/transactions.hpp"
+#include "runtime/client/result.hpp"
+
+// The arguments and results of `admin`.
+
+namespace cafmq {
+
+/// A broker that stands in the routes.
+struct broker_info {
+  cluster_name cluster;
+  broker_name name;
+  std::int64_t id = 0; ///< 0: the master
+  std::string address; ///< host:port
+};
+
+/// Which masters an operation is for.
+struct broker_choice {
+  std::string cluster{}; ///< empty: of all clusters
+  std::string broker{};  ///< empty: of all names
+};
+
+/// What to change of a topic; the rest stays.
+struct topic_alteration {
+  std::optional<std::int32_t> read_queues{};
+  std::optional<std::int32_t> write_queues{};
+  std::optional<std::int32_t> perm{}; ///< bits of `permission`
+  std::optional<bool> order{};
+  std::optional<message_type> type{};              ///< of the messages that it takes; any: all
+  std::optional<std::chrono::seconds> retention{}; ///< zero: the broker's
+
+  void apply_to(topic_config& topic) const;
+};
+
+/// Messages that a group has not consumed yet, in a queue that its topic is about to lose.
+struct unread_messages {
+  message_queue queue;
+  std::int64_t count = 0;
+  group_name group{}; ///< empty: no group has ever consumed from the queue
+  client_id owner{};  ///< who consumes from it now; empty: nobody
+
+  bool operator==(const unread_messages&) const = default;
+};
+
+/// Which of the unread messages to count.
+struct unread_query {
+  topic_name topic{}; ///< empty: all; with an age, those that have their broker's retention
+  broker_choice where{};
+  std::int32_t first_queue = 0;
+  /// Only those that are older. Zero with a topic: than the retention of their broker.
+  std::optional<std::chrono::seconds> older_than{};
+  bool of_dead_letters = false; ///< without a topic: of the dead-letter topics instead
+};
+
+/// What `update_topic` does with unread messages in queues that it takes away.
+enum class unread_policy : std::uint8_t {
+  keep,    ///< the queues stay readable until all groups have consumed them
+  give_up, ///< nobody will get these messages
+};
+
+/// A topic as each of these brokers keeps it now.
+struct changed_topic {
+  std::map<broker_name, topic_config> brokers;
+  bool routed = true; ///< false: the name server did not show it within three seconds
+  /// False: some queues that are to go are still read. Call `update_topic` again after a second.
+  bool is_complete = true;
+  std::vector<unread_messages> unread{}; ///< what that waits for
+};
+
+/// What `ensure_topic` did on a broker.
+enum class topic_outcome : std::uint8_t {
+  created,
+  was_there, ///< as it was wanted
+  differs,   ///< it was there, and not as wanted: `update_topic` changes it
+  failed,    ///< the broker is missing, does not answer, or refused
+};
+
+struct ensured_topic {
+  struct on_broker {
+    topic_outcome outcome = topic_outcome::failed;
+    topic_config config{};                    ///< as it is now; not after a failure
+    std::string problem{};                    ///< of a failure, a sentence
+    std::optional<std::int64_t> missing_ms{}; ///< since when the broker is missing, if it is
+  };
+  std::map<broker_name, on_broker> brokers;
+  bool routed = true; ///< as in `changed_topic`
+
+  /// Whether all brokers have the topic as wanted.
+  bool is_complete() const;
+};
+
+struct topic_queue {
+  message_queue queue;
+  queue_bounds bounds;
+  std::int32_t perm = 0;
+};
+
+/// A topic's queues on a broker that does not tell how they are.
+struct unreachable_queues {
+  queue_route queues;
+  std::string problem;                      ///< a sentence
+  std::optional<std::int64_t> missing_ms{}; ///< since when the broker is missing, if it is
+};
+
+struct topic_description {
+  std::vector<topic_queue> queues;
+  std::vector<unreachable_queues> unreachable;
+};
+
+/// A master that does not tell what it has.
+struct unreachable_broker {
+  broker_name broker;
+  std::string problem;                      ///< a sentence
+  std::optional<std::int64_t> missing_ms{}; ///< since when it is missing, if it is
+};
+
+/// Which of the messages that wait for their time.
+struct scheduled_query {
+  topic_name topic;  ///< to which they will be delivered; empty: any
+  std::string key{}; ///< a key or a unique key; empty: any
+  wall_time_ms due_from = 0;
+  wall_time_ms due_until = INT64_MAX;
+  std::size_t count_max = 32;
+  bool with_retries = false;           ///< without a topic: also messages that a group has failed
+  std::size_t requests_max = SIZE_MAX; ///< to each broker; one examines a few thousand messages
+};
+
+struct scheduled_message {
+  received_message message; ///< as it waits
+  topic_name topic;
+  wall_time_ms due = 0;
+  bool can_be_recalled = false; ///< not on a delay level
+};
+
+struct scheduled_list {
+  std::vector<scheduled_message> messages; ///< the earliest first
+  bool has_more = false;                   ///< beyond `count_max`
+  bool is_partial = false;                 ///< `requests_max` has ended the search
+  std::vector<unreachable_broker> unreachable{};
+};
+
+/// All groups, as the masters that answer know them.
+struct group_overview {
+  std::vector<group_summary> groups; ///< sorted by name
+  std::vector<unreachable_broker> unreachable;
+
+  // Programs written for version 0.1 use it as the vector of groups.
+  operator std::vector<group_summary>() const { return groups; }
+  auto begin() { return groups.begin(); }
+  auto end() { return groups.end(); }
+  auto begin() const { return groups.begin(); }
+  auto end() const { return groups.end(); }
+  bool empty() const { return groups.empty(); }
+  std::size_t size() const { return groups.size(); }
+  const group_summary& front() const { return groups.front(); }
+  const group_summary& back() const { return groups.back(); }
+  const group_summary& at(std::size_t index) const { return groups.at(index); }
+  const group_summary& operator[](std::size_t index) const { return groups[index]; }
+};
+
+/// A consumer group, as the masters that answer know it.
+struct consumer_group {
+  struct member {
+    std::int64_t silent_ms = 0;  ///< since it was heard of last
+    std::string subscriptions{}; ///< for people: "bills, orders (paid || shipped)"
+    std::vector<message_queue> queues{};
+  };
+  group_summary summary;
+  std::map<client_id, member> members;
+  std::map<message_queue, group_queue> queues;
+  std::vector<unreachable_broker> unreachable;
+  /// If it has lanes or is one: the parent, and then the lanes.
+  std::vector<lane_status> lanes{};
+  std::int64_t rate_limit = 0; ///< messages per second; 0: none
+
+  using position = group_queue; ///< its name in version 0.1
+  /// Messages that the group has not consumed yet.
+  std::int64_t lag() const { return summary.lag; }
+};
+
+struct deleted_group {
+  std::vector<broker_name> brokers;            ///< that had it
+  std::vector<unreachable_broker> unreachable; ///< these may still have it
+};
+
+/// What to change of a group; the rest stays.
+struct group_alteration {
+  std::optional<std::int32_t> retries{}; ///< how often a failed message comes again
+  std::optional<bool> may_consume{};     ///< false: its members get nothing
+  // Brokers of release 1.0 do not take these.
+  std::optional<bool> is_fifo{};           ///< consumeMessageOrderly
+  std::optional<topic_name> lite_parent{}; ///< empty: it is not a lite group
+  std::optional<bool> has_exclusive_lite_topics{};
+  std::optional<std::int64_t> rate_limit{}; ///< as in `consumer_group`; needs release 1.2
+};
+
+/// A change of a lane. Unset fields keep their values.
+struct lane_alteration {
+  enum class verb : std::uint8_t { create, set, close };
+
+  verb action = verb::set;
+  std::optional<std::string> filter{}; ///< SQL92; empty: all messages
+  std::optional<std::int32_t> percent{};
+  std::optional<std::chrono::milliseconds> absence{}; ///< 0: it waits for its consumers
+};
+
+/// What was changed, or would be.
+struct group_move {
+  struct queue {
+    message_queue queue;
+    queue_offset before; ///< no_offset: the group had not begun
+    queue_offset after;
+  };
+  std::vector<queue> queues;
+  /// False: some members are still at work. The group moves when they are done, or after
+  /// queueReleaseTimeout.
+  bool is_complete = true;
+};
+
+/// Messages that a group has given up.
+struct dead_letter_count {
+  group_name group;
+  std::int64_t waiting = 0; ///< were not sent again yet
+  std::int64_t all = 0;     ///< that are still there
+};
+
+struct dead_letter_overview {
+  std::vector<dead_letter_count> groups; ///< sorted by name
+  std::vector<unreachable_broker> unreachable;
+};
+
+/// A half message that waits for a decision.
+struct waiting_transaction {
+  broker_name broker;
+  open_transaction facts;
+  bool is_parked = false;     ///< nobody knew how its transaction had ended
+  received_message message{}; ///< not in lists of open ones
+};
+struct transaction_overview {
+  std::int64_t open = 0; ///< also those that are not listed
+  std::vector<waiting_transaction> transactions;
+  std::vector<unreachable_broker> unreachable;
+};
+
+/// How far a group is with a message.
+enum class message_state : std::uint8_t {
+  waits, ///< it has not come yet, or is being consumed
+  consumed,
+  comes_again, ///< it has failed
+  given_up,    ///< it is among the dead letters
+};
+struct message_mark {
+  group_name group;
+  message_state state = message_state::waits;
+  std::int32_t failures = 0;
+};
+
+/// What a client has written down (`enableTrace`).
+struct traced_moment {
+  trace_record what;
+  std::string host; ///< of the client
+};
+
+struct message_life {
+  received_message message;
+  std::vector<message_mark> groups; ///< that have to do with its topic
+  std::vector<traced_moment> trace; ///< by time; empty when no client traces
+};
+
+/// A controller, and what it says or why it says nothing.
+struct controller_report {
+  std::string address; ///< host:port
+  result<controller_status> status;
+};
+
+/// A master that was changed on purpose.
+struct promotion {
+  reign now;
+  /// For how long at most no member of the name took messages, as seen from here. Clients repeated
+  /// their sends meanwhile.
+  std::chrono::milliseconds pause{0};
+  bool was_master = false; ///< it was the master before, so nothing has changed
+};
+
+/// What a change of settings did on one replica.
+struct changed_replica {
+  broker_info broker;
+  std::vector<setting_change> changes;
+};
+
+struct changed_replicas {
+  std::vector<changed_replica> replicas;
+  std::vector<missing_broker> missing; ///< these keep their settings
+};
+
+} // namespace cafmq
