@@ -269,6 +269,7 @@ json topic_data(const topic_config& topic) {
   auto attributes = topic.attributes;
   attributes.erase(inferred_scope_attribute); // the tool that made the topic has not set it
   attributes.erase(layout_attribute);
+  attributes.erase(static_mapping_attribute);
   return {{"attributes", attributes},
           {"order", topic.order},
           {"perm", topic.perm},

@@ -9,11 +9,38 @@
 #include "messages/admin.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/remoting/static_topics.hpp"
 
 namespace cafmq::gateway {
 
 using remoting::request_fields;
 using remoting::response_code;
+
+namespace {
+
+/// Tools also tell the brokers that get no queue. Those have nothing to create.
+void change_static_topic(session_pointer self, update_topic change, std::string_view body,
+                         const request_context& to) {
+  if (!is_permitted(self, to, change)) return;
+  const auto mapping = remoting::read_static_mapping(body);
+  if (!mapping) return refuse(self, to, mapping.error());
+  change.changes = attributes_of(*mapping);
+  const auto apply = [=](const topic_config* known) {
+    if (const auto why =
+          check_static_change(known, change.config, *mapping, self->state.parts->facts.broker))
+      return refuse(self, to, why);
+    if (mapping->logical.empty()) return answer(self, to, {});
+    ask_broker(self, to, change, [=](const topic_changed&) { answer(self, to, {}); });
+  };
+  self->state.broker.request(
+    to.who, get_topic_configs{change.config.topic},
+    [=](const topic_configs& found) { apply(&found.topics.front()); },
+    [=](const caf::error& why) {
+      cafmq::code_of(why) == errc::topic_not_exist ? apply(nullptr) : refuse(self, to, why);
+    });
+}
+
+} // namespace
 
 void change_topic(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
@@ -32,6 +59,9 @@ void change_topic(session_pointer self, const command& request, const request_co
     return refuse(self, to, wrong);
   letter.changes = std::move(*changes);
   if (fields.problem()) return refuse(self, to, fields.problem());
+  if (static_cast<remoting::request_code>(request.code)
+      == remoting::request_code::update_static_topic)
+    return change_static_topic(self, std::move(letter), request.body, to);
   ask_broker(self, to, std::move(letter), [=](const topic_changed&) { answer(self, to, {}); });
 }
 

@@ -10,6 +10,7 @@
 #include "messages/admin.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/remoting/static_topics.hpp"
 #include "messages/remoting/status_bodies.hpp"
 
 namespace cafmq::gateway {
@@ -60,7 +61,7 @@ void show_topic(session_pointer self, const command& request, const request_cont
   const auto topic = topic_in(request);
   if (!topic) return refuse(self, to, topic.error());
   ask_broker(self, to, get_topic_configs{*topic}, [=](const topic_configs& found) {
-    answer(self, to, {}, remoting::topic_body(found.topics.front()));
+    answer(self, to, {}, remoting::mapped_topic_body(found.topics.front()));
   });
 }
 
