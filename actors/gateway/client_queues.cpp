@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "actors/gateway/client_limits.hpp"
+#include "actors/rules/light_rules.hpp"
+
 namespace cafmq::gateway {
 
 bool client_queues::pull(const group_name& group, const local_queue& queue, time_point now,
@@ -64,6 +67,8 @@ queue_history client_queues::history_at(const group_name& group, const local_que
 }
 
 void client_queues::offer(const queue_position& start) {
+  // An MQTT gateway asks for the end of each of its light queues.
+  if (offered_.size() >= client_topics_max && has_light_prefix(start.queue.topic.value)) return;
   if (start.offset.value > 0) offered_[start.queue] = start.offset;
 }
 

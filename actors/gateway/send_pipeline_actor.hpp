@@ -12,6 +12,8 @@
 
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/gathered_sends.hpp"
+#include "actors/rules/light_rules.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
 #include "messages/send_user.hpp"
 
@@ -38,6 +40,7 @@ public:
     auto* batch = std::get_if<send_batch>(&send.letter);
     if (batch == nullptr) return send_back(who, std::move(send), to);
     if (const auto why = broker_.authorize(who, *batch)) return to.refused(why);
+    if (const auto why = authorize_light_queues(who, send)) return to.refused(why);
     if (send.new_topic_queues > 0 && is_first_send_to(batch->topic))
       return create_topic({who, std::move(send), to});
     set_user(*batch, who.name());
@@ -64,6 +67,20 @@ private:
     translated_send send;
     Ticket to;
   };
+
+  /// Else a user with any topic could write to every light queue.
+  caf::error authorize_light_queues(const principal& who, const translated_send& send) const {
+    caf::error refused;
+    if (!send.names_light_queues || who.is_unrestricted()) return refused;
+    send_batch part;
+    for_each_record(send.drafts, [&](const record_view& message) {
+      for (const auto name : light_list(find_property(message.properties, light_names_property))) {
+        part.topic.value = name;
+        if (!refused && is_light_name(name)) refused = broker_.authorize(who, part);
+      }
+    });
+    return refused;
+  }
 
   bool is_first_send_to(const topic_name& topic) {
     constexpr std::size_t topics_max = 10'000;

@@ -4,6 +4,7 @@
 
 #include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/receipt_handle.hpp"
+#include "actors/rules/light_rules.hpp"
 #include "actors/rules/property_limit.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -25,6 +26,7 @@ struct wishes {
   bool wait_store = true;
   bool has_priority = false;
   bool names_delay = false;
+  std::string_view light_queues;
 };
 
 wishes wishes_of(std::string_view properties) {
@@ -36,6 +38,8 @@ wishes wishes_of(std::string_view properties) {
       result.wait_store = value != "false";
     else if (name == half_mark)
       result.is_half = value == "true";
+    else if (name == light_names_property)
+      result.light_queues = value;
     else if (name == property::priority)
       result.has_priority = true;
     else if (name == property::delay || name.starts_with(property::timer_prefix))
@@ -50,6 +54,7 @@ struct envelope {
   const session_facts& facts;
   unique_key_source& keys;
   wall_time_ms now;
+  bool is_batch = false;
 };
 
 /// Appends the draft of one message, with what a broker adds to its properties.
@@ -68,6 +73,11 @@ caf::error add_message(const envelope& from, const decoded_message& one, transla
   if (key.empty()) {
     key = from.keys.next(from.now);
     append_property(properties, property::unique_key, key);
+  }
+  if (names_light_queue(wanted.light_queues)) {
+    result.names_light_queues = true;
+    result.is_plain = false; // the store changes its size
+    if (from.is_batch) reserve_light_offsets(properties);
   }
   append_property(properties, property::cluster, from.facts.cluster);
   append_broker_properties(properties);
@@ -106,7 +116,7 @@ std::string recall_prefix(std::string_view topic, const session_facts& facts) {
 
 caf::expected<translated_send> prepare_send(const decoded_send& request, const session_facts& facts,
                                             unique_key_source& keys, wall_time_ms now) {
-  envelope all{{}, facts, keys, now};
+  envelope all{{}, facts, keys, now, !request.batch.empty()};
   all.common.topic = request.topic;
   all.common.sys_flag = request.sys_flag & ~sys_flag::transaction_mask;
   all.common.born_timestamp = request.born_timestamp;

@@ -44,6 +44,7 @@ struct translated_send {
   bool is_plain = false;
   /// If the send creates its topic; 0: as the broker is set.
   std::int32_t new_topic_queues = 0;
+  bool names_light_queues = false;
 };
 
 struct decoded_message {

@@ -79,15 +79,22 @@ void refuse_other_formats(apache_file& file) {
   for (const char* key : {"rocksdbCQDoubleWriteEnable", "popConsumerKVServiceEnable",
                           "timerRocksDBEnable", "transRocksDBEnable"})
     if (file.flag(key)) refuse(key, "state in RocksDB is not supported");
-  for (const char* key : {"enableLmq", "enableMultiDispatch"})
-    if (file.flag(key))
-      file.refuse(key, "light message queues are not supported; remove the key if no application "
-                       "uses them");
   if (!file.text("messageStorePlugIn").empty())
     refuse("messageStorePlugIn", "store plug-ins, such as tiered storage, are not supported");
   if (file.flag("duplicationEnable"))
     file.refuse("duplicationEnable", "replication outside the broker is not supported; remove the "
                                      "key, and use slaves");
+}
+
+/// With enableLmq, Apache keeps the offsets of all groups in another file.
+void set_light_queues(apache_file& file, const store_place& store) {
+  for (const std::string key : {"enableLmq", "enableMultiDispatch"})
+    if (file.flag(key)) file.set("store." + key, "true");
+  if (file.flag("enableLmq") && !store.is_ours
+      && file.around.read_file(store.root + "/config/lmqConsumerOffset.json"))
+    file.refuse("enableLmq",
+                std::string{"the offsets in Apache's lmqConsumerOffset.json are not imported; "}
+                  + drain_instead);
 }
 
 /// Apache limits each ratio, and a higher stage includes the lower ones. So lowering the earlier
@@ -120,6 +127,7 @@ store_place translate_store(apache_file& file) {
   file.set("store.storePathRootDir", store.root);
   store.setup.commit_log_directory = place_commit_log(file, store);
   refuse_other_formats(file);
+  set_light_queues(file, store);
   set_disk_ratios(file);
   if (file.has("deleteWhen"))
     file.set("store.deleteWhen", joined(split_list(file.text("deleteWhen"), ';'), ";"));

@@ -178,11 +178,20 @@ group_settings take_group(const std::string& name, json& entry) {
   return group;
 }
 
+/// Stands for an @ in the name of a light queue or its group, which has no control characters.
+constexpr char escaped_at = '\x1f';
+
+std::string with_replaced(std::string text, char from, char to) {
+  std::ranges::replace(text, from, to);
+  return text;
+}
+
 /// `<topic>@<group>`; a key that does not have exactly one @ belongs to nobody.
 std::optional<group_topic> parse_group_topic(const std::string& key) {
   auto at = key.find('@');
   if (at == std::string::npos || key.find('@', at + 1) != std::string::npos) return std::nullopt;
-  return group_topic{{key.substr(0, at)}, {key.substr(at + 1)}};
+  return group_topic{{with_replaced(key.substr(0, at), escaped_at, '@')},
+                     {with_replaced(key.substr(at + 1), escaped_at, '@')}};
 }
 
 std::map<queue_id, queue_offset> offsets_of(const std::string& key, const json& entry) {
@@ -324,7 +333,10 @@ std::string write_offsets_json(const offsets_document& document) {
   const char* before_owner = "\n";
   for (const auto& [owner, offsets] : document.offsets) {
     out.append(before_owner).append("\t\t");
-    out.append(quoted(owner.topic.value + '@' + owner.group.value)).append(":{");
+    out
+      .append(quoted(with_replaced(owner.topic.value, '@', escaped_at) + '@'
+                     + with_replaced(owner.group.value, '@', escaped_at)))
+      .append(":{");
     const char* before_queue = "";
     for (const auto& [queue, offset] : offsets) {
       out.append(before_queue).append(1, '"').append(std::to_string(queue.value));

@@ -13,6 +13,7 @@
 #include "actors/broker/deferred/transaction/transaction_actor.hpp"
 #include "actors/broker/dispatch/broker_actor.hpp"
 #include "actors/broker/drain/drain_actor.hpp"
+#include "actors/broker/light/light_queues_actor.hpp"
 #include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/message_queue_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
@@ -25,6 +26,7 @@
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/message_id.hpp"
@@ -99,6 +101,8 @@ auto queue_maker(const broker_config& config, const std::shared_ptr<const store_
                  const std::shared_ptr<const pull_readers>& readers, const read_budget& responses) {
   return [=, log = of.commit_log, cold = of.cold_reader, counters = of.counters](
            caf::actor_system& in, const local_queue& queue, wall_time_ms topic_created) {
+    if (config.store.enable_lmq && queue == all_light_queues())
+      return spawn_light_queues(in, {view, log, cold, config.pull_requests_waiting_max, home});
     return spawn_message_queue(in, config,
                                {queue, resident_reads(view, responses), log, cold, counters, home,
                                 topic_created, readers,

@@ -12,6 +12,7 @@
 #include "actors/rules/pop_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
+#include "messages/names.hpp"
 #include "messages/short_epoch.hpp"
 
 namespace cafmq::consumers {
@@ -28,6 +29,7 @@ constexpr std::chrono::milliseconds news_limit{15'000};
 constexpr std::chrono::minutes idle_limit{1};
 constexpr std::chrono::milliseconds short_polling{1'000};
 constexpr std::size_t waiting_max = 10'000;
+constexpr std::size_t light_queues_max = 10'000;
 
 void serve(pointer self, const topic_name& topic);
 
@@ -299,6 +301,11 @@ caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
                          make_error(errc::invalid_parameter,
                                     "group " + wanted.group.value + " is no longer a lite group"));
   if (auto known = answer_without_reading(self->state, wanted)) return std::move(*known);
+  if (wanted.topic.value.starts_with(light_prefix) && pops.filters.size() >= light_queues_max
+      && !pops.filters.contains(wanted.topic))
+    return make_error(errc::system_busy, "group " + wanted.group.value + " pops from "
+                                           + std::to_string(light_queues_max)
+                                           + " light queues, which is the limit");
   if (pops.waiting[wanted.topic].size() >= waiting_max)
     return make_error(errc::system_busy, "group " + wanted.group.value + " has "
                                            + std::to_string(waiting_max)
@@ -351,6 +358,9 @@ bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
 /// False: the receipt came too late.
 bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_popped& request) {
   if (!is_sound(self->state, receipt)) return false;
+  if (receipt.queue.topic.value.starts_with(light_prefix)
+      && self->state.offsets.find(receipt.queue).offset == no_offset)
+    return false; // never popped
   if (lite::is_lite_receipt(receipt, request)) return lite::settle(self, receipt, request);
   auto* of = open(self, receipt.queue, consume_from::last_offset);
   if (of == nullptr

@@ -73,7 +73,9 @@ caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& q
   if (query.topic.value.empty()) return topic_configs{topics_of(broker).all()};
   const auto* topic = open_topic(broker, query.topic);
   if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
-  return topic_configs{{*topic}};
+  topic_configs found{{*topic}};
+  found.topics.front().topic = query.topic; // light queues share theirs
+  return found;
 }
 
 caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {

@@ -9,6 +9,7 @@
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/light_groups_actor.hpp"
 #include "actors/broker/dispatch/ordering_state_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/change_text.hpp"
@@ -220,6 +221,7 @@ void take_unlock(pointer self, const unlock_queues& notice) {
 /// they were kept, would count in the new topic.
 caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request) {
   const auto& broker = self->state;
+  if (is_light_group(broker, request.group)) return commit_light_group(self, request);
   if (settings_of(broker, request.group) == nullptr) return no_group(broker, request.group);
   auto kept = request;
   std::erase_if(kept.positions, [&](const queue_position& position) {
@@ -328,7 +330,8 @@ caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& re
     }
     return result;
   };
-  if (!was_deleted(self->state, request.group)) return among({});
+  if (!was_deleted(self->state, request.group) && !is_light_group(self->state, request.group))
+    return among({});
   auto promise = self->make_response_promise<committed_offsets>();
   make_request(self, self->state.parts.metadata_store, caf::infinite, load_offsets{request.group})
     .then([=](const group_progress& kept) mutable { promise.deliver(among(kept.offsets)); },
@@ -422,7 +425,7 @@ caf::result<group_list> list_all_groups(pointer self, bool fresh) {
 
 void remember_group(pointer self, const group_name& group) {
   auto& broker = self->state;
-  if (broker.groups->on_disk.size() >= groups_max) return;
+  if (broker.groups->on_disk.size() >= groups_max || is_light_group(broker, group)) return;
   broker.groups->on_disk.try_emplace(group);
   make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then([](const metadata_saved&) {},

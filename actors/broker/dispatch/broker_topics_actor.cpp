@@ -12,6 +12,7 @@
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/rules/change_text.hpp"
+#include "actors/rules/light_rules.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -130,6 +131,9 @@ caf::result<topic_changed> change_topic(pointer self, const update_topic& reques
 }
 
 const topic_config* open_topic(const state& broker, const topic_name& topic) {
+  // All light queues share one configuration, and so one queue actor.
+  static const topic_config light{all_light_queues().topic, 1, 1, permission::read, 0, false, {}};
+  if (broker.config.store.enable_lmq && is_light_name(topic.value)) return &light;
   const auto& desk = *broker.topics;
   return desk.deleting.contains(topic) ? nullptr : desk.journal.table().find(topic);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/rules/light_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/property_limit.hpp"
@@ -105,6 +106,9 @@ caf::error check_send(const broker_config& config, const send_batch& batch) {
   if ((config.broker_permission & permission::write) == 0)
     return make_error(errc::no_permission, "broker " + config.broker_name
                                              + " does not permit sending (brokerPermission)");
+  if (config.store.enable_lmq && has_light_prefix(batch.topic.value))
+    return make_error(errc::no_permission, "a light queue takes no sends; send to a topic, and "
+                                           "name the queue in the property INNER_MULTI_DISPATCH");
   if (auto named = check_name(batch.topic); !named) return named.error();
   if (!is_open_to_clients(batch.topic))
     return make_error(errc::no_permission,

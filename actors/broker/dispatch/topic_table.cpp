@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/rules/light_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
 #include "messages/compaction.hpp"
@@ -202,6 +203,10 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
   }
   if (auto valid = check(wanted); !valid) return valid.error();
   if (is_system_topic(wanted.topic, config_)) return system_topic_error(wanted.topic);
+  if (config_.store.enable_lmq && has_light_prefix(wanted.topic.value))
+    return make_error(
+      errc::invalid_parameter,
+      "names that begin with %LMQ% are light queues, which exist without being created");
   auto known = topics_.find(wanted.topic);
   if (known != topics_.end() && change.must_be_new)
     return make_error(errc::topic_exist_already, "topic " + wanted.topic.value

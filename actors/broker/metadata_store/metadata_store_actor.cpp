@@ -133,6 +133,29 @@ caf::result<metadata_saved> keep_members(pointer self, const save_members& reque
   return metadata_saved{};
 }
 
+caf::result<offsets_committed> save_light(pointer self, save_light_offsets& request) {
+  auto& state = self->state;
+  keep_epoch(self);
+  const auto& tables = state.parts.tables;
+  std::size_t added = 0;
+  for (auto& one : request.offsets.positions) {
+    one.offset = state.parts.past.settle(one.queue, one.offset, one.history.log_epoch);
+    if (!tables.has_offsets(request.offsets.group, one.queue.topic)) ++added;
+  }
+  if (added > 0) {
+    const auto count = state.light_offsets ? *state.light_offsets : tables.count_light_offsets();
+    const bool has_room = count + added <= request.offsets_max;
+    state.light_offsets = has_room ? count + added : count;
+    if (!has_room)
+      return make_error(errc::system_busy,
+                        "the %LMQ% groups of this broker have reached their limit of "
+                          + std::to_string(request.offsets_max)
+                          + " offsets (maxLmqConsumeQueueNum)");
+  }
+  change(self, std::move(request.offsets));
+  return offsets_committed{};
+}
+
 void complete_log(pointer self) {
   auto& parts = self->state.parts;
   parts.identity.is_replaced = false;
@@ -142,6 +165,7 @@ void complete_log(pointer self) {
 
 void take_tick(pointer self) {
   auto& parts = self->state.parts;
+  self->state.light_offsets.reset();
   parts.history.watch_damage();
   catch_up(self); // the log may have been repaired
   flush(self);
@@ -174,6 +198,7 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
       keep_epoch(self);
       change(self, std::move(changed));
     },
+    [=](save_light_offsets& request) { return save_light(self, request); },
     [=](const forget_offsets& what) { change(self, what); },
     [=](const load_offsets& query) {
       keep_epoch(self);

@@ -11,6 +11,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/light_messages.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/legacy/copy_state_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
@@ -36,7 +37,8 @@ namespace cafmq::metadata_store {
 using inbox =
   extended_handle<metadata_store_handle::extend_with<metadata_history_handle>, void(write_offsets),
                   void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
-                  void(end_topic_wait), retention_facts(get_consumer_positions)>;
+                  void(end_topic_wait), retention_facts(get_consumer_positions),
+                  offsets_committed(save_light_offsets)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;
@@ -49,6 +51,8 @@ struct metadata_store_state {
 
   metadata_store_parts parts;
   copy_state copies;
+  /// Of all light groups; counted again at most once in a flush interval.
+  std::optional<std::size_t> light_offsets;
 
   metadata_role role = metadata_role::following;
   metadata_listener_handle listener; ///< the broker; null until it has named the role

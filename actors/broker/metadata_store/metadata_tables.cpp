@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/rules/light_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_merging.hpp"
 #include "messages/compaction.hpp"
@@ -52,6 +53,7 @@ std::size_t metadata_tables::settle(const log_past& past) {
   auto has_gone = [&](const auto& entry) {
     auto then_created = created.find(entry.first);
     if (unlisted_.contains(entry.first)) return false;
+    if (has_light_prefix(entry.first.value) && then_created == created.end()) return false;
     return !topics_.topics.contains(entry.first)
            || (then_created != created.end()
                && is_other_topic(then_created->second, created_at(entry.first)));
@@ -148,6 +150,18 @@ bool metadata_tables::forget(const forget_offsets& what) {
       owners, [&](const auto& one) { return one.queue.topic == what.topic && !one.is_locked; });
   std::erase_if(owners_, [](const auto& one) { return one.second.empty(); });
   return dropped > 0;
+}
+
+bool metadata_tables::has_offsets(const group_name& group, const topic_name& topic) const {
+  const auto found = offsets_.find(group);
+  return found != offsets_.end() && found->second.contains(topic);
+}
+
+std::size_t metadata_tables::count_light_offsets() const {
+  std::size_t count = 0;
+  for (const auto& [group, topics] : offsets_)
+    if (has_light_prefix(group.value)) count += topics.size();
+  return count;
 }
 
 std::vector<queue_position> metadata_tables::offsets_of(const group_name& group) const {

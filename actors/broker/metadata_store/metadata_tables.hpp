@@ -86,6 +86,9 @@ public:
   bool set_owners(const save_owners& changed);
   bool set_popped(const save_popped& changed);
 
+  bool has_offsets(const group_name& group, const topic_name& topic) const;
+  /// The pairs of a `%LMQ%` group and a topic in which it has offsets.
+  std::size_t count_light_offsets() const;
   /// All offsets of a group, sorted by queue.
   std::vector<queue_position> offsets_of(const group_name& group) const;
   group_progress progress_of(const group_name& group) const;

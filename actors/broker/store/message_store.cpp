@@ -101,11 +101,13 @@ caf::expected<void> message_store::check(const send_batch& batch) const {
 
 caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_time_ms now) {
   if (auto checked = check(batch); !checked) return checked.error();
-  if (static_cast<std::int64_t>(batch.drafts.size()) + blank_bytes > contents_->log.segment_bytes())
+  const auto numbered = burst_.number(batch);
+  if (!numbered) return numbered.error();
+  if (static_cast<std::int64_t>(numbered->size()) + blank_bytes > contents_->log.segment_bytes())
     return make_error(errc::message_illegal,
                       "a batch of " + std::to_string(batch.drafts.size())
                         + " bytes does not fit into a segment of the log; split it");
-  const auto drafts = batch.drafts.span();
+  const auto drafts = numbered->span();
   if (auto room = writer_.make_room(static_cast<std::int64_t>(drafts.size())); !room)
     return fail_writing(room.error());
   auto queue = contents_->queues.find_or_add(batch.topic.value, batch.queue);
@@ -117,14 +119,11 @@ caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_
     const auto size =
       stamp_record(rest, {batch.queue, queue->next, position, time, host_.address, host_.port});
     const auto entered = burst_.add(check_record(rest).record);
-    if (!entered.deferred_by.empty() && !batch.was_accepted) { // else it has waited already
-      const std::string property{entered.deferred_by};
+    if (entered.is_refused() && !batch.was_accepted) { // else it has waited already
+      auto why = entered.refusal();
       burst_.drop_last();
       writer_.drop_last(drafts.size());
-      return make_error(errc::not_supported,
-                        "a message has the property " + property
-                          + ", which defers its delivery: send delayed messages one at a time, and "
-                            "transactional messages in a transaction");
+      return why;
     }
     position = position + size;
     rest = rest.subspan(static_cast<std::size_t>(size));

@@ -2,6 +2,7 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
@@ -129,6 +130,8 @@ caf::expected<void> message_store::cut_back(log_position end, bool is_redundant)
     queue->dirty = true;
   }
   if (auto cut = contents_->index.truncate(end); !cut) return cut;
+  if (contents_->light)
+    if (auto cut = contents_->light->truncate(end); !cut) return cut;
   if (auto cut = contents_->log.truncate(end); !cut) return cut;
   contents_->damage.confine(begin(), end);
   truncate_hidden(end);
@@ -178,6 +181,8 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   if (auto adopted = contents_->epochs.adopt({}); !adopted) return adopted;
   if (auto cleared = contents_->queues.clear(); !cleared) return cleared;
   if (auto cleared = contents_->index.truncate({0}); !cleared) return cleared;
+  if (contents_->light)
+    if (auto cleared = contents_->light->begin_at(how.begin); !cleared) return cleared;
   if (auto cleared = contents_->log.clear(); !cleared) return cleared;
   const log_position all{INT64_MAX};
   if (auto forgotten = contents_->deletions.confine(all, all); !forgotten) return forgotten;
@@ -315,6 +320,8 @@ caf::expected<void> message_store::append_record(const record_view& record,
   if (!contents_->deletions.covers(record.topic, record.position)) {
     if (auto found = find_copied_queue(record, now); !found) return found;
     burst_.add(record);
+  } else if (contents_->light) {
+    contents_->light->stage(record); // its offsets in light queues stay taken
   }
   if (auto room = writer_.make_room(record.size); !room) return fail_writing(room.error());
   next_store_time(record.store_timestamp);

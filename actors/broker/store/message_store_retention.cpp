@@ -2,6 +2,7 @@
 #include <charconv>
 #include <utility>
 
+#include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
@@ -58,10 +59,13 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
     has_tier
     && used > std::min(config.disk_max_used_space_ratio, config.disk_space_warning_level_ratio)
     && !log.empty();
+  // Light queues end with the local log.
+  const bool may_expire_early =
+    decision.unexpired == 0 && !(contents_->light && contents_->light->has_messages());
   if (const auto count =
         std::min(needs_room ? log.segment_count() - 1 : mostly_expired_segments(*contents_),
                  static_cast<std::size_t>(config.delete_file_batch_max));
-      decision.unexpired == 0 && count > decision.segments_to_remove)
+      may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
   if (has_tier) keep_from(decision, log, contents_->tier.catalog()->uploaded_until);
   return decision;
@@ -278,6 +282,8 @@ caf::expected<void> message_store::expire_derived(const consumer_positions& cons
         {former, std::min(min, retained->first(queue->name).value_or(min))});
   }
   if (auto expired = contents_->index.expire(begin()); !expired) return expired;
+  if (contents_->light)
+    if (auto expired = contents_->light->expire(); !expired) return expired;
   // A copy hears of deletions before it has the last of their messages.
   const auto deleted_until = is_copy_ ? log_position{INT64_MAX} : visible_;
   if (auto confined = contents_->deletions.confine(contents_->oldest_position(), deleted_until);

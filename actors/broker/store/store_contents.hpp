@@ -27,6 +27,8 @@
 
 namespace cafmq {
 
+class light_queues;
+
 /// A queue of the store: its units, and what the writer needs at hand for each message.
 struct stored_queue {
   stored_queue(store_directory& directory, const local_queue& name, std::int64_t file_bytes);
@@ -125,6 +127,7 @@ struct store_contents {
   deleted_topics deletions; ///< the writer's
   log_epochs epochs;
   recent_batches batches;
+  std::shared_ptr<light_queues> light;       ///< null without enableLmq; set by the recovery
   std::atomic<std::int64_t> log_end{0};      ///< behind the last record that consumers may see
   std::atomic<std::int64_t> copy_end{0};     ///< behind the last record that slaves may copy
   std::atomic<std::int64_t> messages_end{0}; ///< only metadata records follow

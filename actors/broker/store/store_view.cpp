@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/light/light_reader.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/pull_reading.hpp"
@@ -38,6 +39,8 @@ wall_time_ms store_view::store_time(log_position position) const {
 
 wall_time_ms store_view::store_time(const local_queue& queue, queue_offset offset,
                                     tier_access* tier) const {
+  if (const auto light = light_reader::of(*contents_, queue.topic))
+    return light->store_time(offset);
   if (const auto found = read_record(*contents_, queue, offset))
     return found->record.store_timestamp;
   const auto stored = contents_->queues.find(queue.topic.value, queue.id);
@@ -60,6 +63,7 @@ store_view::read_body(const local_queue& queue, queue_offset offset) const {
 bool store_view::has_messages() const { return contents_->has_messages(); }
 
 queue_bounds store_view::offsets(const local_queue& queue) const {
+  if (const auto light = light_reader::of(*contents_, queue.topic)) return light->offsets();
   queue_bounds result;
   if (auto found = contents_->queues.find(queue.topic.value, queue.id)) {
     result.min = first_kept(*found);
@@ -79,11 +83,13 @@ queue_bounds store_view::bounds(const local_queue& queue) const {
 }
 
 queue_offset store_view::max(const local_queue& queue) const {
+  if (const auto light = light_reader::of(*contents_, queue.topic)) return light->next();
   auto found = contents_->queues.find(queue.topic.value, queue.id);
   return found ? found->units.max() : queue_offset{};
 }
 
 queue_offset store_view::shown_max(const local_queue& queue) const {
+  if (const auto light = light_reader::of(*contents_, queue.topic)) return light->shown_max();
   auto found = contents_->queues.find(queue.topic.value, queue.id);
   return found ? found->units.shown_max() : queue_offset{};
 }
@@ -112,6 +118,8 @@ std::optional<pulled_messages> store_view::read_resident(const pull_messages& re
 caf::expected<pulled_messages> store_view::read(const pull_messages& request,
                                                 const property_filter* condition,
                                                 tier_access* tier) const {
+  if (const auto light = light_reader::of(*contents_, request.topic))
+    return light->read(request, condition);
   pulled_messages reply;
   auto found = contents_->queues.find(request.topic.value, request.queue);
   const auto log_min = found ? found->units.min() : queue_offset{};
@@ -222,6 +230,8 @@ wall_time_ms store_view::newest_time() const { return contents_->newest_time; }
 wall_time_ms store_view::oldest_time() const { return store_time(contents_->log.begin()); }
 
 queue_offset store_view::first_rewritten(const local_queue& queue, std::int64_t epoch) const {
+  if (const auto light = light_reader::of(*contents_, queue.topic))
+    return light->first_rewritten(epoch);
   auto found = contents_->queues.find(queue.topic.value, queue.id);
   if (!found) return {};
   const auto from = epoch > 0 ? contents_->epochs.rewritten_from(epoch) : std::nullopt;
@@ -231,6 +241,8 @@ queue_offset store_view::first_rewritten(const local_queue& queue, std::int64_t 
 }
 
 queue_offset store_view::end_before(const local_queue& queue, log_position position) const {
+  if (const auto light = light_reader::of(*contents_, queue.topic))
+    return light->end_before(position);
   const auto found = contents_->queues.find(queue.topic.value, queue.id);
   if (!found) return {};
   // Where the units cannot be read, nobody can say which offsets still hold.

@@ -101,6 +101,10 @@ public:
   /// on. May read a few units from the disk.
   queue_offset end_before(const local_queue& queue, log_position position) const;
 
+  /// The `light_tag`s of the light queues that have grown between two `queue_advanced` of
+  /// `all_light_queues`.
+  std::vector<std::uint64_t> grown_light_queues(queue_offset from, queue_offset to) const;
+
   // For members that copy the log; see log_reader.hpp.
   log_extent extent() const;
   log_position confirmed_end() const; ///< consumers may see what lies before

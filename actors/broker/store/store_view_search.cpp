@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "actors/broker/store/binary_search.hpp"
+#include "actors/broker/store/light/light_reader.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/pull_reading.hpp"
 #include "actors/broker/store/queue_reading.hpp"
@@ -55,6 +56,8 @@ queue_offset search_locally(const store_contents& contents, const search_offset&
 
 caf::expected<queue_offset> search_queue(const store_contents& contents,
                                          const search_offset& request, tier_access* tier) {
+  if (const auto light = light_reader::of(contents, request.topic))
+    return light->search(request.timestamp, request.boundary);
   const auto queue = contents.queues.find(request.topic.value, request.queue);
   if (!queue) return queue_offset{};
   const auto min = first_kept(*queue), max = queue->units.shown_max();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "actors/rules/light_rules.hpp"
 #include "actors/rules/property_limit.hpp"
 #include "config/config_check.hpp"
 #include "messages/codec/properties.hpp"
@@ -115,6 +116,7 @@ void message_encoder::append(std::vector<std::uint8_t>& drafts, const prepared_m
   append_property(properties_, property::unique_key, key);
   for (const auto& [name, value] : content.properties)
     if (name != property::unique_key) append_property(properties_, name, value);
+  if (!content.get(light_names_property).empty()) reserve_light_offsets(properties_);
   draft d;
   d.topic = content.topic.value;
   d.flag = content.flag;

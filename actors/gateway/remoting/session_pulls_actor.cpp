@@ -6,6 +6,7 @@
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/pull_translation.hpp"
+#include "actors/rules/light_rules.hpp"
 #include "actors/security/message_access.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -55,11 +56,20 @@ void commit(session_pointer self, const request_context& to, const group_name& g
     to.who, std::move(letter), [](const offsets_committed&) {}, [](const caf::error&) {});
 }
 
+/// All MQTT gateways are members of one group, and each reads any light queue without subscribing.
+/// Such pulls claim no queue, and leave nothing in the session.
+bool pulls_as_member(const broker_session_state& session, const group_name& group,
+                     const topic_name& topic) {
+  const auto member = session.consumers.find(group);
+  return member != session.consumers.end()
+         && (!has_light_prefix(topic.value) || member->second.filters.contains(topic));
+}
+
 void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::part& part) {
   auto& session = self->state;
   const auto held = session.pulls.extract(to.opaque);
   if (held.empty()) return;
-  if (const auto& pull = held.mapped(); session.consumers.contains(pull.group)) {
+  if (const auto& pull = held.mapped(); pulls_as_member(session, pull.group, pull.queue.topic)) {
     const queue_position next{pull.queue, part.from.next, part.from.history};
     session.queues.pulled(pull.group, next);
     // The client may miss or ignore this response, and its next pull would look valid.
@@ -142,7 +152,9 @@ void take_pull(session_pointer self, const command& request, const request_conte
   }
   if (const auto most = session.parts->facts.pull_count_max; most > 0)
     letter.count_max = std::min(letter.count_max, most);
-  const bool is_push = may_be_push_consumer(session, letter.group);
+  const bool is_member = pulls_as_member(session, letter.group, letter.topic);
+  const bool is_push = may_be_push_consumer(session, letter.group)
+                       && (is_member || !has_light_prefix(letter.topic.value));
   const auto origin = is_push ? session.queues.note_origin(letter.group, queue, letter.from)
                               : client_queues::origin::checked;
   // An offset beyond the pull's own is from before the client was moved back.
@@ -155,8 +167,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
   const auto group = session.groups.find(letter.group);
   // Its last heartbeat may have come while this broker was a slave.
   if (group == session.groups.end()) rejoin(self, letter.group);
-  if (member == session.consumers.end() || (broadcasts && !is_push)
-      || group == session.groups.end())
+  if (!is_member || (broadcasts && !is_push) || group == session.groups.end())
     return start_pull(self, letter, to);
   if (origin != client_queues::origin::carried
       && !(broadcasts && origin == client_queues::origin::start)

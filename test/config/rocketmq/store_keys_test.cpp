@@ -61,7 +61,7 @@ TEST_CASE("store_keys: formats that we cannot read stop the start") {
   for (const char* line :
        {"enableDLegerCommitLog=true", "storeType=defaultRocksDB", "configManagerVersion=v2",
         "popConsumerKVServiceEnable=true", "timerRocksDBEnable=TRUE", "transRocksDBEnable=true",
-        "enableLmq=true", "messageStorePlugIn=a.TieredMessageStore", "storePathCommitLog=/a,/b",
+        "messageStorePlugIn=a.TieredMessageStore", "storePathCommitLog=/a,/b",
         "readOnlyCommitLogStorePaths=/old"})
     CHECK_MESSAGE(fake_machine{}.refuses(line), line);
   CHECK(fake_machine{}.faults("enableDLegerCommitLog=false\nstoreType=default\nmessageStorePlugIn=")
@@ -78,6 +78,14 @@ TEST_CASE("store_keys: disk ratios and file sizes work as with Apache") {
   CHECK(store.disk_space_warning_level_ratio == 90);
   CHECK(store.mapped_file_size_consume_queue == 1'020);
   CHECK(store.delete_when == "4;16");
+}
+
+TEST_CASE("store_keys: light queues are served, but Apache's offsets in them are not imported") {
+  fake_machine machine;
+  const auto store = machine.broker("enableLmq = true\nenableMultiDispatch = true").store;
+  CHECK((store.enable_lmq && store.enable_multi_dispatch));
+  machine.files["/home/mq/store/config/lmqConsumerOffset.json"] = "{}";
+  CHECK(machine.refuses("enableLmq=true"));
 }
 
 } // namespace store_keys_test

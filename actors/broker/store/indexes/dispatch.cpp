@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "actors/broker/store/light/light_queues.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
@@ -24,6 +25,17 @@ bool defers(std::string_view name, std::string_view value) {
 }
 
 } // namespace
+
+caf::error record_dispatch::refusal() const {
+  if (deferred_by.empty())
+    return make_error(errc::message_illegal,
+                      "the message names light queues in INNER_MULTI_DISPATCH; the broker needs "
+                      "enableLmq and enableMultiDispatch for that");
+  return make_error(errc::not_supported,
+                    "a message has the property " + std::string{deferred_by}
+                      + ", which defers its delivery: send delayed messages one at a time, and "
+                        "transactional messages in a transaction");
+}
 
 bool takes_offset(const record_view& record) {
   const auto transaction = record.transaction_type();
@@ -52,6 +64,8 @@ record_dispatch dispatch(const record_view& record, const delay_levels& delays,
       enter(value);
     else if (name == property::keys)
       for_each_key(value, enter);
+    else if (name == light_names_property)
+      result.needs_light_queues = names_light_queue(value);
     else if (defers(name, value)) {
       result.deferred_by = name;
       if (name == property::delay) delay = value;
@@ -69,6 +83,11 @@ record_dispatch dispatch(const record_view& record, const delay_levels& delays,
   return result;
 }
 
+caf::expected<byte_block> burst_dispatch::number(const send_batch& batch) {
+  if (!contents_.light) return batch.drafts;
+  return contents_.light->number(batch);
+}
+
 void burst_dispatch::begin(std::shared_ptr<stored_queue> queue) {
   const auto next = queue->next;
   runs_.push_back({std::move(queue), next, next, units_.size(), keys_.size()});
@@ -77,8 +96,12 @@ void burst_dispatch::begin(std::shared_ptr<stored_queue> queue) {
 record_dispatch burst_dispatch::add(const record_view& record) {
   assert(!runs_.empty());
   auto& run = runs_.back();
-  const auto result = dispatch(record, contents_.delays, run.queue->key_seed,
-                               contents_.config.message_index_enable ? &keys_ : nullptr);
+  auto result = dispatch(record, contents_.delays, run.queue->key_seed,
+                         contents_.config.message_index_enable ? &keys_ : nullptr);
+  if (contents_.light) {
+    contents_.light->stage(record);
+    result.needs_light_queues &= !contents_.opened_with.enable_multi_dispatch;
+  }
   if (!result.takes_offset) return result;
   if (units_.size() == run.first_unit) run.first = record.offset;
   units_.push_back(result.unit);
@@ -89,6 +112,8 @@ record_dispatch burst_dispatch::add(const record_view& record) {
 void burst_dispatch::drop_last() {
   const auto& run = runs_.back();
   run.queue->next = run.former_next;
+  if (contents_.light && run.first_unit < units_.size())
+    contents_.light->unstage(units_[run.first_unit].position);
   units_.resize(run.first_unit);
   keys_.resize(run.first_key);
   runs_.pop_back();
@@ -97,6 +122,7 @@ void burst_dispatch::drop_last() {
 void burst_dispatch::drop_all() {
   for (auto run = runs_.rbegin(); run != runs_.rend(); ++run)
     run->queue->next = run->former_next;
+  if (contents_.light) contents_.light->unstage({0});
   clear();
 }
 
@@ -131,6 +157,10 @@ caf::expected<void> burst_dispatch::enter(wall_time_ms now, view shown,
     if (queue->units.unwritten() >= unwritten_units_max)
       if (auto written = queue->units.write_out(); !written) result = written;
     advanced.push_back({queue->name, queue->units.max()});
+  }
+  if (const auto& light = contents_.light) {
+    if (light->enter()) advanced.push_back({all_light_queues(), {light->index().end()}});
+    if (auto written = light->write_if_due(); !written) result = written;
   }
   clear();
   return result;

@@ -10,6 +10,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
+#include "messages/producing.hpp"
 
 namespace cafmq {
 
@@ -20,6 +21,12 @@ struct record_dispatch {
   /// The property that asks for a later delivery than at once: a delay or a transaction. Empty:
   /// none does, or the message waits already.
   std::string_view deferred_by;
+  /// It names light queues, and nothing has entered it there.
+  bool needs_light_queues = false;
+
+  /// Whether a producer may not send this, and why not.
+  bool is_refused() const { return !deferred_by.empty() || needs_light_queues; }
+  caf::error refusal() const;
 };
 
 /// Whether the record has a place in its queue: prepared and rolled back messages have none.
@@ -48,6 +55,9 @@ public:
   explicit burst_dispatch(store_contents& contents) : contents_(contents) {}
 
   bool empty() const { return runs_.empty(); }
+  /// The valid drafts of a batch as they are stored, with their offsets in light queues. Error:
+  /// message_illegal.
+  caf::expected<byte_block> number(const send_batch& batch);
   /// What is added next belongs to `queue`.
   void begin(std::shared_ptr<stored_queue> queue);
   /// Pre: `begin`; the record is stamped.

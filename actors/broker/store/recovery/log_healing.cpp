@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
@@ -175,6 +176,7 @@ caf::expected<log_position> heal(store_contents& contents, log_position at,
     if (corrected && !is_superseded(contents, record))
       corrected = correct_unit(contents, record, at);
   });
+  if (corrected && contents.light) corrected = contents.light->restore(records);
   if (!corrected) return corrected.error();
   contents.damage.remove(part);
   if (auto saved = contents.damage.save(); !saved) return saved.error();

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
 #include "actors/broker/store/recovery/store_inventory.hpp"
@@ -315,6 +316,12 @@ bool queues_miss_files(const store_contents& contents) {
   });
 }
 
+caf::expected<void> open_light_queues(store_contents& contents, log_position log_end) {
+  if (!contents.config.enable_lmq) return caf::unit;
+  contents.light = std::make_shared<light_queues>(contents);
+  return contents.light->open(log_end);
+}
+
 /// Bytes behind the end up to the last one that is not zero.
 std::int64_t bytes_behind(const segmented_log& log, log_position end) {
   constexpr std::size_t looked_at_max = 16 * 1024 * 1024;
@@ -402,6 +409,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
     queue->next = queue->units.max();
     queue->units.rest();
   }
+  if (auto opened = open_light_queues(contents, result->end); !opened) return opened.error();
   return *result;
 }
 

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/store/light/light_queues.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -117,6 +119,7 @@ bool store_repair::write_derived_again() {
 bool store_repair::write_out_all() {
   for (const auto& queue : contents_.queues.all())
     if (queue->dirty && !queue->units.write_out()) return false;
+  if (contents_.light && !contents_.light->write_if_due()) return false;
   return static_cast<bool>(contents_.index.write_out());
 }
 
