@@ -24,6 +24,7 @@ struct register_apache_broker {
   std::string ha_address; ///< where its slaves replicate from
   /// After this silence it leaves the routes; 0: the name server's timeout.
   std::chrono::milliseconds timeout{0};
+  std::string zone{};
 };
 
 using kv_entries = std::map<std::string, std::string>;
@@ -61,10 +62,12 @@ inline constexpr const char* order_topic_namespace = "ORDER_TOPIC_CONFIG";
 /// Error: topic_not_exist.
 struct get_ordered_route {
   topic_name topic;
+  std::string zone{}; ///< of a client in zone mode
 };
 struct ordered_route {
   topic_route route;
   std::optional<std::string> order_config;
+  std::map<broker_name, std::string> zones{}; ///< of the brokers that have one
 };
 
 /// Errors: invalid_parameter, io_error.

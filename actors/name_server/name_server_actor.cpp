@@ -43,10 +43,12 @@ using name_server::check_registration;
 using name_server::expire_silent;
 using name_server::refuse;
 using name_server::refuse_second;
-using inbox = extended_handle<
-  name_server_handle, void(expire_silent), writers_admitted(admit_writers),
-  broker_registered(register_replica), responsible_brokers(find_responsible_brokers),
-  responsible_brokers(find_registered_broker)>::extend_with<name_server_local_handle>;
+using inbox =
+  extended_handle<name_server_handle, void(expire_silent), writers_admitted(admit_writers),
+                  broker_registered(register_replica), broker_registered(register_in_zone),
+                  responsible_brokers(find_responsible_brokers),
+                  responsible_brokers(
+                    find_registered_broker)>::extend_with<name_server_local_handle>;
 
 /// How long a broker may take to show that it lives, when another one wants its name.
 constexpr std::chrono::seconds life_sign_limit{3};
@@ -158,9 +160,11 @@ void note_registrant(pointer self, const register_broker& broker, const caf::act
 }
 
 broker_registered add_broker(pointer self, const register_broker& broker,
-                             const caf::actor_addr& sender, capability_set capabilities = {}) {
+                             const caf::actor_addr& sender, capability_set capabilities = {},
+                             const std::string& zone = {}) {
   note_registrant(self, broker, sender, capabilities);
   auto added = self->state.routes.add(broker, self->clock().now());
+  self->state.routes.set_zone(key_of(broker), zone);
   publish(self, added.changed);
   return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
 }
@@ -183,10 +187,12 @@ caf::strong_actor_ptr registrant_of(const name_server_state& state, const regist
 
 /// Two brokers want one name. The first keeps it while it lives, so it is asked something small.
 caf::result<broker_registered> settle_dispute(pointer self, const register_broker& broker,
-                                              capability_set capabilities = {}) {
+                                              capability_set capabilities = {},
+                                              const std::string& zone = {}) {
   auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
   auto holder = registrant_of(self->state, broker);
-  if (!holder || holder->address() == sender) return add_broker(self, broker, sender, capabilities);
+  if (!holder || holder->address() == sender)
+    return add_broker(self, broker, sender, capabilities, zone);
   if (self->state.routes.is_apache(broker.broker)) // its connection is open
     return refuse_second(broker, self->state.routes.holder_of(broker), sign_of_life::answered);
   auto promise = self->make_response_promise<broker_registered>();
@@ -194,7 +200,7 @@ caf::result<broker_registered> settle_dispute(pointer self, const register_broke
     const auto& routes = self->state.routes;
     // Much may have happened since the question.
     if (routes.examine(broker) == broker_claim::undisputed || routes.may_succeed(broker, sign))
-      promise.deliver(add_broker(self, broker, sender, capabilities));
+      promise.deliver(add_broker(self, broker, sender, capabilities, zone));
     else
       promise.deliver(refuse_second(broker, routes.holder_of(broker), sign));
   };
@@ -213,7 +219,8 @@ caf::result<broker_registered> take_registration(pointer self, const register_br
 }
 
 /// D29: whatever a controller says, an empty or unrelated store must not hide the broker's log.
-caf::result<broker_registered> take_replica(pointer self, const register_replica& request) {
+caf::result<broker_registered> take_replica(pointer self, const register_replica& request,
+                                            const std::string& zone = {}) {
   auto& state = self->state;
   const auto& broker = request.replica;
   if (auto problem = check_registration(state.routes, broker)) return problem;
@@ -227,11 +234,12 @@ caf::result<broker_registered> take_replica(pointer self, const register_replica
   if (request.has_only_changes && (is_disputed || !state.routes.can_add_changes(request)))
     return make_error(errc::topic_not_exist, "the registration must list all topics");
   const capability_set capabilities{request.capabilities};
-  if (is_disputed) return settle_dispute(self, broker, capabilities);
+  if (is_disputed) return settle_dispute(self, broker, capabilities, zone);
   note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()),
                   capabilities);
   state.logs.add(request, self->clock().now());
   auto added = state.routes.add(request, self->clock().now());
+  state.routes.set_zone(key_of(broker), zone);
   publish(self, added.changed);
   return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
 }
@@ -434,6 +442,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
   return {
     [=](const register_broker& broker) { return take_registration(self, broker); },
     [=](const register_replica& replica) { return take_replica(self, replica); },
+    [=](const register_in_zone& one) { return take_replica(self, one.registration, one.zone); },
     [=](const unregister_broker& broker) { unregister(self, broker); },
     [=](const get_topic_route& query) -> caf::result<topic_route> {
       if (auto route = native_route(self->state, query.topic)) return std::move(*route);
@@ -470,7 +479,8 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     [=](const get_ordered_route& query) -> caf::result<ordered_route> {
       auto route = self->state.routes.find(query.topic);
       if (!route) return unserved(self, query.topic);
-      return ordered_route{std::move(*route), order_config_of(self->state, query.topic)};
+      return self->state.routes.for_zone(
+        {std::move(*route), order_config_of(self->state, query.topic)}, query.zone);
     },
     [=](const change_kv_config& change) { return change_kv(self, change); },
     [=](const get_kv_namespace& query) {

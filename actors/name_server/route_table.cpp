@@ -1,6 +1,7 @@
 #include "actors/name_server/route_table.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 #include <utility>
 
@@ -108,6 +109,7 @@ route_table::registration route_table::add_member(const register_broker& broker,
   if (named.route != before) add_topics_of(broker.broker, result.changed);
   heard_[key_of(broker)] = now;
   named.timeouts.erase(broker.broker_id);
+  named.zones.erase(broker.broker_id);
   if (broker.store_id == apache_store_id) {
     merge_topics(broker, result.changed);
   } else if (tells_topics(named, broker)) {
@@ -129,6 +131,7 @@ route_table::registration route_table::add(const register_apache_broker& broker,
   auto result = add(broker.member, now);
   auto& named = brokers_.at(broker.member.broker);
   if (broker.member.broker_id == 0) named.ha_address = broker.ha_address;
+  set_zone(key_of(broker.member), broker.zone);
   if (broker.timeout.count() > 0) named.timeouts[broker.member.broker_id] = broker.timeout;
   return result;
 }
@@ -247,6 +250,28 @@ std::optional<topic_route> route_table::find(const topic_name& topic) const {
   return result;
 }
 
+void route_table::set_zone(const broker_key& member, const std::string& zone) {
+  if (!zone.empty()) brokers_.at(member.broker).zones[member.broker_id] = zone;
+}
+
+ordered_route route_table::for_zone(ordered_route found, std::string_view zone) const {
+  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
+  std::set<broker_name> elsewhere;
+  for (const auto& one : found.route.brokers) {
+    const auto& zones = brokers_.at(one.broker).zones;
+    const auto first = one.addresses.begin()->first;
+    const auto own = zones.contains(first) ? zones.at(first) : std::string{};
+    if (!zone.empty() && first == 0 && !std::ranges::equal(own, zone, {}, lower, lower))
+      elsewhere.insert(one.broker);
+    else if (!own.empty())
+      found.zones.emplace(one.broker, own);
+  }
+  const auto is_elsewhere = [&](const auto& one) { return elsewhere.contains(one.broker); };
+  std::erase_if(found.route.brokers, is_elsewhere);
+  std::erase_if(found.route.queues, is_elsewhere);
+  return found;
+}
+
 /// A layout follows the registered queues only while all its brokers can take part.
 void route_table::keep_layout(topic_route& route) const {
   queue_layout layout;
@@ -319,6 +344,7 @@ void route_table::forget_member(named_broker& named, std::int64_t broker_id) {
   named.epochs.erase(broker_id);
   named.acting.erase(broker_id);
   named.timeouts.erase(broker_id);
+  named.zones.erase(broker_id);
   if (broker_id == 0) named.master_heard.reset();
   if (broker_id == 0) named.ha_address.clear();
   if (broker_id != 0 && named.topics_from == broker_id) named.topics_from.reset();

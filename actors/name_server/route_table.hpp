@@ -122,6 +122,14 @@ public:
   /// The route of a topic; nothing when no live broker serves it.
   std::optional<topic_route> find(const topic_name& topic) const;
 
+  /// After each `add`, which leaves the member without a zone.
+  void set_zone(const broker_key& member, const std::string& zone);
+
+  /// Adds the zones of the brokers: each is that of its master. For a client in `zone`, it removes
+  /// the brokers of other zones. Those without a master stay, so that any zone can consume from
+  /// their slaves (RocketMQ: ZoneRouteRPCHook.java).
+  ordered_route for_zone(ordered_route found, std::string_view zone) const;
+
   /// Why no live broker serves a topic, and what to do: a sentence for people.
   std::string why_unserved(const topic_name& topic, time_point now) const;
 
@@ -163,6 +171,7 @@ private:
     std::map<std::int64_t, std::chrono::milliseconds> timeouts{};
     std::map<topic_name, queue_route> registered{}; ///< by Apache's broker, as it said last
     std::map<topic_name, queue_layout> layouts{};   ///< of its FIFO topics
+    std::map<std::int64_t, std::string> zones{};    ///< by broker id
   };
 
   static void forget_member(named_broker& named, std::int64_t broker_id);

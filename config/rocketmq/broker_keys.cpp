@@ -47,6 +47,13 @@ std::string set_address(apache_file& file, const std::string& own_address) {
   return host + ":" + std::to_string(port);
 }
 
+/// Apache has no key for it.
+void set_zone(apache_file& file) {
+  for (const auto& zone : {file.text("zoneName"), file.system_property("rocketmq.zone"),
+                           file.variable("ROCKETMQ_ZONE")})
+    if (!trimmed(zone).empty()) return file.set("broker.zoneName", std::string{trimmed(zone)});
+}
+
 void set_name_servers(apache_file& file) {
   for (const auto& addresses :
        {file.around.name_servers, file.text("namesrvAddr"),
@@ -161,6 +168,7 @@ void translate_broker(apache_file& file, const std::string& own_address, store_p
   set_name(file, store);
   const auto address = set_address(file, own_address);
   set_name_servers(file);
+  set_zone(file);
   set_replication(file, store, address);
   set_dependent_keys(file);
 }

@@ -26,6 +26,10 @@ enum class name_server_code : std::int32_t {
   broker_heartbeat = 904,
 };
 
+/// In each request of a process that has a zone (RocketMQ: DynamicalExtFieldRPCHook.java).
+inline constexpr const char* zone_name_field = "__ZONE_NAME";
+inline constexpr const char* zone_mode_field = "__ZONE_MODE";
+
 struct registration_header {
   register_apache_broker broker; ///< without version and topics
   bool is_compressed = false;

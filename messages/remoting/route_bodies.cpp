@@ -43,7 +43,11 @@ std::string route_body(const topic_route& route) { return route_data(route).dump
 std::string route_body(const ordered_route& route) {
   auto data = route_data(route.route);
   if (route.order_config) data["orderTopicConf"] = *route.order_config;
-  return data.dump();
+  for (auto& broker : data["brokerDatas"])
+    if (const auto zone = route.zones.find({broker["brokerName"].get<std::string>()});
+        zone != route.zones.end())
+      broker["zoneName"] = zone->second;
+  return data.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
 std::string replicas_body(const broker_route& broker) {

@@ -13,6 +13,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/registration_table.hpp"
 #include "actors/broker/dispatch/topic_watch_table.hpp"
+#include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -25,6 +26,7 @@ struct route_desk {
     name_server_handle handle;
     std::uint64_t generation = 0;
     bool takes_changes = false;
+    bool takes_zones = false;
     std::optional<data_version> told{}; ///< of the topics; nullopt: it needs all
     std::set<topic_name> changed{};     ///< since then
   };
@@ -158,7 +160,8 @@ void do_one(pointer self, const dial_name_server& what) {
         auto& desk = *self->state.routes;
         log::info("name-server-linked", "connected to name server ", log::as{"address", address});
         desk.name_servers[address] = {link.handle, desk.next_generation++,
-                                      link.capabilities.has(capability::replica_registration)};
+                                      link.capabilities.has(capability::replica_registration),
+                                      link.capabilities.has(capability::zones)};
         self->monitor(link.handle);
         carry_out(self, desk.registrations.linked(address, self->clock().now()));
       },
@@ -223,6 +226,18 @@ void take_cluster_topics(pointer self, const std::vector<topic_config>& topics) 
                now - *desk.registered_at >= self->state.config.register_name_server_period);
 }
 
+/// In the newest form that the name server knows.
+pending_response<broker_registered> send_registration(pointer self, const route_desk::link& to,
+                                                      register_replica request) {
+  if (const auto& zone = self->state.config.zone_name; to.takes_zones && !zone.empty())
+    return make_request(self, caf::actor_cast<zone_registry_handle>(to.handle), caf::infinite,
+                        register_in_zone{std::move(request), zone});
+  if (to.takes_changes)
+    return make_request(self, caf::actor_cast<replica_registry_handle>(to.handle), caf::infinite,
+                        std::move(request));
+  return make_request(self, to.handle, caf::infinite, std::move(request.replica));
+}
+
 void do_one(pointer self, const announce_broker& what) {
   auto& desk = *self->state.routes;
   auto link = desk.name_servers.find(what.address);
@@ -238,9 +253,7 @@ void do_one(pointer self, const announce_broker& what) {
   // The cluster's topics come with heartbeats, and not with each change.
   const bool is_change = request.has_only_changes && request.since != request.replica.version;
   request.replica.is_new &= !is_change;
-  (to.takes_changes ? make_request(self, caf::actor_cast<replica_registry_handle>(to.handle),
-                                   caf::infinite, std::move(request))
-                    : make_request(self, to.handle, caf::infinite, std::move(request.replica)))
+  send_registration(self, to, std::move(request))
     .then(
       [=](const broker_registered& answer) {
         if (!is_current(*self->state.routes, address, generation)) return;
@@ -278,7 +291,8 @@ void do_one(pointer self, const drop_name_server& what) {
 }
 
 std::int32_t own_queues(const state& broker, const topic_name& topic) {
-  const auto* config = topics_of(broker).find(topic);
+  const auto* config =
+    has_light_prefix(topic.value) ? open_topic(broker, topic) : topics_of(broker).find(topic);
   if (config == nullptr || !config->readable()
       || (broker.config.broker_permission & permission::read) == 0)
     return 0;

@@ -89,7 +89,7 @@ void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
 
 /// The retry topic of a group is made when its first member comes, which asks for the route before
 /// that. An answer that there is none would hold up what it fails with for half a minute.
-void find_route(pointer self, const answer_slip& to, const get_topic_route& query) {
+void find_route(pointer self, const answer_slip& to, const get_ordered_route& query) {
   const auto respond = [=](ordered_route found) {
     remoting::answer what;
     if (const auto& proxy = self->state.parts.proxy_address; !proxy.empty()) {
@@ -111,7 +111,7 @@ void find_route(pointer self, const answer_slip& to, const get_topic_route& quer
       route.queues.push_back({broker.broker, 1, 1, permission::read_write});
     respond({std::move(route), std::nullopt});
   };
-  make_request(self, local_name_server(self), caf::infinite, get_ordered_route{query.topic})
+  make_request(self, local_name_server(self), caf::infinite, query)
     .then([=](ordered_route& found) { respond(std::move(found)); },
           [=](const caf::error& why) {
             if (cafmq::code_of(why) != errc::topic_not_exist || !is_retry_topic(query.topic))
@@ -404,7 +404,10 @@ void serve(pointer self, const command& request, const answer_slip& to) {
   switch (static_cast<request_code>(request.code)) {
     case request_code::get_topic_route: {
       remoting::request_fields fields{request};
-      get_topic_route query{{std::string{fields.text("topic")}}};
+      get_ordered_route query{{std::string{fields.text("topic")}}};
+      if (const auto zone = fields.text_or(remoting::zone_name_field, {});
+          fields.is_true(remoting::zone_mode_field) && zone.find_first_not_of(' ') != zone.npos)
+        query.zone = zone;
       if (fields.problem())
         return reply(self, to, {response_code::system_error, sentence(fields.problem())});
       return find_route(self, to, query);

@@ -89,4 +89,13 @@ TEST_CASE("broker_keys: the file of a broker container says how to start its bro
           .ends_with("each of /a.conf, /b.conf"));
 }
 
+TEST_CASE("broker_keys: the zone comes from where Apache takes it") {
+  fake_machine machine;
+  CHECK(machine.broker("").zone_name.empty());
+  machine.around.variables["ROCKETMQ_ZONE"] = "north";
+  CHECK(machine.broker("").zone_name == "north");
+  machine.around.variables["JAVA_OPT_EXT"] = "-Drocketmq.zone=south";
+  CHECK(machine.broker("").zone_name == "south");
+}
+
 } // namespace broker_keys_test
