@@ -123,8 +123,8 @@ def registration(p):
         second.register(f"register rival state={state}").route(f"register rival state={state}")
     north = Broker(p).register("register", __ZONE_NAME="north")
     Broker(p, north, brokerName=p.name("broker")).register("register", __ZONE_NAME="south")
-    p.call("route zone", ROUTE, {"topic": north.topics[0], "__ZONE_MODE": True, "__ZONE_NAME": "north"}, line=p.names,
-           pick=lambda frame: {"brokers": len(frame.json()["brokerDatas"])})
+    p.vary("route zone", ROUTE, {"topic": north.topics[0], "__ZONE_MODE": True, "__ZONE_NAME": "north"}, line=p.names,
+           **{"__ZONE_MODE": [None, False, "TRUE"], "__ZONE_NAME": [None, " ", "SOUTH", "west"]})
     broker = Broker(p).register("register")
     broker.line.close()
     broker.await_end()

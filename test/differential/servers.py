@@ -107,9 +107,9 @@ class Server:
         self.work.mkdir()
         self.name_server_port, self.port, self.slave_port, proxy_port = (next(PORTS) for _ in range(4))
         self.start("namesrv", "namesrv", f"listenPort={self.name_server_port}\nbindAddress=127.0.0.1\n")
-        # CafMQ's name server is its proxy, and its brokers need no settings for lite topics.
+        # CafMQ's name server is its proxy.
         self.grpc_port = self.name_server_port if program else proxy_port
-        self.start_broker("master", self.port, "" if program and deployment.has_proxy else deployment.settings)
+        self.start_broker("master", self.port, deployment.settings)
         if deployment.has_proxy and not program:
             self.start_proxy()
 
