@@ -19,6 +19,8 @@ constexpr std::int64_t format = 1;
 /// Sums of a few numbers cannot overflow.
 constexpr std::int64_t number_max = (std::int64_t{1} << 56) - 1;
 constexpr std::int64_t frame_bytes_max = INT32_MAX;
+/// Bounds the memory that a small compressed frame can claim.
+constexpr std::int64_t list_size_max = 4'000'000;
 
 template <class T, class Plain>
 concept is = std::same_as<std::remove_const_t<T>, Plain>;
@@ -100,7 +102,9 @@ struct decoder {
       rest.remove_prefix(x.size());
       is_valid &= x.size() == size;
     } else if constexpr (requires { x.size(); }) {
-      for (auto count = number(); count > 0 && is_valid; --count)
+      auto count = number();
+      is_valid &= count <= list_size_max;
+      for (; count > 0 && is_valid; --count)
         take(x.emplace_back());
     } else if constexpr (requires { x.value; }) {
       take(x.value);
