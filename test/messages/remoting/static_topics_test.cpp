@@ -34,10 +34,10 @@ TEST_CASE("static topics: invalid mappings and remappings are refused") {
   for (const auto* invalid :
        {"[]", "{0:[]}", "{0:[1]}", R"({4:[{"bname":"a"}]})", R"({"x":[{"bname":"a"}]})",
         R"({0:[{"bname":"a","queueId":-1}]})", R"({0:[{"bname":"a"}],1:[{"bname":"a"}]})"})
-    CHECK(code_of(hosting(invalid).error()) == errc::invalid_parameter);
+    CHECK(cafmq::code_of(hosting(invalid).error()) == errc::invalid_parameter);
   for (const auto* moved : {R"({0:[{"bname":"a"},{"bname":"b"}]})", R"({0:[{"bname":"b"}]})",
                             R"({0:[{"bname":"a","logicOffset":1000}]})"})
-    CHECK(code_of(hosting(moved).error()) == errc::not_supported);
+    CHECK(cafmq::code_of(hosting(moved).error()) == errc::not_supported);
 }
 
 TEST_CASE("static topics: they can only grow") {
@@ -46,8 +46,8 @@ TEST_CASE("static topics: they can only grow") {
     return check_static_change(&known, topic_with(next), next, "a");
   };
   CHECK_FALSE(change_to({"a", "s", 8, 6, {0, 2, 4}}));
-  CHECK(code_of(change_to({"a", "s", 8, 4, {0}})) == errc::not_supported);
-  CHECK(code_of(change_to({"a", "s", 8, 4, {2, 0}})) == errc::not_supported);
+  CHECK(cafmq::code_of(change_to({"a", "s", 8, 4, {0}})) == errc::not_supported);
+  CHECK(cafmq::code_of(change_to({"a", "s", 8, 4, {2, 0}})) == errc::not_supported);
   CHECK(change_to({"a", "s", 6, 4, {0, 2}}));
   CHECK(change_to({"b", "s", 8, 4, {0, 2}}));
   known.attributes.clear();
