@@ -126,6 +126,8 @@ include(cmake/commit.cmake)
 cafmq_folder(runtime)
 target_link_libraries(cafmq_runtime PUBLIC cafmq_actors CAF::io
                       PRIVATE nlohmann_json::nlohmann_json Codecs::isal Codecs::expat OpenSSL::SSL spdlog::spdlog)
+find_path(CAFMQ_CURL_INCLUDE_DIR curl/curl.h REQUIRED) # the library is loaded on demand, for S3
+target_include_directories(cafmq_runtime SYSTEM PRIVATE ${CAFMQ_CURL_INCLUDE_DIR})
 
 # Clusters on virtual time, scenarios and the explorer. Nothing that serves messages depends on it.
 file(GLOB_RECURSE simulator_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/testing/*.cpp")
@@ -161,8 +163,6 @@ if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
   # The commands, with main(). Tests link to parts of them.
   file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/cli/*.cpp")
   add_library(cafmq_cli STATIC ${cli_sources})
-  pkg_check_modules(curl REQUIRED libcurl>=7.88) # for its header: cafmq backup loads the library on demand
-  target_include_directories(cafmq_cli SYSTEM PRIVATE ${curl_INCLUDE_DIRS})
   cafmq_compile_together(cafmq_cli ${cli_sources})
   cafmq_use_precompiled(cafmq_cli)
   set_source_files_properties(runtime/cli/events_page.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON

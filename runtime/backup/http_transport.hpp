@@ -27,6 +27,7 @@ struct http_request {
   std::optional<signing_key> signature{};
   std::string content_type = "application/octet-stream";
   bool is_link_local = false; ///< it uses no proxy, and times out within seconds
+  long stall_seconds = 60;    ///< a transfer that makes no progress for this long has failed
 };
 
 struct http_reply {

@@ -111,7 +111,11 @@ caf::expected<void> make_folders(const std::string& path, mode_t mode) {
   if (std::error_code unknown; std::filesystem::is_directory(folder, unknown)) return caf::unit;
   const auto parent = folder.has_parent_path() ? folder.parent_path().string() : ".";
   if (auto made = make_folders(parent, 0755); !made) return made;
-  if (::mkdir(folder.c_str(), mode) != 0) return system_failure("create the directory", folder);
+  // Another process may create it at the same time.
+  if (std::error_code unknown;
+      ::mkdir(folder.c_str(), mode) != 0
+      && (errno != EEXIST || !std::filesystem::is_directory(folder, unknown)))
+    return system_failure("create the directory", folder);
   return sync_names(parent);
 }
 

@@ -14,8 +14,7 @@ namespace cafmq::backup {
 
 namespace {
 
-/// The pauses double, and add up to 15.75 s.
-constexpr int request_attempts_max = 7;
+constexpr long range_stall_seconds = 10; // a consumer is waiting
 constexpr std::chrono::milliseconds first_pause{250};
 constexpr std::size_t error_bytes_max = 64UL * 1024;
 constexpr int redirects_max = 5;
@@ -128,7 +127,8 @@ struct s3_client::attempt {
 
 s3_client::s3_client(s3_settings settings, s3_ports ports)
     : ports_(std::move(ports)), credentials_(std::move(settings.credentials), ports_.send),
-      has_fixed_addressing_(settings.has_fixed_addressing), address_(std::move(settings.address)) {}
+      has_fixed_addressing_(settings.has_fixed_addressing), attempts_max_(settings.attempts_max),
+      address_(std::move(settings.address)) {}
 
 s3_client::attempt s3_client::try_once(const request& wanted, const std::string& redirect,
                                        std::string& response) {
@@ -148,6 +148,11 @@ s3_client::attempt s3_client::try_once(const request& wanted, const std::string&
   sent.response_bytes_max = std::max(wanted.expected_bytes + 1, error_bytes_max);
   sent.signature = signing_key{result.address.region, keys->access_key, keys->secret_key};
   if (wanted.method == "PUT") sent.headers = md5_headers(wanted.body);
+  if (wanted.from) {
+    sent.headers.push_back("range: bytes=" + std::to_string(*wanted.from) + "-"
+                           + std::to_string(*wanted.from + wanted.expected_bytes - 1));
+    sent.stall_seconds = range_stall_seconds;
+  }
   sent.headers.push_back(sha256_header(wanted.body));
   if (!keys->session_token.empty())
     sent.headers.push_back("x-amz-security-token: " + keys->session_token);
@@ -194,7 +199,7 @@ caf::expected<http_reply> s3_client::ask(const request& wanted, std::string& res
       continue;
     if (done.failure ? code_of(done.failure) != errc::io_error : !is_temporary(status, done.code()))
       return done.refusal({});
-    if (++failures == request_attempts_max)
+    if (++failures >= attempts_max_)
       return done.refusal(", in " + std::to_string(failures) + " attempts");
     redirects = 0;
     ports_.pause(first_pause * (1 << (failures - 1)));

@@ -27,6 +27,7 @@ public:
     std::string_view body{};
     /// Of an object that is read. A response of exactly this size is data, whatever it looks like.
     std::size_t expected_bytes = 0;
+    std::optional<std::size_t> from{}; ///< reads only `expected_bytes` from this byte on
   };
 
   /// The reply has the status 404 if there is no such object. No error holds credentials. Errors:
@@ -42,6 +43,7 @@ private:
   s3_ports ports_;
   credentials_cache credentials_;
   bool has_fixed_addressing_;
+  int attempts_max_;
   std::mutex mutex_;
   s3_address address_; ///< as the server has corrected it
 };

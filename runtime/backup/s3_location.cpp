@@ -106,6 +106,18 @@ caf::expected<bool> s3_location::get(const std::string& object, std::int64_t byt
   return reply->status != 404;
 }
 
+caf::expected<bool> s3_location::get_range(const std::string& object, std::size_t at,
+                                           std::size_t bytes, std::string& out) {
+  out.reserve(bytes);
+  const auto reply = ask({"GET", "/" + prefix_ + object, {}, bytes, at}, "read", object, out);
+  if (!reply) return reply.error();
+  if (reply->status == 404) return false;
+  // With the status 200, the server has ignored the range.
+  if (out.size() == bytes && (reply->status == 206 || at == 0)) return true;
+  return failure("read", object,
+                 make_error(errc::io_error, "the response is not the requested range"));
+}
+
 caf::expected<void> s3_location::remove(const std::string& object) {
   std::string response;
   const auto asked = ask({"DELETE", "/" + prefix_ + object}, "remove", object, response);

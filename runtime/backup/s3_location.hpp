@@ -27,6 +27,9 @@ public:
   caf::expected<bool> get(const std::string& object, std::int64_t bytes_max,
                           std::string& out) override;
   caf::expected<void> remove(const std::string& object) override;
+  /// As `get`, for exactly this range. Pre: `bytes` is positive.
+  caf::expected<bool> get_range(const std::string& object, std::size_t at, std::size_t bytes,
+                                std::string& out);
 
 private:
   /// `verb` and `object` are for errors.

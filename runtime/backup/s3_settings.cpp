@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <initializer_list>
 
 #include "messages/errors.hpp"
@@ -104,6 +105,11 @@ caf::expected<s3_address> find_address(const std::string& bucket, const s3_optio
 }
 
 } // namespace
+
+std::string process_variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
 
 bool is_region_name(std::string_view text) { return !text.empty() && consists_of(text, "-_"); }
 

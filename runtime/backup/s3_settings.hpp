@@ -34,6 +34,7 @@ struct s3_settings {
   bool has_fixed_addressing = false;
   std::string ca_bundle; ///< empty: the system's
   credentials_source credentials;
+  int attempts_max = 7; ///< of a request; the pauses double from 250 ms
 };
 
 /// What the command line says; empty where it says nothing.
@@ -47,6 +48,7 @@ struct s3_options {
 
 /// The value of an environment variable; empty if it is not set.
 using environment = std::function<std::string(const char* name)>;
+std::string process_variable(const char* name);
 
 /// Completes the options from the variables and the credentials file of AWS's tools. It contacts
 /// no server, and no error holds credentials. Errors: config_invalid, io_error.

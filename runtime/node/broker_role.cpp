@@ -33,6 +33,7 @@
 #include "runtime/system/log_sink.hpp"
 #include "runtime/system/machine.hpp"
 #include "runtime/system/socket_host.hpp"
+#include "runtime/tier/open_tier.hpp"
 
 namespace cafmq {
 
@@ -207,6 +208,7 @@ struct broker_role::parts {
   std::string address;
   std::string root;                           ///< of the store, once the broker has started
   std::unique_ptr<store_directory> directory; // outlives the store
+  std::shared_ptr<threaded_object_store> tier;
   std::shared_ptr<log_host> log;
   std::shared_ptr<broker_counters> counters = std::make_shared<broker_counters>();
   read_budgets reads;
@@ -216,6 +218,7 @@ struct broker_role::parts {
 
   explicit parts(caf::actor_system& in) : system(in) {}
   ~parts() {
+    if (tier) tier->stop();
     if (log) log->end();
   }
 };
@@ -242,6 +245,9 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   const auto& host = config.advertised_host.empty() ? config.broker_ip1 : config.advertised_host;
   inside.address = host + ":" + std::to_string(inside.port);
   const auto& root = config.store.store_path_root_dir;
+  auto tier = open_tier(config, tier_use::serve);
+  if (!tier) return tier.error();
+  inside.tier = std::move(*tier);
   inside.directory = make_directory(root);
   // With several I/O threads the main loop is the serial part, and the log takes no time from it.
   inside.log = std::make_shared<log_host>(system, client_loops(system).empty());
@@ -277,7 +283,8 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .on_change = log_level_follower(configured),
      .disk_home = disk_home_of(system.middleman().backend()),
      .readers = reader_places(system),
-     .reads = inside.reads});
+     .reads = inside.reads,
+     .tier = inside.tier});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);
@@ -341,6 +348,7 @@ bool broker_role::stop(std::chrono::steady_clock::time_point deadline) {
   ended = inside.broker.stop([&](const caf::actor& who, std::string_view name) {
     return end_actor(inside.system, who, name, deadline);
   }) && ended;
+  if (inside.tier) inside.tier->stop();
   // A store that is still in use keeps its directory; the process is about to end anyway.
   if (!ended) {
     static_cast<void>(inside.directory.release());

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cmath>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -16,10 +15,10 @@
 #include "messages/errors.hpp"
 #include "runtime/backup/backup_creation.hpp"
 #include "runtime/backup/backup_restoring.hpp"
+#include "runtime/backup/curl_transport.hpp"
 #include "runtime/backup/folder_location.hpp"
 #include "runtime/backup/s3_location.hpp"
 #include "runtime/backup/store_snapshot.hpp"
-#include "runtime/cli/curl_transport.hpp"
 #include "runtime/cli/terminal/progress.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
@@ -63,14 +62,12 @@ std::unique_ptr<backup::backup_location> open_location(const backup_options& opt
   if (options.location.empty()) throw command_failed(exit_code::wrong_use, "LOCATION is empty");
   if (options.location.find("://") == std::string::npos)
     return std::make_unique<backup::folder_location>(options.location);
-  auto settings = checked(backup::resolve_s3(options.location, options.s3, [](const char* name) {
-    const char* value = std::getenv(name);
-    return std::string{value == nullptr ? "" : value};
-  }));
+  auto settings =
+    checked(backup::resolve_s3(options.location, options.s3, backup::process_variable));
   const auto pause = [](std::chrono::milliseconds time) { std::this_thread::sleep_for(time); };
   return std::make_unique<backup::s3_location>(
-    settings,
-    backup::s3_ports{checked(make_curl_transport(settings.ca_bundle)), pause, system_wall_clock()});
+    settings, backup::s3_ports{checked(backup::make_curl_transport(settings.ca_bundle)), pause,
+                               system_wall_clock()});
 }
 
 /// --store replaces the folder of the configuration file.

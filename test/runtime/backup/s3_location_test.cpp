@@ -304,4 +304,18 @@ TEST_CASE("xml_tree: it reads what XML allows, and refuses the rest") {
   }
 }
 
+TEST_CASE_FIXTURE(s3_stage, "s3_location: a ranged read accepts only its range") {
+  std::string part;
+  responses = {{206, "abc"},
+               {200, "abc"},
+               {206, "ab"},
+               {404, error_of("NoSuchBucket")},
+               {404, error_of("NoSuchKey")}};
+  CHECK(location.get_range("a", 5, 3, part).value());
+  CHECK(requests.back().headers.front() == "range: bytes=5-7");
+  for (int i = 0; i < 3; ++i)
+    CHECK_FALSE(location.get_range("a", 5, 3, part));
+  CHECK_FALSE(location.get_range("a", 5, 3, part).value());
+}
+
 } // namespace s3_location_test

@@ -1,4 +1,4 @@
-#include "runtime/cli/curl_transport.hpp"
+#include "runtime/backup/curl_transport.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,13 +10,11 @@
 
 #include "messages/errors.hpp"
 
-namespace cafmq::program {
+namespace cafmq::backup {
 
 namespace {
 
 constexpr long curl_connect_seconds = 10;
-/// A transfer that makes no progress for so long has failed.
-constexpr long curl_stall_seconds = 60;
 constexpr long curl_link_local_seconds = 3;
 
 struct curl_functions {
@@ -63,7 +61,7 @@ struct curl_response {
 
 std::size_t receive_header(char* part, std::size_t, std::size_t size, void* reply) {
   constexpr std::size_t headers_max = 100;
-  auto& headers = static_cast<backup::http_reply*>(reply)->headers;
+  auto& headers = static_cast<http_reply*>(reply)->headers;
   std::string_view line{part, size};
   line = line.substr(0, line.find_last_not_of(" \t\r\n") + 1);
   const auto colon = line.find(':');
@@ -77,11 +75,10 @@ std::size_t receive_header(char* part, std::size_t, std::size_t size, void* repl
 /// Each request borrows a handle, which keeps its connection for the next one.
 class curl_pool {
 public:
-  curl_pool(const curl_functions& curl, std::string ca_bundle)
-      : curl_(curl), ca_bundle_(std::move(ca_bundle)) {}
+  curl_pool(const curl_functions& curl, std::string ca_bundle, std::function<bool()> is_cancelled)
+      : curl_(curl), ca_bundle_(std::move(ca_bundle)), is_cancelled_(std::move(is_cancelled)) {}
 
-  caf::expected<backup::http_reply> send(const backup::http_request& request,
-                                         std::string& response) {
+  caf::expected<http_reply> send(const http_request& request, std::string& response) {
     auto handle = borrow();
     if (!handle) return make_error(errc::io_error, "libcurl is out of memory");
     auto status = perform(handle.get(), request, response);
@@ -107,11 +104,15 @@ private:
     return (curl_.easy_setopt)(handle, option, value) == CURLE_OK;
   }
 
-  bool set_signature(CURL* handle, const backup::signing_key& key) const {
+  bool set_signature(CURL* handle, const signing_key& key) const {
     const auto signer = "aws:amz:" + key.region + ":s3";
     return set(handle, CURLOPT_AWS_SIGV4, signer.c_str())
            && set(handle, CURLOPT_USERNAME, key.access_key.c_str())
            && set(handle, CURLOPT_PASSWORD, key.secret_key.c_str());
+  }
+
+  static int must_abort(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+    return static_cast<const curl_pool*>(self)->is_cancelled_() ? 1 : 0;
   }
 
   /// Redirects are not followed, which is the default.
@@ -119,13 +120,16 @@ private:
     return set(handle, CURLOPT_NOSIGNAL, 1L)
            && set(handle, CURLOPT_CONNECTTIMEOUT, curl_connect_seconds)
            && set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L)
-           && set(handle, CURLOPT_LOW_SPEED_TIME, curl_stall_seconds)
+           && set(handle, CURLOPT_XFERINFOFUNCTION, &must_abort)
+           && set(handle, CURLOPT_XFERINFODATA, this)
+           && set(handle, CURLOPT_NOPROGRESS, is_cancelled_ ? 0L : 1L)
            && (ca_bundle_.empty() || set(handle, CURLOPT_CAINFO, ca_bundle_.c_str()));
   }
 
   /// With POSTFIELDS, libcurl can send the body again when it finds a kept connection closed.
-  bool set_request(CURL* handle, const backup::http_request& request) const {
+  bool set_request(CURL* handle, const http_request& request) const {
     return set(handle, CURLOPT_URL, request.url.c_str())
+           && set(handle, CURLOPT_LOW_SPEED_TIME, request.stall_seconds)
            && set(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str())
            && (!request.signature || set_signature(handle, *request.signature))
            && (request.method != "HEAD" || set(handle, CURLOPT_NOBODY, 1L))
@@ -137,8 +141,8 @@ private:
                    && set(handle, CURLOPT_POSTFIELDS, request.body.data())));
   }
 
-  caf::expected<backup::http_reply> perform(CURL* handle, const backup::http_request& request,
-                                            std::string& response) const {
+  caf::expected<http_reply> perform(CURL* handle, const http_request& request,
+                                    std::string& response) const {
     curl_slist* first = nullptr;
     for (const auto& header : request.headers)
       first = curl_.slist_append(first, header.c_str());
@@ -147,7 +151,7 @@ private:
     const std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers{first,
                                                                               curl_.slist_free_all};
     response.clear();
-    backup::http_reply reply;
+    http_reply reply;
     curl_response received{response, request.response_bytes_max};
     std::array<char, CURL_ERROR_SIZE> reason{};
     if (!set_connection(handle) || !set_request(handle, request)
@@ -171,20 +175,21 @@ private:
 
   const curl_functions curl_;
   const std::string ca_bundle_;
+  const std::function<bool()> is_cancelled_;
   std::mutex mutex_;
   std::vector<owned_handle> idle_;
 };
 
 } // namespace
 
-caf::expected<backup::http_transport> make_curl_transport(const std::string& ca_bundle) {
+caf::expected<http_transport> make_curl_transport(const std::string& ca_bundle,
+                                                  std::function<bool()> is_cancelled) {
   curl_functions curl;
   if (!curl.load())
     return make_error(errc::io_error, "S3 needs the curl library: apt-get install libcurl4");
-  return backup::http_transport{
-    [pool = std::make_shared<curl_pool>(curl, ca_bundle)](const auto& request, auto& response) {
-      return pool->send(request, response);
-    }};
+  return http_transport{
+    [pool = std::make_shared<curl_pool>(curl, ca_bundle, std::move(is_cancelled))](
+      const auto& request, auto& response) { return pool->send(request, response); }};
 }
 
-} // namespace cafmq::program
+} // namespace cafmq::backup
