@@ -251,6 +251,9 @@ private:
     for (auto hour : split(c.delete_when, ';'))
       if (hour.size() > 2 || small_number(hour) < 0 || small_number(hour) > 23)
         faults_.add("store.deleteWhen", "\"" + std::string{hour} + "\" is not an hour of 00..23");
+    if (const auto& tier = c.tiered_store_file_path;
+        tier.find(":/") != tier.npos && !tier.starts_with("s3://"))
+      faults_.add("store.tieredStoreFilePath", "must be s3://BUCKET/PREFIX or a folder");
     if (!delay_levels::parse(c.message_delay_level))
       faults_.add("store.messageDelayLevel",
                   "is \"" + c.message_delay_level + "\", but must be up to "

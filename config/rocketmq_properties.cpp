@@ -55,6 +55,7 @@ read_properties_result read_properties(std::string_view text, const std::string&
   take_same_named_keys(from, sections);
   if (*of == role::broker) {
     auto store = translate_store(from);
+    translate_tier(from, store);
     translate_broker(from, own_address, store);
     result.store = std::move(store.setup);
   }

@@ -48,6 +48,9 @@ constexpr std::string_view live_keys[] = {
   "store.timerMaxDelaySec",
   "store.fileReservedTime",
   "store.deadLetterReservedTime",
+  "store.tieredStoreFileReservedTime",
+  "store.tieredStoreDeleteDelay",
+  "store.tieredStoreDeleteInherited",
   "store.deleteWhen",
   "store.cleanResourceInterval",
   "store.deleteFileBatchMax",
@@ -75,7 +78,7 @@ constexpr std::string_view machine_keys[] = {
 /// They record what happens to one broker name.
 constexpr std::string_view state_keys[] = {
   "broker.brokerPermission", "broker.drainTo",     "broker.clusterSettings",
-  "store.restoredAt",        "store.restoredFrom",
+  "store.restoredAt",        "store.restoredFrom", "store.tieredStoreDeleteInherited",
 };
 
 /// A key without its section is the broker's, where several sections have it.

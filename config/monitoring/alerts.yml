@@ -186,6 +186,13 @@ groups:
         annotations:
           summary: "the last backup of {{ $labels.node_id }} is too old"
           way_out: "Check the job that runs cafmq backup create."
+      - alert: CafmqTierFailing
+        expr: cafmq_unhealthy{state="tier_problem"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} cannot use its tier, so its disk fills"
+          way_out: "Run cafmq doctor for the error, and check the bucket and its credentials."
       - alert: CafmqCertificateExpiring
         expr: cafmq_unhealthy{state="certificate_expiring"} == 1
         for: 5m

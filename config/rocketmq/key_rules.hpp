@@ -32,6 +32,8 @@ struct store_place {
   store_setup setup{};
 };
 store_place translate_store(apache_file& file);
+/// Apache's plug-in for tiered storage becomes a new, empty tier.
+void translate_tier(apache_file& file, const store_place& store);
 
 /// Name, addresses, role and replication. Adds what it had to derive to `store.setup`.
 void translate_broker(apache_file& file, const std::string& own_address, store_place& store);

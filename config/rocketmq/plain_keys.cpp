@@ -26,7 +26,7 @@ std::int64_t number_for(apache_file& file, const std::string& key, const config_
   const auto usable = std::clamp(given, field.min, field.max);
   const bool must_be_exact = key.ends_with("Port") || key.ends_with("Id")
                              || key.ends_with("Replicas") || key == "fileReservedTime"
-                             || key == "brokerPermission";
+                             || key == "tieredStoreFileReservedTime" || key == "brokerPermission";
   if (usable == given || must_be_exact) return given;
   file.note(key, "is " + std::to_string(given) + ", beyond the limits here; "
                    + std::to_string(usable) + " is used");

@@ -79,8 +79,6 @@ void refuse_other_formats(apache_file& file) {
   for (const char* key : {"rocksdbCQDoubleWriteEnable", "popConsumerKVServiceEnable",
                           "timerRocksDBEnable", "transRocksDBEnable"})
     if (file.flag(key)) refuse(key, "state in RocksDB is not supported");
-  if (!file.text("messageStorePlugIn").empty())
-    refuse("messageStorePlugIn", "store plug-ins, such as tiered storage, are not supported");
   if (file.flag("duplicationEnable"))
     file.refuse("duplicationEnable", "replication outside the broker is not supported; remove the "
                                      "key, and use slaves");

@@ -7,6 +7,7 @@
 #include "actors/rules/definition_rules.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/group_questions.hpp"
+#include "runtime/admin/tier_settings.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
@@ -47,11 +48,8 @@ wall_time_ms time_limit_of(const cluster_questions& cluster, const broker_info& 
                            const unread_query& query) {
   if (!query.older_than) return INT64_MAX;
   std::chrono::milliseconds age = *query.older_than;
-  if (age.count() == 0 && !query.topic.value.empty()) {
-    const auto hours = setting_in(cluster.ask_broker<broker_settings>(broker, get_settings{}),
-                                  "store.fileReservedTime");
-    age = parse_retention(hours.value_or("")).value_or(topic_retention_max);
-  }
+  if (age.count() == 0 && !query.topic.value.empty())
+    age = default_retention_in(cluster.ask_broker<broker_settings>(broker, get_settings{}));
   return system_wall_clock()() - age.count();
 }
 

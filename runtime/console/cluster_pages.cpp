@@ -10,6 +10,7 @@
 #include "messages/names.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
+#include "runtime/admin/tier_settings.hpp"
 #include "runtime/console/pages.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -110,6 +111,18 @@ std::string show_self(page_ground&, const page_request& request) {
   return json_line{}.text("version", version()).flag("mayChange", request.may_change).str();
 }
 
+std::string json_of_tiers(const cluster_report& report) {
+  std::vector<std::string> tiers;
+  for (const auto& one : report.brokers)
+    if (const auto& shown = report.settings_of(one.broker); !tier_in(shown).empty())
+      tiers.push_back(json_line{}
+                        .text("brokerName", one.broker.name.value)
+                        .text("location", tier_in(shown))
+                        .text("retention", retention_text(default_retention_in(shown)))
+                        .str());
+  return json_array(tiers);
+}
+
 /// All that the first page needs. `since`: activities after this time only.
 std::string show_cluster(page_ground& ground, const page_request& request) {
   const auto seen = look(ground);
@@ -127,6 +140,7 @@ std::string show_cluster(page_ground& ground, const page_request& request) {
     .number("at", seen->at)
     .raw("brokers", array_of(report.brokers, plain))
     .raw("missing", array_of(report.missing, plain))
+    .raw("tiers", json_of_tiers(report))
     .raw(
       "nameServers",
       array_of(seen->name_servers,

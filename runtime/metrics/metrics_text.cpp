@@ -242,14 +242,37 @@ void add_alerts(family_list& to, const store_status& store) {
            static_cast<double>(store.retained_bytes));
 }
 
+void add_tier(family_list& to, const tier_status& tier, wall_time_ms now) {
+  const auto gauge = [&](const char* name, const char* help, std::int64_t value) {
+    to.gauge(name, help, static_cast<double>(value));
+  };
+  const auto count = [&](const char* name, const char* help, std::int64_t value) {
+    to.count(name, help, static_cast<double>(value));
+  };
+  gauge("cafmq_tier_bytes", "Size of the objects in the tier's catalog", tier.bytes);
+  gauge("cafmq_tier_objects", "Objects in the tier's catalog", tier.objects);
+  gauge("cafmq_tier_pending_bytes", "Full segments that are not uploaded yet", tier.pending_bytes);
+  gauge("cafmq_tier_cache_bytes", "Memory of the tier's read cache", tier.cache_bytes);
+  to.gauge("cafmq_tier_oldest_age_seconds", "Age of the oldest message in the tier",
+           age_of(tier.oldest_time, now) / ms_a_second);
+  count("cafmq_tier_writes_total", "Write requests to the tier", tier.writes);
+  count("cafmq_tier_written_bytes_total", "Bytes written to the tier", tier.written_bytes);
+  count("cafmq_tier_reads_total", "Read requests to the tier", tier.reads);
+  count("cafmq_tier_read_bytes_total", "Bytes read from the tier", tier.read_bytes);
+  count("cafmq_tier_removals_total", "Objects removed from the tier", tier.removals);
+  count("cafmq_tier_failures_total", "Failed requests to the tier", tier.failures);
+}
+
 void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) {
   const auto& store = broker.store;
   add_alerts(to, store);
+  if (store.tier.is_enabled) add_tier(to, store.tier, now);
   if (store.last_backup > 0)
     to.gauge("cafmq_backup_age_seconds", "Age of the last backup of this store",
              age_of(store.last_backup, now) / ms_a_second);
   const auto alert_sentences =
-    std::ranges::count_if(store.alerts, [](const auto& one) { return !one.sentence.empty(); });
+    std::ranges::count_if(store.alerts, [](const auto& one) { return !one.sentence.empty(); })
+    + std::ranges::count(store.problems, store.tier.problem);
   to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
   to.gauge("cafmq_disk_used_percent", "Used share of the store's disk", store.disk_used_percent);
   to.gauge("cafmq_store_problems", "Corrupt log ranges and other problems that need an operator",

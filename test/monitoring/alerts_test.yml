@@ -378,6 +378,20 @@ tests:
         exp_samples: [] # alertname: CafmqBackupOverdue
   - interval: 1m
     input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="tier_problem"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqTierFailing",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqTierFailing
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="tier_problem"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqTierFailing",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqTierFailing
+  - interval: 1m
+    input_series:
       - {series: 'cafmq_unhealthy{instance="a:1",state="certificate_expiring"}', values: '1x40'}
     promql_expr_test:
       - expr: count(ALERTS{alertname="CafmqCertificateExpiring",alertstate="firing"})

@@ -34,6 +34,7 @@ std::string lack_of_master(const cluster_report& report, const broker_name& name
 }
 
 health_state state_of_problem(const store_status& store, const std::string& problem) {
+  if (problem == store.tier.problem) return health_state::tier_problem;
   const auto alert = std::ranges::find(store.alerts, problem, &store_alert::sentence);
   if (alert == store.alerts.end()) return health_state::store_problem;
   if (alert->kind == store_alert::backup_overdue) return health_state::backup_overdue;

@@ -20,6 +20,7 @@ enum class health_state : std::uint8_t {
   too_few_replicas,
   disagreement,
   backup_overdue,
+  tier_problem,  ///< seen from another process, a store_problem
   store_problem, ///< seen from another process, any alert of a store
   messages_stalled,
   messages_dropped,
@@ -55,6 +56,7 @@ inline constexpr auto health_states = std::to_array<health_state_names>({
   {"too_few_replicas", "CafmqTooFewReplicas"},
   {"disagreement", "CafmqBrokersDisagree"},
   {"backup_overdue", "CafmqBackupOverdue"},
+  {"tier_problem", "CafmqTierFailing"},
   {"store_problem", "CafmqStoreDamaged"},
   {"messages_stalled", "CafmqMessagesStalled"},
   {"messages_dropped", "CafmqMessagesDropped"},

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <memory>
 
+#include "runtime/admin/tier_settings.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/loss_prompt.hpp"
 #include "runtime/format/json_line.hpp"
@@ -29,30 +30,50 @@ json_line replica_line(const broker_info& broker) {
 }
 
 /// What a new value takes from the consumers of a master; nullopt: nothing.
-std::optional<unread_query> loss_by(const setting_change& change, const broker_info& master) {
+std::optional<unread_query> loss_by(const setting_change& change, const broker_info& master,
+                                    const broker_settings& next) {
   const auto before = std::atoll(change.before.c_str()), after = std::atoll(change.after.c_str());
   unread_query query{.where = {.broker = master.name.value}};
   if (change.key == "broker.brokerPermission" && (before & ~after & permission::read) != 0)
     return query;
   query.older_than = std::chrono::hours{after};
   query.of_dead_letters = change.key == "store.deadLetterReservedTime";
-  if ((query.of_dead_letters || change.key == "store.fileReservedTime") && after < before)
-    return query;
+  if (after >= before) return std::nullopt;
+  if (query.of_dead_letters) return query;
+  const bool is_local = change.key == "store.fileReservedTime";
+  if (tier_in(next).empty()) return is_local ? std::optional{query} : std::nullopt;
+  query.older_than = default_retention_in(next);
+  const bool is_shorter = query.older_than < std::chrono::hours{before};
+  if (is_shorter && (is_local || change.key == "store.tieredStoreFileReservedTime")) return query;
   return std::nullopt;
+}
+
+/// Only the changes, if the broker does not show its settings to this user.
+broker_settings settings_after(admin& cluster, const broker_info& broker,
+                               const std::vector<setting_change>& changes) {
+  broker_settings next; // the first line of a key counts
+  for (const auto& one : changes)
+    next.lines.push_back(one.key + "=" + one.after);
+  if (const auto now = cluster.settings(broker))
+    next.lines.insert(next.lines.end(), now->lines.begin(), now->lines.end());
+  return next;
 }
 
 void confirm_settings(admin& cluster, const live_options& options, change_settings wanted) {
   wanted.only_checks = true;
   for (const auto& [broker, changes] :
-       value_or_fail(cluster.change_settings(wanted, options.where, options.address)).replicas)
+       value_or_fail(cluster.change_settings(wanted, options.where, options.address)).replicas) {
+    if (broker.id != 0) continue;
+    const auto next = settings_after(cluster, broker, changes);
     for (const auto& one : changes)
-      if (const auto query = loss_by(one, broker); query && broker.id == 0)
+      if (const auto query = loss_by(one, broker, next))
         confirm_loss(
           cluster.unread(*query),
           "on " + broker.name.value
             + (query->older_than ? " are older than the new " : " are closed by the new ")
             + one.key,
           options.yes || options.only_checks);
+  }
 }
 
 exit_code change_live(const live_options& options, const change_settings& wanted) {

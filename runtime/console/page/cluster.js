@@ -205,6 +205,7 @@ export const brokerPage = {
     if (one.problem || one.missingMs !== undefined) return silentBroker(one, title);
     const isElected = cluster.controllers.length > 0 && one.duty === 'slave';
     const hasOthers = membersOf(cluster).some(({brokerName}) => brokerName !== one.brokerName);
+    const tier = cluster.tiers?.find(({brokerName}) => brokerName === one.brokerName);
     const speed = speeds.get(address) ?? {in: 0, out: 0};
     return [
       heading(
@@ -240,6 +241,8 @@ export const brokerPage = {
             'Log',
             `${bytes(one.logMax - one.logMin)}, of which ${bytes(one.logMax - one.logFlushed)} are not synced yet`,
           ],
+          ['Tier', tier?.location],
+          ['Retention with the tier', tier?.retention],
           ['Open files', count(one.openFiles)],
           ['Scheduled messages', count(one.delayed)],
           ['Open transactions', count(one.transactions)],

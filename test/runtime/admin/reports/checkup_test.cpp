@@ -143,6 +143,10 @@ TEST_CASE("checkup: a node sees the same states as a look at its cluster") {
     master.replication.duty = broker_duty::acting;
     expected = {health_state::no_master};
   }
+  SUBCASE("failing tier") {
+    master.store.problems = {master.store.tier.problem = "the bucket is away"};
+    expected = {health_state::tier_problem};
+  }
   SUBCASE("old backup") { alert(store_alert::backup_overdue, health_state::backup_overdue); }
   SUBCASE("disagreement") { alert(store_alert::disagreement, health_state::disagreement); }
   SUBCASE("drop") { alert(store_alert::undeliverable, health_state::messages_dropped); }
