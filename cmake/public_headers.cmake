@@ -5,6 +5,7 @@
 # <cafmq/messages/ids.hpp>.
 set(public_headers
   runtime/admin/admin.hpp
+  runtime/admin/compacted_topic.hpp
   runtime/client/client.hpp
   runtime/client/client_callbacks.hpp
   runtime/client/consumed_queue_state.hpp

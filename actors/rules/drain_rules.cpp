@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/rules/definition_rules.hpp"
+#include "messages/compaction.hpp"
 
 namespace cafmq {
 
@@ -98,7 +99,9 @@ unread_plan plan_unread(const broker_config& config, const topic_configs& topics
     }
   }
   for (const auto& topic : topics.topics) {
-    if (const auto known = absent.find(topic.topic); known != absent.end()) {
+    if (is_compacted(topic)) {
+      plan.whole.push_back({topic.topic, {}}); // its keys are needed after they were consumed
+    } else if (const auto known = absent.find(topic.topic); known != absent.end()) {
       for (const auto& group : known->second)
         plan.whole.push_back({topic.topic, group});
     } else if (!is_system_topic(topic.topic, config) && !readers.broadcast.contains(topic.topic)) {

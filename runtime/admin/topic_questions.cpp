@@ -9,6 +9,7 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "config/cluster_changes.hpp"
+#include "messages/compaction.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/unread_queues.hpp"
@@ -85,28 +86,36 @@ topic_config set_on(const cluster_questions& cluster, const broker_info& broker,
   refuse(errc::topic_not_exist, "topic " + topic.value + " is not on the chosen brokers");
 }
 
-/// A topic that is made on all masters belongs to those that join later, too.
+/// A topic that is made on all masters belongs to those that join later, too. Not so a compacted
+/// one, whose keys would change their queues.
 void mark_for(const broker_choice& where, topic_config& topic) {
-  if (where.broker.empty()) topic.attributes[whole_cluster_attribute] = "true";
+  if (where.broker.empty() && !is_compacted(topic))
+    topic.attributes[whole_cluster_attribute] = "true";
 }
 
 ensured_topic::on_broker ensure_on(const cluster_questions& cluster, const broker_info& broker,
                                    const topic_name& topic, const topic_alteration& wanted,
-                                   const broker_choice& where) {
+                                   const broker_choice& where, cleanup_policy cleanup) {
+  const bool compacts = cleanup == cleanup_policy::compaction;
   const auto known = config_on(cluster, broker, topic);
   if (!known) {
     topic_config made;
     made.topic = topic;
+    if (compacts) {
+      made.read_queues = made.write_queues = 1;
+      made.attributes[cleanup_policy_attribute] = compaction_policy;
+    }
     wanted.apply_to(made);
     mark_for(where, made);
     const auto answer = cluster.try_broker<topic_changed>(broker, cafmq::update_topic{made, true});
     if (answer) return {topic_outcome::created, answer->config};
     if (code_of(answer.error()) != errc::topic_exist_already) refuse(broker, answer.error());
-    return ensure_on(cluster, broker, topic, wanted, where); // somebody was faster
+    return ensure_on(cluster, broker, topic, wanted, where, cleanup); // somebody was faster
   }
   auto config = *known;
   wanted.apply_to(config);
-  if (config != *known) return {topic_outcome::differs, *known};
+  if (config != *known || (compacts && !is_compacted(config)))
+    return {topic_outcome::differs, *known};
   mark_for(where, config);
   if (config != *known) config = set_on(cluster, broker, config);
   return {topic_outcome::was_there, config};
@@ -195,14 +204,19 @@ changed_topic create_topic(const cluster_questions& cluster, topic_config topic,
 }
 
 ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& topic,
-                           const topic_alteration& wanted, const broker_choice& where) {
+                           const topic_alteration& wanted, const broker_choice& where,
+                           cleanup_policy cleanup) {
   if (const auto named = check_name(topic); !named) refuse(named.error());
+  if (cleanup == cleanup_policy::compaction
+      && cluster.masters(where).size() + absent_masters_in(cluster.info(), where).size() > 1)
+    refuse(errc::invalid_parameter, "choose one broker for a compacted topic (--broker): on "
+                                    "several, its keys change their queues whenever one is away");
   ensured_topic ensured;
   std::map<broker_name, topic_config> there;
   for (const auto& broker : cluster.masters(where)) {
     auto& part = ensured.brokers[broker.name];
     try {
-      part = ensure_on(cluster, broker, topic, wanted, where);
+      part = ensure_on(cluster, broker, topic, wanted, where, cleanup);
       there[broker.name] = part.config;
     } catch (const refused& end) {
       part.problem = end.why.sentence;

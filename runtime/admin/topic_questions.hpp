@@ -7,12 +7,15 @@
 
 namespace cafmq::administration {
 
+enum class cleanup_policy : std::uint8_t { any, compaction };
+
 // What `admin` says of topics and does to them; see there. Each function throws `refused`.
 
 changed_topic create_topic(const cluster_questions& cluster, topic_config topic,
                            const broker_choice& where);
 ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& topic,
-                           const topic_alteration& wanted, const broker_choice& where);
+                           const topic_alteration& wanted, const broker_choice& where,
+                           cleanup_policy cleanup = cleanup_policy::any);
 changed_topic update_topic(const cluster_questions& cluster, const topic_name& topic,
                            const topic_alteration& change, const broker_choice& where,
                            unread_policy unread);

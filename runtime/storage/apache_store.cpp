@@ -45,7 +45,7 @@ bool copies_users(const broker_config& broker) {
 /// What the store holds in a format that we do not read, a sentence each.
 std::vector<std::string> unreadable_parts(const std::string& root) {
   std::vector<std::string> found;
-  const auto add = [&](const std::string& folder, const char* what) {
+  const auto add = [&](const std::string& folder, const std::string& what) {
     found.push_back(root + "/" + folder + " holds " + what + ", which CafMQ cannot read");
   };
   if (const auto folders = file_directory{root}.folders(""))
@@ -57,7 +57,11 @@ std::vector<std::string> unreadable_parts(const std::string& root) {
                            "config/metadata", "config/rdb"})
     if (is_rocksdb(root + "/" + name)) add(name, "metadata in RocksDB");
   if (holds_files(root + "/batchconsumequeue")) add("batchconsumequeue", "batch queues");
-  if (holds_files(root + "/compaction/compactionLog")) add("compaction", "compacted topics");
+  const auto compacted = root + "/compaction/compactionLog/";
+  if (const auto topics = file_directory{compacted}.folders(""))
+    for (const auto& name : *topics)
+      if (holds_files(compacted + name))
+        add("compaction", "Apache's files of the compacted topic " + name);
   return found;
 }
 

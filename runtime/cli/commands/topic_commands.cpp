@@ -3,9 +3,12 @@
 #include <map>
 #include <memory>
 
+#include "messages/compaction.hpp"
 #include "messages/topic_retention.hpp"
+#include "runtime/admin/compacted_topic.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/loss_prompt.hpp"
+#include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/topic_update.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
@@ -26,6 +29,7 @@ struct topic_options : client_options {
   std::string type;
   std::string retention;
   bool order = false;
+  bool compacted = false;
   bool all = false;
   bool drop_unread = false;
   bool yes = false;
@@ -101,6 +105,7 @@ json_line config_line(const broker_name& broker, const topic_config& config) {
     .text("perm", permission_text(config.perm))
     .text("messageType", name_of(type_of(config)))
     .flag("order", config.order)
+    .flag("compacted", is_compacted(config))
     .text("retention", retention_shown(config));
   return line;
 }
@@ -176,7 +181,9 @@ std::string advice_for(const ensured_topic& ensured, const topic_options& option
       ensured.brokers, [&](const auto& broker) { return broker.second.outcome == outcome; });
   };
   std::string advice;
-  if (any(topic_outcome::differs))
+  if (any(topic_outcome::differs) && options.compacted)
+    advice += "Compaction and the queues of a compacted topic are fixed at its creation.\n";
+  else if (any(topic_outcome::differs))
     advice +=
       "To change it there: cafmq topic update " + options.topic + shape_text(options) + "\n";
   if (any(topic_outcome::failed))
@@ -185,10 +192,17 @@ std::string advice_for(const ensured_topic& ensured, const topic_options& option
   return advice;
 }
 
+result<ensured_topic> ensure_as_wanted(const topic_options& options) {
+  const auto change = wanted_change(options);
+  if (!options.compacted)
+    return open_admin(options).ensure_topic({options.topic}, change, chosen_brokers(options));
+  const client shared{client_settings(options).client, spoken_log()};
+  return compacted_topic{shared, {options.topic}}.create(change, chosen_brokers(options));
+}
+
 exit_code create_topic(const topic_options& options) {
   warn_of_retention(wanted_change(options));
-  const auto ensured = value_or_fail(open_admin(options).ensure_topic(
-    {options.topic}, wanted_change(options), chosen_brokers(options)));
+  const auto ensured = value_or_fail(ensure_as_wanted(options));
   warn_unless_routed(ensured.routed);
   text_table table{{"broker", "read queues", "write queues", "permission", "messages", "result"}};
   for (const auto& [broker, part] : ensured.brokers) {
@@ -383,7 +397,7 @@ void add_shape(CLI::App& command, topic_options& options) {
   command
     .add_option("--retention", options.retention,
                 "How long its messages are kept, such as 12h or 90d; default: as the broker's "
-                "fileReservedTime")
+                "fileReservedTime, or with a tier its tieredStoreFileReservedTime")
     ->type_name("TIME");
   command.add_flag("--order", options.order, "Mark it as an order topic");
 }
@@ -396,6 +410,9 @@ void add_topic_commands(CLI::App& app, action& chosen) {
   auto options = std::make_shared<topic_options>();
   auto* create =
     add(*topic, "create", "Create a topic on every master", options, chosen, create_topic);
+  create->add_flag("--compacted", options->compacted,
+                   "Keep the newest message of each key beyond the retention; on one broker, with "
+                   "one queue by default");
   create->footer(
     "The command can be repeated: an existing topic is not changed. Exits with 1 unless all "
     "masters have it as specified.\n"

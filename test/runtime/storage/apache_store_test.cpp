@@ -149,4 +149,9 @@ TEST_CASE("apache_store: replicas with different oldest files begin with the sam
   CHECK(epochs(controlled) == "1\n0\n7-0\n");
 }
 
+TEST_CASE_FIXTURE(apache_store, "apache_store: compacted topics are refused by their names") {
+  add("store/compaction/compactionLog/prices/0/0");
+  CHECK(faults().find("compacted topic prices") != std::string::npos);
+}
+
 } // namespace apache_store_test
