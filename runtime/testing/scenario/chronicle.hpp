@@ -117,6 +117,7 @@ struct audit_entry {
                       ///< destroyed
     sent_to,          ///< its producer has sent it to this broker; only with a drain
     excused,          ///< the simulation has made the allowance `cause` for the replica `who`
+    first_offset,     ///< of a queue at its master, before time is skipped; only with a tier
   };
   story_time at{0};
   kind what;
@@ -128,6 +129,12 @@ struct audit_entry {
   bool is_last = false;   ///< its broker name has no other record of the message for this group
   bool is_in_gap = false; ///< a later record of its log has survived
 };
+/// What one replica returns of the compacted topics, from their first offsets on.
+struct compacted_replica {
+  std::string who;
+  std::vector<stored_message> messages{};
+  std::vector<stored_message> by_key{}; ///< for each of them, what a read of its key returns
+};
 struct last_look {
   bool is_quiet = false; ///< all sends have ended, and all groups have caught up
   std::string problem{}; ///< what is not quiet, in a sentence
@@ -138,6 +145,7 @@ struct last_look {
   std::vector<slave_copy> copies{};
   std::vector<audit_entry> audit{}; ///< by time
   bool has_read_disks = false;      ///< `audit` lists the records that were destroyed
+  std::vector<compacted_replica> compacted{};
 };
 
 /// Everything that happened in a run.

@@ -42,7 +42,17 @@ bool is_long_running(const story& of) {
     return sender.delay_level > 0 || sender.is_undecided || sender.reuses_id;
   };
   return std::ranges::any_of(of.steps, [](const step& one) { return one.what >= deed::skip; })
-         || std::ranges::any_of(of.clients, needs_ledger);
+         || std::ranges::any_of(of.clients, needs_ledger)
+         || std::ranges::any_of(of.topics, &topic_role::is_compacted);
+}
+
+bool has_tier(const story& of) {
+  return !of.brokers.empty() && std::ranges::count(values_of(of, "tieredStoreFilePath"), "") == 0;
+}
+
+bool is_compacted(const story& of, std::string_view topic) {
+  return std::ranges::any_of(
+    of.topics, [&](const topic_role& one) { return one.is_compacted && one.name == topic; });
 }
 
 bool has_strict_cluster(const story& of) {

@@ -35,6 +35,7 @@ struct topic_role {
   std::int32_t queues = 4; ///< on each broker
   std::vector<std::string> brokers{};
   std::string type{}; ///< FIFO or LITE; empty: it takes all messages
+  bool is_compacted = false;
 
   bool operator==(const topic_role&) const = default;
 };
@@ -61,6 +62,7 @@ struct sender_role {
   bool reuses_id = false;       ///< all its messages have the same message id
   /// With `in_order`: its messages take turns among this many message groups, or lite topics.
   std::int32_t message_groups = 0;
+  std::int32_t keys = 0; ///< in use at a time; see `key_of`
 
   bool operator==(const sender_role&) const = default;
 };
@@ -109,6 +111,8 @@ enum class deed : std::uint8_t {
   lose,      ///< `amount` percent of the packets of links; TCP sends them again
   fill_disk, ///< of a broker: another program takes all room
   free_disk, ///< the room is there again
+  fail_tier, ///< `amount` percent of a broker's requests to its bucket fail
+  slow_tier, ///< they take up to `by` longer
   slow_disk, ///< each sync of a broker takes `by` longer; 0: as before
   tear_disk, ///< of a dead broker: `amount` bytes at the end of its log were never written
   damage_disk,  ///< of a broker: one bit flips in `amount` messages of its log
@@ -246,6 +250,10 @@ std::string type_of_topic(const story& of, const std::string& topic);
 /// Whether the scenario skips time or has an operator step that the checkers of short scenarios do
 /// not know. Its messages are then checked by the ledger.
 bool is_long_running(const story& of);
+
+/// Whether all brokers have a tier, from the beginning.
+bool has_tier(const story& of);
+bool is_compacted(const story& of, std::string_view topic);
 
 /// Whether the cluster is the one that a strict scenario needs, from its beginning to its end.
 bool has_strict_cluster(const story& of);

@@ -247,6 +247,8 @@ private:
       fault(path + "messageGroups", "needs inOrder, and no batch");
     if (!type.empty() && sender.message_groups == 0)
       fault(path + "sends", "names a topic of type " + type + "; add messageGroups");
+    if (is_compacted(of_, sender.topic) && sender.keys == 0)
+      fault(path + "sends", "names a compacted topic; add keys");
     if (type == "LITE" && !uses_grpc(client))
       fault(path + "sends", R"(names a topic of type LITE; add "sdk": "grpc")");
   }

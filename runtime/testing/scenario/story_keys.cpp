@@ -56,7 +56,8 @@ std::vector<story_key> keys_of(broker_role& of) { return {{"slaveOf", &of.slave_
 std::vector<story_key> keys_of(topic_role& of) {
   return {{"queues", &of.queues, optional, 1, topic_queues_max},
           {"brokers", &of.brokers},
-          {"type", &of.type}};
+          {"type", &of.type},
+          {"compacted", &of.is_compacted}};
 }
 
 std::vector<story_key> keys_of(sender_role& of) {
@@ -71,6 +72,7 @@ std::vector<story_key> keys_of(sender_role& of) {
           {"asks", &of.asks},
           {"delayLevel", &of.delay_level, optional, 0, 100},
           {"undecided", &of.is_undecided},
+          {"keys", &of.keys, optional, 0, int32_max},
           {"reusesId", &of.reuses_id},
           {"messageGroups", &of.message_groups, optional, 0, 2'000},
           {"inOrder", &of.in_order}};
@@ -125,6 +127,10 @@ const std::vector<step_form>& step_forms() {
     {deed::lose, "lose", object::links, "percent", "{who} {is} losing {amount} of the packets"},
     {deed::fill_disk, "fillDisk", object::disks, "", "the disk of {who} is full"},
     {deed::free_disk, "freeDisk", object::disks, "", "the disk of {who} is freed"},
+    {deed::fail_tier, "failTier", object::brokers, "percent",
+     "{amount} of the requests of {who} to the tier fail"},
+    {deed::slow_tier, "slowTier", object::brokers, "by",
+     "each request of {who} to the tier takes up to {amount} more"},
     {deed::slow_disk, "slowDisk", object::disks, "by", "each sync of {who} takes {amount} more"},
     {deed::tear_disk, "tearDisk", object::brokers, "bytes",
      "the log of {who} loses its last {amount}"},

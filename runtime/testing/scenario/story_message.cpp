@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "messages/codec/message_id.hpp"
+#include "messages/compaction.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
 
@@ -25,6 +26,8 @@ message message_for(const std::string& sender, const sender_role& role, std::int
   }
   if (role.delay_level > 0) one.set(property::delay, std::to_string(role.delay_level));
   if (role.reuses_id) one.set(property::unique_key, std::string(unique_key_length, 'A'));
+  if (role.keys > 0) one.set(property::keys, key_of(sender, role, number));
+  if (role.keys > 0 && deletes_key(number)) one.set(tombstone_property, "true");
   if (role.numbered) one.set("number", std::to_string(number));
   if (role.message_groups > 0)
     one.set(property::sharding_key, message_group_of(sender, role, number));
@@ -35,6 +38,10 @@ std::string message_group_of(const std::string& sender, const sender_role& role,
                              std::int64_t number) {
   if (role.message_groups == 0) return {};
   return sender + "-" + std::to_string(number % role.message_groups);
+}
+
+std::string key_of(const std::string& sender, const sender_role& role, std::int64_t number) {
+  return sender + "-" + std::to_string(number / role.keys + number % role.keys);
 }
 
 bool is_rejected(const member_role& role, std::string_view message) {

@@ -39,4 +39,10 @@ std::string message_of(std::string_view body);
 /// The number in it; 0: there is none.
 std::int64_t number_of(std::string_view message);
 
+/// Each round through the keys retires one and adds one, so some are never written again. Pre: the
+/// role has keys.
+std::string key_of(const std::string& sender, const sender_role& role, std::int64_t number);
+/// Whether the message with this number is a tombstone, if it has a key.
+constexpr bool deletes_key(std::int64_t number) { return number % 5 == 3; }
+
 } // namespace cafmq::scenario

@@ -303,6 +303,7 @@ caf::error simulated_cluster::start_broker(machine& one) {
   config.namesrv_addr = name_servers();
   if (role.uses_controllers) config.controller_addr = controllers();
   role.disk->now.is_deaf = role.metadata->is_deaf = false;
+  const auto& tier = config.store.tiered_store_file_path;
   auto made = inside(one.name, [&] {
     return broker_assembly::make(
       system.system(), config,
@@ -317,7 +318,8 @@ caf::error simulated_cluster::start_broker(machine& one) {
        .port = 10'911,
        .process = std::to_string(one.lives),
        .machine_run = std::to_string(one.power_cuts),
-       .new_store_id = "disk " + std::to_string(role.disks) + " of " + one.name});
+       .new_store_id = "disk " + std::to_string(role.disks) + " of " + one.name,
+       .tier = tier.empty() ? nullptr : bucket.connect(one.name, tier + "/" + config.broker_name)});
   });
   if (!made) {
     system.scheduler().kill_process(one.process);
@@ -332,6 +334,7 @@ caf::error simulated_cluster::start_broker(machine& one) {
 void simulated_cluster::ended(machine& one, simulated_network::farewell how) {
   network.end_process(one.process, how);
   if (auto* broker = std::get_if<broker_machine>(&one.role)) {
+    bucket.disconnect(one.name);
     broker->parts = {};
     broker->disk->now.on_work = nullptr;
     broker->metadata->on_replace = nullptr;

@@ -16,6 +16,7 @@
 #include "runtime/testing/simulation/deterministic_system.hpp"
 #include "runtime/testing/simulation/faulty_directory.hpp"
 #include "runtime/testing/simulation/memory_files.hpp"
+#include "runtime/testing/simulation/simulated_bucket.hpp"
 #include "runtime/testing/simulation/simulated_network.hpp"
 
 namespace cafmq::simulation {
@@ -100,6 +101,8 @@ public:
 
   deterministic_system system;
   simulated_network network;
+  /// Of all brokers that have a tieredStoreFilePath.
+  simulated_bucket bucket{system, [this] { return random_(); }};
   /// Disks that lose their power have some of the sectors that were never synced.
   bool keeps_sectors = false;
   /// Remoting clients reach brokers through the name servers, behind a load balancer. Set it before

@@ -9,6 +9,7 @@
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
+#include "runtime/testing/scenario/explore/storage_scenario.hpp"
 #include "runtime/testing/scenario/explore/strict_scenario.hpp"
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
@@ -323,7 +324,9 @@ story invent(std::uint64_t seed, family of) {
   const bool is_mixed = of == family::strict || (of == family::by_seed && seed >= mixed_seeds_from);
   const bool is_long = is_mixed ? seed % 7 < 3 : of == family::long_running;
   const auto mode = of == family::strict ? checking::strict : checking::lenient;
-  return is_long ? invent_long(seed, mode) : invent_short(seed, mode);
+  auto made = is_long ? invent_long(seed, mode) : invent_short(seed, mode);
+  if (of != family::strict) return made;
+  return with_storage(std::move(made), seed);
 }
 
 } // namespace cafmq::scenario

@@ -145,7 +145,9 @@ private:
       return retention_.dead_letter_expiry(failure->at, removal.at);
     }
     if (removal.place.topic != entry.sender().topic) return std::nullopt;
-    return unless_owed(entry, expiry_at(entry, removal.at));
+    // A record that leaves the disk stays in the tier. `storage_verdicts` checks for how long.
+    const bool is_tiered = has_tier(story_) && !is_compacted(story_, removal.place.topic);
+    return unless_owed(entry, expiry_at(entry, is_tiered ? run_.healed : removal.at));
   }
 
   std::optional<allowance> own_expiry_of(const ledger_entry& entry) const {

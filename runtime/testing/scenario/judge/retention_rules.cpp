@@ -23,6 +23,8 @@ story_time shortest_retention(const story& of, std::string_view key, std::chrono
 retention_rules::retention_rules(const story& of, const chronicle& run)
     : story_(of), run_(run), calendar_(run),
       retention_(shortest_retention(of, "fileReservedTime", 72h)),
+      tier_retention_(has_tier(of) ? shortest_retention(of, "tieredStoreFileReservedTime", 72h)
+                                   : 0h),
       dead_letter_retention_(shortest_retention(of, "deadLetterReservedTime", 30 * 24h)) {
   for (const auto& one : run_.events) {
     if (one.what == happening::started || one.what == happening::leads) starts_.push_back(&one);
@@ -65,15 +67,17 @@ std::optional<allowance> retention_rules::outlives(story_time retention, story_t
 /// beginning has replaced it and no store has lost that change.
 story_time retention_rules::retention_of(std::string_view topic) const {
   auto shortest = story_time::max();
+  const auto usual =
+    is_compacted(story_, topic) ? retention_ : std::max(retention_, tier_retention_);
   bool is_replaced = false;
   bool may_be_undone = has_failed_retain_;
   for (const auto& one : story_.steps) {
     may_be_undone |= loses_metadata(one.what) && !story_.is_strict;
     if (one.what != deed::retain || one.topic != topic) continue;
-    shortest = std::min<story_time>(shortest, one.by.count() > 0 ? one.by : retention_);
+    shortest = std::min<story_time>(shortest, one.by.count() > 0 ? one.by : usual);
     is_replaced |= one.at == story_time{0};
   }
-  return is_replaced && !may_be_undone ? shortest : std::min(shortest, retention_);
+  return is_replaced && !may_be_undone ? shortest : std::min(shortest, usual);
 }
 
 /// A broker that starts cannot tell a jump of its clock from the time that it was stopped. Nor can

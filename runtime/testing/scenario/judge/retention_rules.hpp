@@ -19,6 +19,10 @@ public:
   /// The same by the topic's own retention, which hides messages before their records are removed.
   std::optional<allowance> own_expiry(std::string_view topic, story_time since, story_time at,
                                       story_time delay = {}) const;
+  /// The same for a tombstone, which stays for a day.
+  std::optional<allowance> tombstone_expiry(story_time since, story_time at) const {
+    return outlives(std::chrono::hours{24}, since, at, {});
+  }
   /// The same for a dead letter.
   std::optional<allowance> dead_letter_expiry(story_time since, story_time at) const;
 
@@ -32,6 +36,7 @@ private:
   const chronicle& run_;
   calendar calendar_;
   story_time retention_;
+  story_time tier_retention_;
   story_time dead_letter_retention_;
   std::vector<const event*> starts_; ///< of processes, and of masters
   bool has_failed_retain_ = false;

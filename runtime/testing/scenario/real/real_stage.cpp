@@ -27,6 +27,8 @@ std::string needs_virtual_time(const step& what) {
     case deed::fill_disk: return "fillDisk" + end;
     case deed::free_disk: return "freeDisk" + end;
     case deed::slow_disk: return "slowDisk" + end;
+    case deed::fail_tier: return "failTier" + end;
+    case deed::slow_tier: return "slowTier" + end;
     case deed::move_clock: return "moveClock" + end;
     default: return what.what >= deed::skip ? std::string{form_of(what.what).key} + end : "";
   }
@@ -46,6 +48,9 @@ caf::error check(const story& of) {
   for (const auto& one : of.steps)
     if (const auto why = needs_virtual_time(one); !why.empty())
       return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + why);
+  if (!std::ranges::all_of(values_of(of, "tieredStoreFilePath"), &std::string::empty)
+      || std::ranges::any_of(of.topics, &topic_role::is_compacted))
+    return no_such_deed("tiers and compacted topics only work in virtual time; omit --real");
   if (is_long_running(of))
     return no_such_deed(
       "delayLevel, undecided, reusesId and rejectsEvery only work in virtual time; omit --real");

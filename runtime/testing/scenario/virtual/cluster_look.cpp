@@ -89,8 +89,9 @@ std::optional<broker_status> status_of(deterministic_system& system, const broke
 
 bool has_damage(const broker_status& broker) {
   const auto& store = broker.store;
-  return std::ssize(store.problems) > std::ranges::count_if(
-           store.alerts, [](const auto& one) { return !one.sentence.empty(); });
+  return std::ssize(store.problems) - std::ranges::count(store.problems, store.tier.problem)
+         > std::ranges::count_if(store.alerts,
+                                 [](const auto& one) { return !one.sentence.empty(); });
 }
 
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,

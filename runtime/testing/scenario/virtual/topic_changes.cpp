@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messages/admin.hpp"
+#include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/unread_queues.hpp"
@@ -42,6 +43,7 @@ caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
   config.read_queues = config.write_queues = queues;
   if (auto type = type_of_topic(story_, topic); !type.empty())
     config.attributes[message_type_attribute] = std::move(type);
+  if (is_compacted(story_, topic)) config.attributes[cleanup_policy_attribute] = compaction_policy;
   if (how == reach::cluster) config.attributes[whole_cluster_attribute] = "true";
   return set_queues(broker, std::move(config));
 }

@@ -9,6 +9,7 @@
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
 #include "runtime/testing/scenario/virtual/held_messages.hpp"
+#include "runtime/testing/scenario/virtual/storage_look.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
 // The steps of long-running scenarios, and their end.
@@ -195,6 +196,8 @@ caf::error virtual_performance::reconfigure(const step& what, const std::string&
 /// microsecond, which keeps the events before the skip apart from those after it.
 void virtual_performance::skip(std::chrono::milliseconds time) {
   records_.look();
+  for (auto& one : first_offsets(cluster_, story_))
+    records_.add(std::move(one));
   records_.add({.what = audit_kind::skipped, .length = time});
   cluster_.system.pass_under_way(time + 1us);
   begun_ += time;

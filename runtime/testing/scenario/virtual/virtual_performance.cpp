@@ -12,6 +12,7 @@
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/log_comparison.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
+#include "runtime/testing/scenario/virtual/storage_look.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
 namespace cafmq::scenario {
@@ -244,6 +245,7 @@ caf::error virtual_performance::start(const std::string& name) {
 caf::error virtual_performance::heal() {
   const log::redirection logging{log_};
   points_.clear();
+  cluster_.bucket.links.clear();
   for (auto& [name, client] : clients_)
     client.sent->is_done = true;
   step all_links;
@@ -410,6 +412,7 @@ void virtual_performance::look_at_replicas(const std::string& broker, last_look&
   const auto master = master_of(broker);
   if (master.empty()) return;
   look_at(cluster_.system, cluster_.broker(master), broker, result);
+  read_compacted(cluster_, story_, master, result);
   const bool is_long = is_long_running(story_);
   if (is_long)
     audit_the_end(master);
@@ -428,6 +431,9 @@ void virtual_performance::look_at_replicas(const std::string& broker, last_look&
     auto& difference = result.copies.back().difference;
     if (!difference.empty()) continue;
     records_.compare(master, slave);
+    const auto slave_reads = values_of(story_, "slaveReadEnable");
+    if (std::ranges::count(slave_reads, "true") == std::ssize(slave_reads))
+      read_compacted(cluster_, story_, slave, result);
     if (result.is_quiet)
       difference =
         progress_beyond_master(cluster_.system, cluster_.broker(slave), cluster_.broker(master));

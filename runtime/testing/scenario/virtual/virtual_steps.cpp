@@ -89,6 +89,8 @@ caf::error virtual_performance::carry_out(const step& what) {
       for (const auto& name : what.who)
         cluster_.move_clock(name, what.by);
       break;
+    case deed::fail_tier:
+    case deed::slow_tier:
     case deed::fill_disk:
     case deed::free_disk:
     case deed::slow_disk:
@@ -236,6 +238,8 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
   const bool is_broker = !broker_name_of(story_, broker).empty();
   caf::error problem;
   switch (what.what) {
+    case deed::fail_tier: cluster_.bucket.links[broker].failing_percent = what.amount; break;
+    case deed::slow_tier: cluster_.bucket.links[broker].delay = what.by; break;
     case deed::fill_disk:
       disk.now.bytes_left = 0;
       disk.now.used_percent = 100;

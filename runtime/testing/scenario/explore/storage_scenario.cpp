@@ -1,0 +1,100 @@
+#include "runtime/testing/scenario/explore/storage_scenario.hpp"
+
+#include <algorithm>
+
+#include "runtime/testing/scenario/explore/dice.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+void set_on_masters(story& of, const std::string& key, const std::string& value) {
+  const auto start = key + "=";
+  for (auto& broker : of.brokers) {
+    std::erase_if(broker.settings, [&](const std::string& one) { return one.starts_with(start); });
+    if (broker.slave_of.empty()) broker.settings.push_back(start + value);
+  }
+}
+
+/// Half of them begin near another step.
+void add_tier_fault(story& to, dice& random) {
+  using std::chrono::milliseconds;
+  step fault{.at = milliseconds{random.between(0, to.lasts.count())}};
+  if (!to.steps.empty() && random.chance(50)) {
+    const auto other = random.one_of(to.steps).at;
+    fault.at = std::max<story_time>(0ms, other - milliseconds{random.between(0, 1'000)});
+  }
+  for (const auto& broker : to.brokers)
+    fault.who.push_back(broker.name);
+  if (random.chance(30)) fault.who = {random.one_of(to.brokers).name};
+  fault.what = random.chance(70) ? deed::fail_tier : deed::slow_tier;
+  auto end = fault;
+  end.at += milliseconds{random.between(100, 8'000)};
+  if (fault.what == deed::fail_tier)
+    fault.amount = random.one_of({20, 50, 100, 100});
+  else
+    fault.by = random.one_of({200ms, 4'000ms});
+  to.steps.push_back(fault);
+  if (end.at < to.lasts) to.steps.push_back(end);
+}
+
+/// It starts late, and reads what the local log no longer has.
+void add_late_group(story& to, const std::string& group, const std::string& topic, dice& random) {
+  client_role client{group + "-1",
+                     {"pollNameServerInterval=2000", "heartbeatBrokerInterval=2000"},
+                     member_role{.group = group, .topic = topic}};
+  const auto kind = random.between(1, 3);
+  if (kind == 1) client.settings.emplace_back("protocol=ROCKETMQ");
+  if (kind == 2) std::get<member_role>(client.does).pops = 10s;
+  to.steps.push_back(
+    {.at = to.lasts * random.between(60, 99) / 100, .what = deed::start, .who = {client.name}});
+  to.clients.push_back(std::move(client));
+}
+
+void add_tier(story& to, dice random) {
+  set_on_masters(to, "tieredStoreFilePath", "bucket");
+  set_on_masters(to, "tieredStoreDeleteDelay", random.one_of({"1000", "3600000"}));
+  set_on_masters(to, "tieredStoreFileReservedTime",
+                 is_long_running(to) ? random.one_of({"240", "876000"}) : "876000");
+  if (!is_long_running(to)) { // each segment leaves the disk as soon as it may
+    set_on_masters(to, "fileReservedTime", "0");
+    set_on_masters(to, "deleteWhen", "12");
+    set_on_masters(to, "cleanResourceInterval", "200");
+    set_on_masters(to, "mappedFileSizeCommitLog", "32768");
+  }
+  for (auto left = random.between(0, 4); left > 0; --left)
+    add_tier_fault(to, random);
+  // A queue is removed without waiting for groups that do not exist yet.
+  if (!has_step(to, {deed::change_topic}))
+    add_late_group(to, "archive", to.topics.front().name, random);
+}
+
+void add_compacted_topic(story& to, dice random) {
+  to.topics.push_back({.name = "prices",
+                       .queues = random.one_of({1, 2}),
+                       .brokers = {"broker-a"},
+                       .is_compacted = true});
+  set_on_masters(to, "slaveReadEnable", "true"); // so that each replica can be checked
+  sender_role does{.topic = "prices", .messages = 40, .body_bytes = 200};
+  does.every = to.lasts * random.one_of({30, 90}) / 100 / does.messages;
+  does.in_order = random.chance(50);
+  does.keys = random.one_of({2, 3, 7});
+  to.clients.push_back({"catalog", {"pollNameServerInterval=2000", "batchBytesMax=2048"}, does});
+  if (random.chance(35)) to.clients.back().settings.emplace_back("protocol=ROCKETMQ");
+  if (random.chance(50)) add_late_group(to, "cache", "prices", random);
+}
+
+} // namespace
+
+story with_storage(story of, std::uint64_t seed) {
+  const auto kind = seed % 13; // coprime to the periods of the other features
+  if (kind >= 6) return of;
+  if (kind < 4) add_tier(of, dice{seed * 43});
+  if (kind >= 2 && is_long_running(of)) add_compacted_topic(of, dice{seed * 47});
+  std::ranges::stable_sort(of.steps, {}, &step::at);
+  return of;
+}
+
+} // namespace cafmq::scenario

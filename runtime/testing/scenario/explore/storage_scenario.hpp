@@ -1,0 +1,11 @@
+#pragma once
+
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+/// Gives four seeds of 13 a tier with faults, and four of 13 long-running ones a compacted topic;
+/// two have both. All else stays as it was drawn.
+story with_storage(story of, std::uint64_t seed);
+
+} // namespace cafmq::scenario

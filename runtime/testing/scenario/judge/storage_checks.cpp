@@ -1,0 +1,151 @@
+#include "runtime/testing/scenario/judge/storage_checks.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+message_place without_offset(message_place place) {
+  place.offset = -1;
+  return place;
+}
+
+class storage_checker {
+public:
+  storage_checker(const story& of, const chronicle& run)
+      : story_(of), run_(run), retention_(of, run) {
+    for (const auto& one : run.events) {
+      if (one.what == happening::sent) sent_[one.message] = &one;
+      if (one.what != happening::acknowledged && one.what != happening::in_doubt) continue;
+      const auto& role = role_of(one.message);
+      if (one.what == happening::in_doubt || !one.text.empty()) {
+        if (role.keys > 0 && deletes_key(number_of(one.message)))
+          perhaps_deleted_.insert(key_in(one.message));
+      } else if (!role.transactions && role.delay.count() == 0 && role.delay_level == 0) {
+        confirmed_.push_back(&one);
+      }
+    }
+  }
+
+  verdict check_tier() const {
+    std::map<message_place, std::string_view> stored;
+    for (const auto& one : run_.end.messages)
+      stored[one.place] = one.message;
+    finding lost;
+    std::int64_t kept = 0;
+    for (const auto* one : confirmed_) {
+      if (is_compacted(story_, one->place.topic)) continue;
+      const auto first = std::ranges::find_if(run_.end.audit, [&](const audit_entry& entry) {
+        return entry.what == audit_entry::kind::first_offset && entry.at >= one->at
+               && entry.place.offset > one->place.offset
+               && without_offset(entry.place) == without_offset(one->place);
+      });
+      const bool was_hidden = first != run_.end.audit.end();
+      kept += stored[one->place] == one->message ? 1 : 0;
+      if (!was_hidden && (stored[one->place] == one->message || is_in_removed_queue(*one)))
+        continue;
+      const auto at = was_hidden ? first->at : run_.healed;
+      if (!lost.excuses(story_,
+                        retention_.expiry(one->place.topic, sent_.at(one->message)->at, at)))
+        lost.add(at, one->place.broker, [&] {
+          return one->message + " is no longer at offset " + std::to_string(one->place.offset)
+                 + " of queue " + std::to_string(one->place.queue);
+        });
+    }
+    return lost.as("the tier keeps each message for its retention",
+                   std::to_string(kept) + " are readable");
+  }
+
+  verdict check_compaction() const {
+    std::map<queue_key, const event*> model;
+    for (const auto* one : confirmed_) {
+      if (!is_compacted(story_, one->place.topic)) continue;
+      auto& newest = model[{without_offset(one->place), key_in(one->message)}];
+      if (newest == nullptr || newest->place < one->place) newest = one;
+    }
+    finding wrong;
+    for (const auto& replica : run_.end.compacted)
+      compare(model, replica, wrong);
+    return wrong.as("each replica has the newest message of each key",
+                    std::to_string(model.size()) + " keys on "
+                      + std::to_string(run_.end.compacted.size()) + " replicas");
+  }
+
+private:
+  using queue_key = std::pair<message_place, std::string>;
+
+  const sender_role& role_of(const std::string& message) const {
+    return std::get<sender_role>(
+      std::ranges::find(story_.clients, sent_.at(message)->who, &client_role::name)->does);
+  }
+  std::string key_in(const std::string& message) const {
+    return key_of(sent_.at(message)->who, role_of(message), number_of(message));
+  }
+
+  bool is_in_removed_queue(const event& receipt) const {
+    return std::ranges::any_of(story_.steps, [&](const step& one) {
+      return one.what == deed::change_topic && one.topic == receipt.place.topic
+             && one.queues <= receipt.place.queue;
+    });
+  }
+
+  void compare(const std::map<queue_key, const event*>& model, const compacted_replica& replica,
+               finding& wrong) const {
+    const auto report = [&](const std::string& what) {
+      wrong.add(run_.healed, replica.who, [&] { return replica.who + " " + what; });
+    };
+    std::map<queue_key, stored_message> table;
+    for (std::size_t i = 0; i < replica.messages.size(); ++i) {
+      const auto& one = replica.messages[i];
+      table[{without_offset(one.place), key_in(one.message)}] = one;
+      const auto& read = replica.by_key.at(i);
+      if (read.message.empty() || key_in(read.message) != key_in(one.message)
+          || (read.place.queue == one.place.queue && read.place < one.place))
+        report("has " + one.message + ", but a read of its key returns '" + read.message + "'");
+    }
+    for (const auto& [key, newest] : model) {
+      if (key.first.broker != broker_name_of(story_, replica.who)) continue;
+      if (const auto found = table.find(key); found != table.end()) {
+        // What lies behind it was stored without a confirmation.
+        const auto& [place, message] = found->second;
+        if (place < newest->place || (place == newest->place && message != newest->message))
+          report("has " + message + " instead of " + newest->message);
+        continue;
+      }
+      const bool is_deleted =
+        deletes_key(number_of(newest->message)) || perhaps_deleted_.contains(key.second);
+      if (!is_deleted
+          || !wrong.excuses(
+            story_, retention_.tombstone_expiry(sent_.at(newest->message)->at, run_.healed)))
+        report("lacks " + newest->message + ", the newest message of " + key.second);
+    }
+  }
+
+  const story& story_;
+  const chronicle& run_;
+  retention_rules retention_;
+  std::map<std::string, const event*> sent_;
+  std::vector<const event*> confirmed_;   ///< receipts that name the place in the topic
+  std::set<std::string> perhaps_deleted_; ///< keys with an unconfirmed tombstone
+};
+
+} // namespace
+
+std::vector<verdict> storage_verdicts(const story& of, const chronicle& run) {
+  std::vector<verdict> verdicts;
+  if (!of.is_strict || !run.end.is_quiet || has_step(of, {deed::delete_topic})) return verdicts;
+  // The general checks of a short scenario already look for each message at its offset.
+  if (has_tier(of) && is_long_running(of))
+    verdicts.push_back(storage_checker{of, run}.check_tier());
+  if (!run.end.compacted.empty()) verdicts.push_back(storage_checker{of, run}.check_compaction());
+  return verdicts;
+}
+
+} // namespace cafmq::scenario

@@ -1,0 +1,53 @@
+#include "runtime/testing/scenario/virtual/storage_look.hpp"
+
+#include "messages/codec/record.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+#include "runtime/testing/scenario/virtual/cluster_look.hpp"
+
+namespace cafmq::scenario {
+
+std::vector<audit_entry> first_offsets(simulation::simulated_cluster& cluster, const story& of) {
+  std::vector<audit_entry> found;
+  if (!has_tier(of)) return found;
+  for (const auto& replica : of.brokers) {
+    if (!cluster.runs(replica.name) || cluster.is_frozen(replica.name)) continue;
+    const auto broker = cluster.broker(replica.name);
+    const auto status = cluster.system.ask<broker_status>(broker, get_broker_status{});
+    if (!status || status->replication.duty != broker_duty::leading) continue;
+    for (const auto& topic : of.topics)
+      if (const auto stats = cluster.system.await<topic_stats>(
+            broker, get_topic_stats{{topic.name}}, std::chrono::milliseconds{50}))
+        for (const auto& [id, bounds] : stats->queues)
+          found.push_back(
+            {.what = audit_entry::kind::first_offset,
+             .place = {topic.name, broker_name_of(replica), id.value, bounds.min.value}});
+  }
+  return found;
+}
+
+void read_compacted(simulation::simulated_cluster& cluster, const story& of,
+                    const std::string& replica, last_look& result) {
+  if (std::ranges::none_of(of.topics, &topic_role::is_compacted) || !result.is_quiet) return;
+  last_look own;
+  look_at(cluster.system, cluster.broker(replica), broker_name_of(of, replica), own);
+  auto& read = result.compacted.emplace_back(compacted_replica{replica});
+  for (const auto& one : own.messages) {
+    const auto sender = std::ranges::find(of.clients, one.message.substr(0, one.message.find(' ')),
+                                          &client_role::name);
+    if (sender == of.clients.end() || !is_compacted(of, one.place.topic)) continue;
+    read.messages.push_back(one);
+    auto& newest = read.by_key.emplace_back();
+    const query_messages query{
+      {one.place.topic},
+      key_of(sender->name, std::get<sender_role>(sender->does), number_of(one.message)),
+      1};
+    if (const auto found = cluster.system.await<found_messages>(cluster.broker(replica), query,
+                                                                std::chrono::seconds{3}))
+      for_each_record(found->records.span(), [&](const record_view& record) {
+        newest = {{one.place.topic, one.place.broker, record.queue.value, record.offset.value},
+                  message_of(record.body)};
+      });
+  }
+}
+
+} // namespace cafmq::scenario
