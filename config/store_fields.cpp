@@ -104,6 +104,22 @@ void add_retention(field_builder<config>& f) {
          "Recovery verifies the body checksum of each record that it reads.");
 }
 
+void add_tier(field_builder<config>& f) {
+  f.text("tieredStoreFilePath", &config::tiered_store_file_path,
+         "Turns on tiered storage: s3://BUCKET/PREFIX, or a folder that all replicas share. "
+         "fileReservedTime is then the time on the local disk.");
+  f.number(
+    "tieredStoreFileReservedTime", &config::tiered_store_file_reserved_time, "h", 0, 876'000,
+    "With a tier, the total retention of topics without their own; at least fileReservedTime.");
+  f.number("tieredStoreCacheBytes", &config::tiered_store_cache_bytes, "bytes", 1'048'576, tib,
+           "Memory for what is read from the tier.");
+  f.number("tieredStoreDeleteDelay", &config::tiered_store_delete_delay, "ms", 0, 365 * day_ms,
+           "How long an object stays in the tier after its messages have expired or were deleted.");
+  f.flag("tieredStoreDeleteInherited", &config::tiered_store_delete_inherited,
+         "A restored or rebuilt store may delete the expired objects of its original. Set it when "
+         "the original is gone for good.");
+}
+
 } // namespace
 
 void add_store_fields(std::vector<config_field>& table) {
@@ -114,6 +130,7 @@ void add_store_fields(std::vector<config_field>& table) {
   add_delays(f);
   add_timers(f);
   add_retention(f);
+  add_tier(f);
 }
 
 } // namespace cafmq::detail
