@@ -181,6 +181,8 @@ exit_code create(const backup_options& options) {
   }
   print(backup_text(made.backup) + " is complete; copied " + readable_bytes(made.copied_bytes)
         + "\n");
+  if (!broker.store.tiered_store_file_path.empty())
+    print("it holds the catalog of the tier, but not its objects\n");
   if (options.keep > 0)
     print("old backups removed: " + grouped(pruned.backups) + " (" + readable_bytes(pruned.bytes)
           + ")\n");

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/commands/store_tier_commands.hpp"
 #include "runtime/cli/commands/store_truncated_command.hpp"
 #include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/cli/terminal/progress.hpp"
@@ -15,13 +16,14 @@ namespace cafmq::program {
 
 namespace {
 
-struct store_options {
+struct store_options : tier_options {
   std::string directory;
   bool json = false;
   bool dry_run = false;
 };
 
-std::string summary_line(const std::string& directory, const store_summary& summary) {
+std::string summary_line(const std::string& directory, const store_summary& summary,
+                         const checked_tier& tier) {
   return json_line{}
     .text("kind", "summary")
     .text("directory", directory)
@@ -34,12 +36,15 @@ std::string summary_line(const std::string& directory, const store_summary& summ
     .number("units", summary.units)
     .number("indexFiles", summary.index_files)
     .number("indexEntries", summary.index_entries)
+    .number("tierObjects", tier.objects)
+    .number("tierMessages", tier.messages)
     .number("notes", summary.notes)
     .number("faults", summary.faults)
     .str();
 }
 
-std::string summary_text(const std::string& directory, const store_summary& summary) {
+std::string summary_text(const std::string& directory, const store_summary& summary,
+                         const checked_tier& tier) {
   text_table table{{"", "checked"}};
   table.add({"messages", grouped(summary.records)});
   table.add({"log bytes", grouped(summary.log_end - summary.log_begin)});
@@ -48,6 +53,10 @@ std::string summary_text(const std::string& directory, const store_summary& summ
   table.add({"queue entries", grouped(summary.units)});
   table.add({"index files", grouped(summary.index_files)});
   table.add({"index entries", grouped(summary.index_entries)});
+  if (tier.objects > 0) {
+    table.add({"objects in the tier", grouped(tier.objects)});
+    table.add({"messages in the tier", grouped(tier.messages)});
+  }
   return table.render() + directory
          + (summary.faults == 0 ? " is intact" : " has " + grouped(summary.faults) + " faults")
          + (summary.ended_in_order ? "\n" : "; its last broker did not stop cleanly\n");
@@ -62,10 +71,15 @@ exit_code verify(const store_options& options) {
     print(options.json ? json_line{}.text("kind", kind).text("text", found.text).str() + "\n"
                        : std::string{kind} + ": " + found.text + "\n");
   };
-  const auto summary = verify_store(options.directory, watch);
+  auto summary = verify_store(options.directory, watch);
   if (!summary) throw command_failed(exit_code::failed, sentence(summary.error()));
-  print(options.json ? summary_line(options.directory, *summary) + "\n"
-                     : summary_text(options.directory, *summary));
+  const auto tier = check_tier_of(options.directory, options);
+  for (const auto& one : tier.findings) {
+    watch.on_finding(one);
+    ++(one.weight == finding::severity::fault ? summary->faults : summary->notes);
+  }
+  print(options.json ? summary_line(options.directory, *summary, tier) + "\n"
+                     : summary_text(options.directory, *summary, tier));
   return summary->faults == 0 ? exit_code::ok : exit_code::failed;
 }
 
@@ -151,13 +165,15 @@ void add_store_commands(CLI::App& app, action& chosen) {
       [&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return command;
   };
-  add(
-    "verify", "Check every record, consume queue entry and index entry, and their consistency",
-    "The next start repairs notes; faults may mean lost messages.\n"
-    "--json prints lines of kind note, fault, and finally summary: directory, endedInOrder, "
-    "logBegin, logEnd, segments, records, queues, units, indexFiles, indexEntries, notes, faults.\n"
-    "Exits with 1 if there is a fault.",
-    verify);
+  auto* verifying =
+    add("verify", "Check every record, consume queue entry and index entry, and their consistency",
+        "The next start repairs notes; faults may mean lost messages.\n"
+        "--json prints lines of kind note, fault, and finally summary: directory, endedInOrder, "
+        "logBegin, logEnd, segments, records, queues, units, indexFiles, indexEntries, "
+        "tierObjects, tierMessages, notes, faults.\n"
+        "Exits with 1 if there is a fault.",
+        verify);
+  add_tier_options(*verifying, *options);
   add("dump", "Show the queues, and every message in the order of the log",
       "--json prints lines of kind queue (topic, queueId, minOffset, maxOffset), then of kind "
       "message: topic, queueId, queueOffset, commitLogOffset, storeSize, bodyCrc, sysFlag, flag, "
@@ -171,6 +187,7 @@ void add_store_commands(CLI::App& app, action& chosen) {
       "lostBytes, copies.",
       repair)
     ->add_flag("--dry-run", options->dry_run, "Show what would be done, and change nothing");
+  add_rebuild_command(*store, chosen);
   add_truncated_command(*store, chosen);
 }
 

@@ -1,0 +1,148 @@
+#include "runtime/cli/commands/store_tier_commands.hpp"
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+
+#include "actors/broker/store/tier/tier_tools.hpp"
+#include "config/config_reader.hpp"
+#include "messages/metadata_log.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
+#include "runtime/format/table.hpp"
+#include "runtime/storage/file_directory.hpp"
+#include "runtime/system/actor_system.hpp"
+#include "runtime/tier/open_tier.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+struct rebuild_options : tier_options {
+  std::string directory;
+  std::string catalog;
+  bool only_lists = false;
+  bool json = false;
+};
+
+template <class T>
+T tier_result(caf::expected<T> outcome) {
+  if (!outcome)
+    throw command_failed(code_of(outcome.error()) == errc::config_invalid ? exit_code::wrong_use
+                                                                          : exit_code::failed,
+                         printable_line(sentence(outcome.error())));
+  if constexpr (!std::is_void_v<T>) return std::move(*outcome);
+}
+
+broker_config tiered_broker(const tier_options& options) {
+  const auto& file = options.config_file;
+  return usable(file.empty() ? override_settings(standalone_settings(), options.overrides)
+                             : read_settings(read_file(file), file, options.overrides))
+    .broker;
+}
+
+void print_catalogs(const std::vector<saved_catalog>& all, bool as_json) {
+  text_table table{{"catalog", "written", "objects", "size"}};
+  for (const auto& [name, catalog, metadata] : all) {
+    table.add({name, readable_time(catalog.time), grouped(catalog.objects()),
+               readable_bytes(catalog.bytes())});
+    if (as_json)
+      print(json_line{}
+              .text("catalog", name)
+              .number("written", catalog.time)
+              .number("objects", catalog.objects())
+              .number("bytes", catalog.bytes())
+              .str()
+            + "\n");
+  }
+  if (!as_json) print(table.render());
+}
+
+void rebuild_from(const saved_catalog& saved, const std::string& path, const store_config& config) {
+  if (std::error_code absent;
+      std::ranges::any_of(std::filesystem::directory_iterator{path, absent},
+                          [](const auto& one) { return one.path().filename() != "lost+found"; }))
+    throw command_failed(exit_code::failed, path + " is not empty");
+  file_directory directory{path};
+  tier_result(rebuild_store(directory, config, saved, system_wall_clock()()));
+}
+
+exit_code rebuild(const rebuild_options& options) {
+  const auto broker = tiered_broker(options);
+  const auto tier = tier_result(open_tier(broker, tier_use::inspect));
+  if (!tier)
+    throw command_failed(
+      exit_code::wrong_use,
+      "name the tier with --config FILE, or with --set tieredStoreFilePath=LOCATION");
+  auto found = tier_result(list_catalogs(*tier));
+  if (!options.catalog.empty())
+    std::erase_if(found, [&](const auto& one) { return one.name != options.catalog; });
+  if (found.empty())
+    throw command_failed(exit_code::not_found, "the tier has no such catalog of "
+                                                 + broker.broker_cluster_name + "/"
+                                                 + broker.broker_name);
+  if (options.only_lists) {
+    print_catalogs(found, options.json);
+    return exit_code::ok;
+  }
+  if (std::ranges::count_if(found, [](const auto& one) { return one.catalog.objects() > 0; }) > 1)
+    throw command_failed(
+      exit_code::wrong_use,
+      "several stores have written to this tier; see them with --list, and choose with --catalog");
+  rebuild_from(found.front(), options.directory, broker.store);
+  print_catalogs({found.front()}, options.json);
+  if (!options.json)
+    print(options.directory
+          + " is rebuilt. It lacks users, and the messages that were not uploaded: the newest, "
+            "pending and compacted ones\n");
+  return exit_code::ok;
+}
+
+} // namespace
+
+checked_tier check_tier_of(const std::string& directory, const tier_options& options) {
+  const auto broker = tiered_broker(options);
+  file_directory store{directory};
+  const auto catalogs =
+    "consumequeue/" + std::string{metadata_topic} + "/" + std::to_string(catalog_queue_id.value);
+  if (tier_result(store.files(catalogs)).empty()) return {};
+  const auto tier = tier_result(open_tier(broker, tier_use::inspect));
+  if (!tier)
+    return {.findings = {{finding::severity::note,
+                          "the store's tier is not checked; name it with --config FILE"}}};
+  const auto report =
+    tier_result(verify_tier(*tier, tier_result(stored_catalog(store, broker.store))));
+  checked_tier result{report.objects, report.messages};
+  for (const auto& problem : report.problems)
+    result.findings.push_back({finding::severity::fault, printable_line(problem)});
+  return result;
+}
+
+void add_tier_options(CLI::App& command, tier_options& options) {
+  command
+    .add_option("--config", options.config_file,
+                "The broker's configuration file, which names its tier")
+    ->type_name("FILE");
+  command
+    .add_option("--set", options.overrides,
+                "Override a key, such as tieredStoreFilePath or brokerName")
+    ->type_name("KEY=VALUE")
+    ->take_all()
+    ->allow_extra_args(false);
+}
+
+void add_rebuild_command(CLI::App& store, action& chosen) {
+  const auto options = std::make_shared<rebuild_options>();
+  auto* command = store.add_subcommand(
+    "rebuild", "Make a new store from a broker's tier, after all its disks were lost");
+  command->add_option("DIR", options->directory, "An empty directory")->required();
+  add_tier_options(*command, *options);
+  command->add_flag("--list", options->only_lists, "Show the catalogs, and change nothing");
+  command->add_option("--catalog", options->catalog, "The catalog to use, if there are several")
+    ->type_name("NAME");
+  command->add_flag("--json", options->json, "JSON for scripts: catalog, written, objects, bytes");
+  command->footer("It downloads no messages, and changes nothing in the tier.\nExits with 3 if "
+                  "there is no catalog.");
+  command->callback([&chosen, options] { chosen = [options] { return rebuild(*options); }; });
+}
+
+} // namespace cafmq::program
