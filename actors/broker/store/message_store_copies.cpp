@@ -168,9 +168,16 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   const auto own_epochs = contents_->epochs.all();
   const bool is_resumed = visible_ == begin() && begin() <= how.begin && !own_epochs.empty()
                           && std::ranges::count(how.epochs, own_epochs.back()) > 0;
-  if (!is_resumed && !how.is_redundant && contents_->has_messages())
-    if (auto kept = set_aside_all(*contents_, visible_, acknowledged_.value > 0); !kept)
-      return kept;
+  if (!is_resumed && !how.is_redundant && contents_->has_messages()) {
+    // The master has moved the common part to the tier, and here it would fill most of the disk.
+    const auto common = how.keep_until;
+    caf::expected<void> kept = caf::unit;
+    if (!contents_->has_tier() || common.value <= 0 || common < begin() || common >= how.begin)
+      kept = set_aside_all(*contents_, visible_, acknowledged_.value > 0);
+    else if (!is_metadata_from(common))
+      kept = set_aside_end(*contents_, common, visible_, common < acknowledged_);
+    if (!kept) return kept;
+  }
   manifest_.begin = std::max(begin(), how.begin);
   if (auto prepared = prepare_truncation(is_resumed ? begin() : log_position{}); !prepared)
     return prepared;
@@ -399,6 +406,8 @@ log_position message_store::offer_burst() {
 
 std::vector<advanced_queue> message_store::confirm(log_position end) {
   if (synced_ < offered_) end = std::min(end, synced_); // L11
+  // A replica that starts with a full disk gets no new record whose confirmation would say so.
+  if (catalog_position_ < end) catalog_position_ = {-1};
   std::vector<advanced_queue> shown;
   for (; !hidden_.empty() && hidden_.front().first <= end; hidden_.pop_front()) {
     for (const auto& [name, max] : hidden_.front().second) {

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 #include <random>
 
+#include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
 #include "actors/broker/store/tier/range_builder.hpp"
 #include "actors/broker/store/tier/tier_catalog.hpp"
@@ -192,6 +193,40 @@ TEST_CASE_FIXTURE(tier_stage, "tier: a new replica copies only the log, and cont
   slave.age_out();
   CHECK(slave.replay() == numbered(0, 150));
   CHECK(slave.catalog().lineages == catalog().lineages);
+}
+
+TEST_CASE_FIXTURE(tier_stage,
+                  "tier: a former master sets aside only what its successor never had") {
+  put_numbered(0, 100);
+  auto common = store->end();
+  put("orders", "body 100");
+  auto expected = numbered(100, 101);
+  SUBCASE("the successor has deleted the common part") { REQUIRE(common.value < 40'960); }
+  SUBCASE("an unrelated log") {
+    common = {-1};
+    expected = numbered(0, 101);
+  }
+  REQUIRE(store->begin_copy({common, 0, 0, store->extent().epochs, true, {40'960}, {}, {}}));
+  texts kept;
+  for (const auto& [path, file] : directory.copy_files())
+    if (path.starts_with(truncated_folder))
+      for_each_truncated(file.bytes, [&](const record_view& one) { kept.emplace_back(one.body); });
+  CHECK(kept == expected);
+}
+
+TEST_CASE_FIXTURE(
+  tier_stage,
+  "tier: a replica that starts with a full disk frees it once its catalog is confirmed") {
+  REQUIRE(store->set_acknowledges_all(false));
+  put_numbered(0, 100);
+  upload();
+  directory.now.used_percent = 99;
+  open();
+  delete_segments();
+  CHECK(store->begin().value == 0);
+  store->confirm(store->end());
+  delete_segments();
+  CHECK(store->begin().value > 0);
 }
 
 TEST_CASE_FIXTURE(tier_stage, "tier: a store is rebuilt from the bucket") {
