@@ -197,8 +197,12 @@ void ask_due(pointer self) {
   decide_waiting(self);
   auto& state = self->state;
   const auto now = state.parts.clock();
-  const auto longest =
-    std::chrono::duration_cast<std::chrono::milliseconds>(state.config.store.file_reserved_time);
+  const auto& store = state.config.store;
+  // With a tier, fileReservedTime is only the time on the local disk, and may be 0.
+  const std::chrono::milliseconds longest =
+    store.tiered_store_file_path.empty()
+      ? store.file_reserved_time
+      : std::max(store.file_reserved_time, store.tiered_store_file_reserved_time);
   std::map<group_name, questions_ptr> groups;
   const auto due = state.table.take_due(now, looked_at_once);
   if (due.size() == looked_at_once) look_later(self, short_rest);
