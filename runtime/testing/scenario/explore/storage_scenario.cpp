@@ -42,6 +42,7 @@ void add_tier_fault(story& to, dice& random) {
 
 /// It starts late, and reads what the local log no longer has.
 void add_late_group(story& to, const std::string& group, const std::string& topic, dice& random) {
+  if (std::ranges::count(values_of(to, "autoCreateSubscriptionGroup"), "false") > 0) return;
   client_role client{group + "-1",
                      {"pollNameServerInterval=2000", "heartbeatBrokerInterval=2000"},
                      member_role{.group = group, .topic = topic}};

@@ -105,6 +105,7 @@ private:
     for (std::size_t i = 0; i < replica.messages.size(); ++i) {
       const auto& one = replica.messages[i];
       table[{without_offset(one.place), key_in(one.message)}] = one;
+      if (replica.by_key.empty()) continue;
       const auto& read = replica.by_key.at(i);
       if (read.message.empty() || key_in(read.message) != key_in(one.message)
           || (read.place.queue == one.place.queue && read.place < one.place))

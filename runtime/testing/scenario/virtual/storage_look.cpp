@@ -28,6 +28,7 @@ std::vector<audit_entry> first_offsets(simulation::simulated_cluster& cluster, c
 void read_compacted(simulation::simulated_cluster& cluster, const story& of,
                     const std::string& replica, last_look& result) {
   if (std::ranges::none_of(of.topics, &topic_role::is_compacted) || !result.is_quiet) return;
+  const bool has_key_index = std::ranges::count(values_of(of, "messageIndexEnable"), "false") == 0;
   last_look own;
   look_at(cluster.system, cluster.broker(replica), broker_name_of(of, replica), own);
   auto& read = result.compacted.emplace_back(compacted_replica{replica});
@@ -36,6 +37,7 @@ void read_compacted(simulation::simulated_cluster& cluster, const story& of,
                                           &client_role::name);
     if (sender == of.clients.end() || !is_compacted(of, one.place.topic)) continue;
     read.messages.push_back(one);
+    if (!has_key_index) continue; // brokers refuse reads by key
     auto& newest = read.by_key.emplace_back();
     const query_messages query{
       {one.place.topic},
