@@ -4,6 +4,7 @@
 #include "messages/compaction.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
+#include "runtime/client/outbox.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq {
