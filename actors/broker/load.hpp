@@ -58,6 +58,8 @@ struct broker_counters {
   std::atomic<bool> is_in_sync{false};
   /// The broker is being drained, so all that waits for a time is due to be moved.
   std::atomic<bool> moves_timers{false};
+  /// The broker is new, and has not compared its groups with another broker's yet.
+  std::atomic<bool> may_lack_groups{false};
 
   broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }
 

@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "messages/errors.hpp"
+#include "messages/filter/property_filter.hpp"
+#include "messages/group_flow.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -17,13 +19,20 @@ constexpr std::int32_t all_percent = 100;
 constexpr std::size_t group_list_entries_max = 1'000;
 constexpr std::int32_t retry_queues_max = 1'024;
 
-std::optional<std::int32_t> percentage_in(std::string_view text) {
+constexpr std::int32_t rate_limit_max = 1'000'000'000;
+constexpr std::size_t lane_filter_bytes_max = 4'096;
+
+std::optional<std::int32_t> number_up_to(std::int32_t max, std::string_view text) {
   std::int32_t value = 0;
   const auto* const end = text.data() + text.size();
   const auto [stop, failure] = std::from_chars(text.data(), end, value);
-  if (failure != std::errc{} || stop != end || value < 0 || value > all_percent)
-    return std::nullopt;
+  if (failure != std::errc{} || stop != end || value < 0 || value > max) return std::nullopt;
   return value;
+}
+
+std::string_view attribute_of(const group_settings& settings, const char* name) {
+  const auto found = settings.attributes.find(name);
+  return found == settings.attributes.end() ? std::string_view{} : found->second;
 }
 
 /// Empty: nothing.
@@ -44,9 +53,30 @@ std::string problem_in_settings(const group_settings& settings) {
   return {};
 }
 
+std::string problem_in_lane_filter(const std::string& text) {
+  if (text.size() > lane_filter_bytes_max)
+    return "lane.filter must not be longer than " + std::to_string(lane_filter_bytes_max)
+           + " bytes";
+  const lane_history stored{{{group_name{}, lane_rule{text}}}};
+  if (decode_lane_history(encode_lane_history(stored)) != stored)
+    return "lane.filter must be UTF-8";
+  const auto parsed = property_filter::parse(text);
+  return parsed ? "" : sentence(parsed.error());
+}
+
 std::string problem_in_attribute(const std::string& name, const std::string& value) {
-  if (name == priority_factor_attribute)
-    return percentage_in(value) ? "" : "priority.factor must be a number from 0 to 100";
+  const auto check_number = [&](std::int32_t max) {
+    return number_up_to(max, value) ? ""
+                                    : name + " must be a number from 0 to " + std::to_string(max);
+  };
+  if (name == priority_factor_attribute || name == lane_percent_attribute)
+    return check_number(all_percent);
+  if (name == rate_limit_attribute) return check_number(rate_limit_max);
+  if (name == lane_absence_attribute) return check_number(INT32_MAX);
+  if (name == lane_filter_attribute) return problem_in_lane_filter(value);
+  if (name == lane_closed_attribute) return value == "true" ? "" : "lane.closed must be true";
+  if (name == lane_parent_attribute)
+    return check_name(group_name{value}) ? "" : "lane.parent must be the name of a group";
   if (name == lite_parent_attribute)
     return check_name(topic_name{value}) ? "" : "lite.bind.topic must be the name of a topic";
   if (name == lite_model_attribute)
@@ -54,13 +84,18 @@ std::string problem_in_attribute(const std::string& name, const std::string& val
              ? ""
              : "lite.sub.model must be Shared or Exclusive";
   return "the attribute " + name
-         + " is not supported; only priority.factor, lite.bind.topic and lite.sub.model are";
+         + " is not supported; only priority.factor, lite.bind.topic, lite.sub.model, rate.limit "
+           "and those of lanes are";
 }
 
 std::string problem_in_attributes(const attribute_changes& changes) {
   for (const auto& [name, value] : changes)
     if (auto problem = value ? problem_in_attribute(name, *value) : std::string{}; !problem.empty())
       return problem;
+  // Authorization sees only the request, and a lane takes its messages from the parent.
+  const auto is_of_lane = [](const auto& one) { return one.first.starts_with("lane."); };
+  if (std::ranges::any_of(changes, is_of_lane) && !changes.contains(lane_parent_attribute))
+    return "a change of a lane must name its parent in lane.parent";
   return {};
 }
 
@@ -77,6 +112,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   result.attributes = before.attributes;
   result.revision = change.revision.value_or(before.revision);
   result.request_modes = before.request_modes;
+  result.lane_history = before.lane_history;
   if (change.retry_times_max >= 0) result.retry_times_max = change.retry_times_max;
   if (change.consume_enable >= 0) result.consume_enable = change.consume_enable > 0;
   if (change.consume_orderly >= 0) result.consume_orderly = change.consume_orderly > 0;
@@ -90,6 +126,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   // cafmq changes a group on all brokers. RocketMQ's tools may mean only this one.
   const bool is_for_cluster = !change.settings && change.request_modes.empty();
   if (is_for_cluster && result != before && result.revision < INT64_MAX) ++result.revision;
+  if (change.lane_history) result.lane_history = *change.lane_history;
   return result;
 }
 
@@ -134,9 +171,33 @@ std::optional<std::chrono::milliseconds> retry_delay(const retry_policy& policy,
 }
 
 std::int32_t priority_factor(const group_settings& settings) {
-  const auto found = settings.attributes.find(priority_factor_attribute);
-  if (found == settings.attributes.end()) return all_percent;
-  return percentage_in(found->second).value_or(all_percent);
+  return number_up_to(all_percent, attribute_of(settings, priority_factor_attribute))
+    .value_or(all_percent);
+}
+
+std::int32_t rate_limit_of(const group_settings& settings) {
+  if (settings.attributes.empty()) return 0;
+  return number_up_to(rate_limit_max, attribute_of(settings, rate_limit_attribute)).value_or(0);
+}
+
+std::optional<lane_definition> lane_in(const group_settings& settings) {
+  const auto text = [&](const char* name) { return std::string{attribute_of(settings, name)}; };
+  lane_definition result{{text(lane_parent_attribute)}, {text(lane_filter_attribute)}};
+  if (result.parent.value.empty()) return std::nullopt;
+  result.rule.percent = number_up_to(all_percent, text(lane_percent_attribute))
+                          .value_or(result.rule.filter.empty() ? 0 : all_percent);
+  result.is_closed = !text(lane_closed_attribute).empty();
+  if (const auto absence = number_up_to(INT32_MAX, text(lane_absence_attribute)))
+    result.absence = std::chrono::milliseconds{*absence};
+  return result;
+}
+
+group_settings settings_for_new_lane(group_settings parent) {
+  parent.attributes.clear();
+  parent.lane_history.clear();
+  parent.consume_enable = true;
+  parent.revision = 0;
+  return parent;
 }
 
 } // namespace cafmq

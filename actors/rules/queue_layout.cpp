@@ -105,6 +105,13 @@ const layout_barrier* barrier_within(const layout_record& record, const pull_mes
   return nullptr;
 }
 
+pulled_messages nothing_yet(const pull_messages& pull) {
+  pulled_messages result;
+  result.next = result.max = pull.from;
+  result.history = pull.history;
+  return result;
+}
+
 void cut_pulled(pulled_messages& found, queue_offset end) {
   const auto all = found.records.span();
   std::size_t bytes = 0;
@@ -116,6 +123,7 @@ void cut_pulled(pulled_messages& found, queue_offset end) {
   });
   found.records = byte_block{byte_block::bytes{all.data(), all.data() + bytes}};
   std::erase_if(found.damaged, [=](queue_offset one) { return one >= end; });
+  std::erase_if(found.held, [=](const auto& one) { return one.second >= end; });
   found.next = found.max = end;
   if (found.count == 0) found.status = pull_status::no_new_message;
 }

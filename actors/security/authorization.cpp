@@ -24,6 +24,13 @@ access_need group_need(const group_name& group, std::uint8_t any_of) {
   return {"Group:" + group.value, any_of};
 }
 
+/// A lane takes its messages from its parent.
+access_needs needs_to_configure(const group_name& group, const std::string* parent) {
+  access_needs result{group_need(group, may_create | may_update)};
+  if (parent != nullptr) result.push_back(group_need({*parent}, may_update));
+  return result;
+}
+
 /// A retry topic belongs to its group, whose consumers both send and read there.
 access_need topic_need(const topic_name& topic, std::uint8_t any_of) {
   if (topic.value.empty()) return {std::string{all_topics}, any_of};
@@ -141,9 +148,14 @@ access_needs needs_of(const update_topic& x) {
 }
 access_needs needs_of(const delete_topic& x) { return {topic_need(x.topic, may_delete)}; }
 access_needs needs_of(const update_group& x) {
-  return {group_need(x.group, may_create | may_update)};
+  const auto parent = x.attributes.find(lane_parent_attribute);
+  return needs_to_configure(
+    x.group, parent != x.attributes.end() && parent->second ? &*parent->second : nullptr);
 }
-access_needs needs_of(const configure_group& x) { return needs_of(update_group{x.group}); }
+access_needs needs_of(const configure_group& x) {
+  const auto parent = x.attributes.find(lane_parent_attribute);
+  return needs_to_configure(x.group, parent != x.attributes.end() ? &parent->second : nullptr);
+}
 access_needs needs_of(const delete_group& x) { return {group_need(x.group, may_delete)}; }
 access_needs needs_of(const reset_group& x) {
   return {topic_need(x.topic, reads), group_need(x.group, may_update)};

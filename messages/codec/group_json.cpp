@@ -122,6 +122,7 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
   reader.take(entry, "groupSysFlag", settings.sys_flag);
   reader.take(entry, "consumeTimeoutMinute", settings.consume_timeout_minutes);
   reader.take(entry, "clusterRevision", settings.revision);
+  reader.take(entry, "laneHistory", settings.lane_history);
   settings.retries = reader.policy_in(reader.take(entry, "groupRetryPolicy", type::object));
   const auto attributes = reader.take(entry, "attributes", type::object);
   for (const auto& one : attributes.items())
@@ -168,6 +169,7 @@ void put_group_settings(nlohmann::json& entry, const group_name& group,
 
 void put_request_modes(nlohmann::json& entry, const group_settings& settings) {
   if (settings.revision != 0) entry["clusterRevision"] = settings.revision;
+  if (!settings.lane_history.empty()) entry["laneHistory"] = settings.lane_history;
   for (const auto& [topic, mode] : settings.request_modes)
     entry["requestModes"][topic.value] = {{"pops", mode.pops},
                                           {"popShareQueueNum", mode.shared_members}};

@@ -237,6 +237,11 @@ result<group_settings> admin::update_group(const group_name& group,
   return result_of([&] { return administration::update_group(*cluster_, group, change); });
 }
 
+result<lane_status> admin::update_lane(const group_name& parent, const group_name& lane,
+                                       const lane_alteration& change) {
+  return result_of([&] { return administration::update_lane(*cluster_, parent, lane, change); });
+}
+
 result<dead_letter_overview> admin::dead_letter_counts() {
   return result_of([&] { return administration::dead_letter_counts(*cluster_); });
 }

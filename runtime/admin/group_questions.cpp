@@ -19,6 +19,7 @@ template <class Reply>
 struct poll {
   std::vector<std::pair<broker_name, Reply>> answers;
   std::vector<unreachable_broker> unreachable;
+  std::vector<broker_info> responders{};
 };
 
 /// Asks all masters. One that does not know the group has answered, with nothing to say.
@@ -29,6 +30,7 @@ poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request
   auto answers = cluster.ask_all<Reply>(masters, request);
   for (std::size_t i = 0; i < masters.size(); ++i) {
     const auto& broker = masters[i];
+    if (answers[i]) result.responders.push_back(broker);
     if (answers[i])
       result.answers.emplace_back(broker.name, std::move(*answers[i]));
     else if (const auto code = code_of(answers[i].error()); code == errc::no_permission)
@@ -124,6 +126,9 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
     add(part, broker, whole);
   }
   whole.unreachable = std::move(heard.unreachable);
+  auto flow = lanes_of(cluster, heard.responders, group);
+  whole.lanes = std::move(flow.groups);
+  whole.rate_limit = flow.rate_limit;
   return whole;
 }
 
@@ -146,6 +151,9 @@ group_settings update_group(const cluster_questions& cluster, const group_name& 
   if (const auto& is_exclusive = change.has_exclusive_lite_topics)
     request.attributes[lite_model_attribute] =
       *is_exclusive ? lite_model_exclusive : lite_model_shared;
+  if (change.rate_limit)
+    request.attributes[rate_limit_attribute] =
+      *change.rate_limit == 0 ? "" : std::to_string(*change.rate_limit);
   const bool is_for_any_release = !change.is_fifo && request.attributes.empty();
   group_settings settings;
   for (const auto& broker : cluster.masters())

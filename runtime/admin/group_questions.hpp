@@ -13,6 +13,12 @@ group_settings update_group(const cluster_questions& cluster, const group_name& 
                             const group_alteration& change);
 deleted_group delete_group(const cluster_questions& cluster, const group_name& group);
 
+lane_status update_lane(const cluster_questions& cluster, const group_name& parent,
+                        const group_name& lane, const lane_alteration& change);
+/// The sum of these brokers' reports. Those that fail or have no lanes add nothing.
+lane_report lanes_of(const cluster_questions& cluster, const std::vector<broker_info>& brokers,
+                     const group_name& group);
+
 /// Where a group goes on in a queue of this broker; no_offset: it has not begun there.
 queue_offset committed_offset(const cluster_questions& cluster, const broker_info& broker,
                               const group_name& group, const local_queue& queue);

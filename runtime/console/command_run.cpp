@@ -31,7 +31,8 @@ constexpr std::pair<std::string_view, std::string_view> allowed[] = {
   {"group", "set"},          {"group", "reset"},         {"group", "delete"},
   {"dead-letter", "resend"}, {"transaction", "resolve"}, {"message", "recall"},
   {"cluster", "promote"},    {"cluster", "forget"},      {"produce", ""},
-  {"cluster", "drain"},      {"config", "set"},          {"config", "reset"}};
+  {"cluster", "drain"},      {"config", "set"},          {"config", "reset"},
+  {"group", "lane"}};
 
 /// These would read files, or speak to another cluster.
 constexpr std::string_view refused_options[] = {"--config", "--set", "--file", "-n",

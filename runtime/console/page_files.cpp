@@ -15,7 +15,8 @@
 // clang-format off
 #define CAFMQ_SCRIPTS(X)                                                                           \
   X(ask) X(changes) X(charts) X(cluster) X(console) X(dialog) X(draw) X(groups) X(message_parts)   \
-  X(messages) X(parts) X(picture) X(route) X(search) X(system) X(text) X(topics) X(waiting)
+  X(messages) X(parts) X(picture) X(route) X(search) X(system) X(text) X(topics) X(waiting)      \
+  X(lanes)
 // clang-format on
 
 #define CAFMQ_SCRIPT_FILE(name) CAFMQ_PAGE_FILE(name, CAFMQ_PAGE_DIR "/" #name ".js");

@@ -77,6 +77,7 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
   };
   auto status = ask(roles_.broker, get_broker_status{.asks_log = false});
   auto groups = ask(roles_.broker, list_groups{});
+  auto lanes = ask(caf::actor_cast<group_flow_handle>(roles_.broker), describe_lanes{});
   auto in_force = ask(roles_.broker, get_settings{});
   auto cluster = ask(roles_.name_server, get_cluster_info{});
   auto controller = ask(roles_.controller, get_controller_status{});
@@ -86,6 +87,8 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
     if (!heard) found.silent.emplace_back("broker");
     if (found.broker->age > report_delay_max) found.silent.emplace_back("store");
     remember(std::move(heard), groups_in(*groups), *found.broker);
+    if (auto report = answer_of<lane_report>(*lanes))
+      found.broker->lanes = std::move(report->groups);
     if (auto found_settings = answer_of<broker_settings>(*in_force))
       found.broker->settings = std::move(*found_settings);
   }

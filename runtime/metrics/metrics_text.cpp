@@ -171,6 +171,22 @@ void add_lag(family_list& to, const topic_lag& lag, const labels& whose, wall_ti
            age_of(lag.ready_since, now), whose);
 }
 
+void add_lanes(family_list& to, const std::vector<lane_status>& groups) {
+  for (const auto& one : groups) {
+    const labels name{{"consumer_group", one.group.value}, {"parent_group", one.parent.value}};
+    to.count("cafmq_lane_messages_total", "Messages that a lane or its parent has received",
+             static_cast<double>(one.delivered.total), name);
+    to.count("cafmq_lane_failures_total",
+             "Retries, redeliveries and dead letters of a lane or its parent",
+             static_cast<double>(one.failed.total), name);
+    to.gauge("cafmq_lane_lag_messages", "Offsets by which a lane or its parent is behind",
+             static_cast<double>(one.lag), name);
+    if (one.state != lane_state::parent)
+      to.gauge("cafmq_lane_percent", "Share of the keys that a lane gets; 0 unless it is open",
+               one.state == lane_state::open ? one.percent : 0, name);
+  }
+}
+
 void add_groups(family_list& to, const std::vector<group_summary>& groups, const name_labels& names,
                 wall_time_ms now) {
   double producers = 0;
@@ -305,6 +321,7 @@ void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now)
   add_traffic(to, broker.traffic, names);
   add_dead_letters(to, broker);
   add_groups(to, broker.groups, names, now);
+  add_lanes(to, broker.lanes);
   if (broker.status) add_status(to, *broker.status, now);
 }
 

@@ -8,6 +8,7 @@
 #include "messages/admin.hpp"
 #include "messages/controlling.hpp"
 #include "messages/figures.hpp"
+#include "messages/group_flow.hpp"
 #include "messages/name_server.hpp"
 
 namespace cafmq {
@@ -33,6 +34,7 @@ struct broker_figures {
   /// With controllers: they count this replica as in sync.
   bool is_in_sync = false;
   broker_settings settings{};
+  std::vector<lane_status> lanes{};
 };
 
 struct node_figures {

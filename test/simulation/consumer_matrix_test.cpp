@@ -183,6 +183,17 @@ public:
     return *reply;
   }
 
+  void configure(const std::string& group, const std::map<std::string, std::string>& attributes) {
+    for (const auto* broker : {"a", "b"})
+      ask<group_updated>(broker, configure_group{.group = {group}, .attributes = attributes});
+  }
+
+  std::string refusal_of(const configure_group& request) {
+    const auto done =
+      stage_.cluster().system.await<group_updated>(stage_.cluster().broker("a"), request, 5s);
+    return done ? "" : sentence(done.error());
+  }
+
   std::string refusal_of_reset() {
     const reset_offsets request{{"billing"}, {{local_queue{{"orders"}, {0}}, {0}, {}}}};
     const auto done =
@@ -309,6 +320,39 @@ void check_recreation(const kind& own) {
   run.expect(happening::consumed, "third", "11111111");
 }
 
+/// The lane has no consumers, so its messages wait until it is closed.
+void check_lane(const kind& own) {
+  cell run{own};
+  std::map<std::string, std::string> lane{{lane_parent_attribute, "billing"},
+                                          {lane_percent_attribute, "100"}};
+  if (own.is("lite")) {
+    CHECK(run.refusal_of({.group = {"canary"}, .attributes = lane}).ends_with("with lite groups"));
+    return;
+  }
+  run.send_and_consume("first");
+  run.configure("canary", lane);
+  run.send("second");
+  run.expect(happening::begun, "second", "00000000");
+  lane[lane_closed_attribute] = "true";
+  run.configure("canary", lane);
+  run.expect(happening::consumed, "second", "11111111");
+  run.send_and_consume("third");
+  CHECK(run.counts(happening::consumed, "first") == "11111111");
+  for (const auto* broker : {"a", "b"})
+    CHECK(run.ask<lane_report>(broker, describe_lanes{}).groups.back().state == lane_state::closed);
+}
+
+void check_rate_limit(const kind& own) {
+  cell run{own};
+  run.stop_consumer();
+  run.send("first");
+  run.configure("billing", {{rate_limit_attribute, "1"}});
+  run.start_consumer();
+  run.pass(1s);
+  CHECK(std::ranges::count(run.counts(happening::consumed, "first"), '1') <= 5);
+  run.expect(happening::consumed, "first", "11111111");
+}
+
 struct operation {
   std::string name;
   names commands;
@@ -321,6 +365,8 @@ const std::vector<operation> operations{
   {"recall", {"message recall"}, check_recall},
   {"retention", {"topic update"}, check_retention},
   {"drain", {"cluster drain"}, check_drain},
+  {"lane", {"group lane"}, check_lane},
+  {"rate limit", {}, check_rate_limit},
   {"resend after a drain", {}, check_drained_dead_letters},
   {"topic recreation", {"topic delete", "topic create"}, check_recreation},
 };

@@ -23,6 +23,7 @@ struct layout_stage : producing_stage {
   int rounds = 0;
   std::map<std::string, int> last_round; ///< that was consumed, by message group
   std::size_t consumed = 0;
+  std::string blocked; ///< a message group whose messages are not acknowledged
 
   explicit layout_stage(client_protocol protocol = client_protocol::native)
       : producing_stage(speaking(protocol)) {
@@ -86,25 +87,28 @@ struct layout_stage : producing_stage {
     wanted.order = pop_order::one_by_one;
     const auto found = must<popped_messages>(name, wanted);
     settle_popped done{wanted.group, {}, pop_outcome::done};
+    std::size_t index = 0;
     for_each_record(found.records.span(), [&](const record_view& record) {
+      const auto deliveries = found.deliveries[index++];
+      if (find_property(record.properties, property::sharding_key) == blocked) return;
       const auto round = std::stoi(std::string{find_property(record.properties, "round")});
       auto& last =
         last_round[std::string{find_property(record.properties, property::sharding_key)}];
       REQUIRE(std::exchange(last, round) < round);
-      done.receipts.push_back({found.queue, found.history, found.since, record.offset, 1});
+      done.receipts.push_back({found.queue, found.history, found.since, record.offset, deliveries});
       ++consumed;
     });
     if (found.count > 0) CHECK(must<popped_settled>(name, done).late.empty());
     return found.count;
   }
-  void consume_all() {
+  void consume_all(std::size_t left = 0) {
     for (int idle = 0; idle < 3; ++idle) {
-      system.advance(10ms); // the brokers ask each other over the network
+      system.advance(110ms); // the brokers ask each other over the network
       for (auto name = brokers.rbegin(); name != brokers.rend(); ++name)
         while (runs(*name) && pop_at(*name) > 0)
           idle = 0;
     }
-    CHECK(consumed == ended->stored.size());
+    CHECK(consumed + left == ended->stored.size());
   }
   std::string disagreement_at(const std::string& name) {
     for (const auto& one : must<broker_status>(name, get_broker_status{}).store.alerts)
@@ -220,6 +224,33 @@ TEST_CASE_FIXTURE(layout_stage, "O8: a pull waits at a barrier only if its group
       commit_offsets{pull.group, {"other"}, {{former, {static_cast<std::int64_t>(committed)}}}});
   }
   CHECK(must<pulled_messages>("a", pull).count == groups / 2);
+}
+
+TEST_CASE("O8: a blocked message group blocks no other across changes and restarts") {
+  for (int customer = 0; customer < 4; ++customer) {
+    layout_stage s{customer % 2 == 0 ? client_protocol::native : client_protocol::rocketmq};
+    s.blocked = "customer " + std::to_string(customer);
+    CAPTURE(s.blocked);
+    const auto others_go_on = [&] {
+      CHECK(s.store_round() == layout_stage::groups);
+      s.consume_all(static_cast<std::size_t>(s.rounds));
+    };
+    others_go_on();
+    s.set_queues("a", 3);
+    others_go_on();
+    s.join("b");
+    others_go_on();
+    s.restart("b");
+    s.restart("a");
+    others_go_on();
+    s.change("a", {{"drainTo=b"}});
+    s.system.advance(2s);
+    others_go_on();
+    s.blocked.clear();
+    s.consume_all(static_cast<std::size_t>(s.rounds)); // its first message is still invisible
+    s.system.advance(60s);
+    s.consume_all();
+  }
 }
 
 } // namespace cafmq::test::queue_layouts_test

@@ -43,6 +43,8 @@ struct sync_state {
   broker_definitions own;
   std::map<std::string, peer> peers; ///< by address
   std::optional<sync_plan> former;   ///< nullopt: this is the master's first round
+  bool has_led = false;
+  bool can_compare = false; ///< in this round: another master has responded, or none ever will
 };
 
 using pointer = caf::stateful_actor<sync_state>*;
@@ -102,10 +104,16 @@ void carry_out(pointer self) {
                              return !former || !former->disagreements.contains(one);
                            });
   const auto interval = self->state.parts.config.cluster_sync_interval;
-  const auto rest = postponed > 0 ? std::min(second_look, interval) : interval;
+  const bool still_lacks = self->state.parts.counters->may_lack_groups && !self->state.can_compare;
+  if (still_lacks) self->state.former.reset();
+  const auto rest = std::min(interval, still_lacks     ? role_interval
+                                       : postponed > 0 ? second_look
+                                                       : interval);
   const auto problems = std::make_shared<std::set<std::string>>(std::move(plan.disagreements));
-  const countdown open{plan.missed.size(),
-                       [=](const caf::error&) { end_round(self, *problems, rest); }};
+  const countdown open{plan.missed.size(), [=](const caf::error&) {
+                         self->state.parts.counters->may_lack_groups = still_lacks;
+                         end_round(self, *problems, rest);
+                       }};
   for (const auto& one : plan.missed)
     std::visit([&](const auto& request) { apply_change(self, one.first, request, problems, open); },
                one.second);
@@ -132,9 +140,11 @@ void ask_peer(pointer self, const std::string& address, const countdown& open) {
     auto& known = self->state.peers.at(address);
     if (found.version != known.definitions.version) known.definitions = std::move(found);
     known.has_responded = true;
+    self->state.can_compare |= known.definitions.is_master;
     open.finish();
   };
-  const auto skip = [=](const caf::error&) {
+  const auto skip = [=](const caf::error& why) {
+    self->state.can_compare |= !why || code_of(why) == errc::not_supported;
     self->state.links.brokers.erase(address);
     open.finish();
   };
@@ -162,6 +172,10 @@ void ask_peers(pointer self, const cluster_info& cluster) {
     }
   std::erase_if(state.links.brokers,
                 [&](const auto& one) { return !state.peers.contains(one.first); });
+  const auto is_other = [&](const auto& one) {
+    return one.second.broker.value != config.broker_name;
+  };
+  state.can_compare = !cluster.brokers.empty() && std::ranges::none_of(state.peers, is_other);
   // Its own definitions are read last, so that it overwrites no change that has come meanwhile.
   const countdown open{state.peers.size(),
                        [=](const caf::error&) { ask_own(self, [=] { carry_out(self); }); }};
@@ -172,6 +186,8 @@ void ask_peers(pointer self, const cluster_info& cluster) {
 void begin_round(pointer self) {
   ask_own(self, [=] {
     const auto& parts = self->state.parts;
+    if (!std::exchange(self->state.has_led, true) && !self->state.own.is_new)
+      parts.counters->may_lack_groups = false;
     look_up_cluster(self,
                     {parts.connector, &self->state.links, parts.config.namesrv_addr, request_limit,
                      [=](const cluster_info& cluster) { ask_peers(self, cluster); }});
@@ -181,6 +197,7 @@ void begin_round(pointer self) {
 caf::behavior cluster_sync_actor(pointer self, const cluster_sync_parts& parts) {
   make_safe(self);
   self->state.parts = parts;
+  parts.counters->may_lack_groups = true;
   self->monitor(parts.broker);
   self->set_down_handler([=](const caf::down_msg& down) {
     if (down.source == self->state.parts.broker.address()) return self->quit();

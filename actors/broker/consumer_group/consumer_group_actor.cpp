@@ -9,6 +9,8 @@
 
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
+#include "actors/broker/consumer_group/group_claims_actor.hpp"
+#include "actors/broker/consumer_group/group_lane_actor.hpp"
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
@@ -69,16 +71,6 @@ void consumers::tell(pointer self, const ownership_table::news& news) {
 }
 
 namespace {
-
-/// Sees to it that overdue queues are taken in time. Reminders cannot be taken back, so one is only
-/// added where it is the earliest.
-void watch_deadline(pointer self) {
-  auto& state = self->state;
-  auto next = state.owners.next_deadline();
-  if (!next || (state.overdue_check && *state.overdue_check <= *next)) return;
-  state.overdue_check = next;
-  self->delayed_send(self, *next - self->clock().now(), take_overdue{});
-}
 
 /// Waits until the broker has told the queues of all topics: a member that comes back to a new
 /// group actor would else lose its queues for a moment.
@@ -263,6 +255,7 @@ bool commit(pointer self, const group_member& who, const std::vector<queue_posit
   for (const auto& position : positions) {
     if (!may_all && !state.owners.may_commit(who, position.queue)) continue;
     const auto before = state.offsets.find(position.queue).offset;
+    if (position.offset < before && state.handed_over.contains(position.queue.topic)) continue;
     const auto outcome = state.offsets.commit(position);
     const auto after = state.offsets.find(position.queue).offset;
     if (after != before)
@@ -284,17 +277,6 @@ caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& r
   return make_error(errc::system_busy, "group " + request.group.value
                                          + " can store offsets for at most "
                                          + std::to_string(offset_table::queues_max) + " queues");
-}
-
-/// The allocation skips claimed queues, so it has to run again when a claim ends.
-void release_claims(pointer self, const group_member& who, std::vector<local_queue> queues) {
-  auto& owners = self->state.owners;
-  // O3: an orderly consumer that has stopped pulling may still be processing a message.
-  std::erase_if(queues, [&](const local_queue& queue) {
-    return owners.owner_of(queue) == who && owners.is_locked(queue);
-  });
-  tell(self, owners.release(who, queues));
-  schedule_rebalance(self);
 }
 
 void release(pointer self, const release_queues& notice) {
@@ -335,20 +317,6 @@ void take_from_slow_owners(pointer self) {
   watch_deadline(self);
 }
 
-/// For a member that chooses its queues itself; false when it has to ask again.
-bool claim(pointer self, const group_member& who, const local_queue& queue) {
-  if (self->state.resets.contains(queue) || is_on_standby(self->state, who)) return false;
-  if (self->state.former.is_locked_against(queue, who.client, self->clock().now())) return false;
-  auto& owners = self->state.owners;
-  const auto former = owners.owner_of(queue);
-  if (former != who && is_choosing(self->state, former.client) && !owners.is_locked(queue))
-    tell(self, owners.release(former, {queue}));
-  const auto outcome = owners.claim(who, queue, self->clock().now());
-  tell(self, outcome.told);
-  watch_deadline(self);
-  return outcome.is_granted;
-}
-
 caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   const auto who = hear(self, wanted.client);
   const auto& members = self->state.membership;
@@ -362,36 +330,6 @@ caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
       && self->state.offsets.find(wanted.queue).offset == no_offset)
     commit(self, who, {{wanted.queue, wanted.from}});
   return result;
-}
-
-/// Only a queue's owner may lock it; one that has to give it back may keep its lock until it has.
-/// A member names all queues that it has: so a lost `release_queues` does not hold one for ever.
-locked_queues lock(pointer self, const lock_queues& request) {
-  const auto who = hear(self, request.client);
-  if (is_on_standby(self->state, who)) return {};
-  auto& owners = self->state.owners;
-  if (is_choosing(self->state, who.client))
-    for (const auto& queue : request.queues)
-      claim(self, who, queue);
-  else
-    tell(self, owners.keep_only(who, request.queues));
-  locked_queues result;
-  for (const auto& queue : request.queues)
-    if (owners.lock(who, queue)) result.queues.push_back(queue);
-  for (const auto& queue : result.queues)
-    self->state.former.end_lock(queue, who.client);
-  return result;
-}
-
-void unlock(pointer self, const unlock_queues& notice) {
-  const auto who = hear(self, notice.client);
-  for (const auto& queue : notice.queues) {
-    self->state.owners.unlock(who, queue);
-    self->state.former.end_lock(queue, who.client);
-  }
-  if (is_choosing(self->state, who.client)) // it leaves them to others
-    release_claims(self, who, notice.queues);
-  save_soon(self);
 }
 
 void begin(pointer self, const broker_config& config, consumer_group_parts& parts) {
@@ -443,8 +381,10 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const fetch_offsets& query) -> caf::result<committed_offsets> {
       return offsets_in(self, query.queues);
     },
-    [=](const lock_queues& request) -> caf::result<locked_queues> { return lock(self, request); },
-    [=](const unlock_queues& notice) { unlock(self, notice); },
+    [=](const lock_queues& request) -> caf::result<locked_queues> {
+      return lock(self, hear(self, request.client), request);
+    },
+    [=](const unlock_queues& notice) { unlock(self, hear(self, notice.client), notice); },
     [=](const topic_queues_changed& news) {
       if (!self->state.membership.subscriptions().contains(news.topic)) return;
       auto& queues = self->state.queues;
@@ -483,6 +423,8 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](look_at_lite) { lite::serve(self); },
     [=](const sync_lite_topics& request) { return lite::take_sync(self, request); },
     [=](pop_lite& wanted) { return lite::take_pop(self, wanted); },
+    [=](const get_unfinished& request) { return unfinished_in(self, request); },
+    [=](const prepare_lane& request) { prepare_as_lane(self, request); },
   };
 }
 

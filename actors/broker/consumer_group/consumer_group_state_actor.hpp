@@ -25,6 +25,8 @@
 #include "actors/broker/consumer_group/popped_queue.hpp"
 #include "actors/broker/consumer_group/progress_table.hpp"
 #include "actors/broker/consumer_group/unsaved_pops.hpp"
+#include "actors/broker/group_messages.hpp"
+#include "actors/support/rate_meter.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
@@ -61,7 +63,8 @@ using inbox =
   extended_handle<consumer_group_handle, void(expire_silent), void(rebalance), void(take_overdue),
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
                   void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
-                  void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite)>;
+                  void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
+                  unfinished_messages(get_unfinished), void(prepare_lane)>;
 
 /// An operator waits until the group has been moved in these queues.
 struct group_reset {
@@ -105,6 +108,7 @@ struct popped_state {
   bool has_successor = false; ///< with controllers: the next master may be unable to log its pops
   std::chrono::milliseconds retention{0}; ///< fileReservedTime
   std::shared_ptr<void> read_ahead;       ///< its charge, also for lite queues
+  rate_meter redelivered;
 };
 
 /// The lite topics of a lite group, and the pops that wait for their messages.
@@ -171,6 +175,8 @@ struct consumer_group_state {
   std::vector<group_reset> waiting_resets;
   popped_state pops;
   lite_state lite;
+  /// Of a lane: the topics whose messages the broker takes for the parent, and since when.
+  std::map<topic_name, caf::actor_clock::time_point> handed_over;
   commit_round round;
   /// Those who look at the group, and wait for the members' commits.
   std::vector<std::function<void(const group_description&)>> onlookers;
@@ -181,6 +187,10 @@ using pointer = inbox::stateful_pointer<consumer_group_state>;
 /// Whether the log still holds an earlier topic of this name.
 inline bool was_deleted(const consumer_group_state& state, const topic_name& topic) {
   return state.parts.was_deleted && state.parts.was_deleted(topic);
+}
+
+inline std::int64_t log_epoch_of(const consumer_group_state& state) {
+  return state.parts.past.epoch ? state.parts.past.epoch() : 0;
 }
 
 void schedule_rebalance(pointer self);

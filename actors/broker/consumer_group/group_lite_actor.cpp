@@ -106,6 +106,7 @@ void start_read(pointer self, const local_queue& queue, open_queue& of, reading 
   pull.queue = queue.id;
   pull.from = asked.from;
   pull.count_max = asked.count;
+  pull.purpose = pull_purpose::other;
   if (kind == reading::scan) pull.suspend = scan_suspend;
   pull.history = of.content.history().log_epoch != 0 ? of.content.history()
                                                      : self->state.offsets.find(queue).history;

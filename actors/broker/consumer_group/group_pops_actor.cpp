@@ -25,8 +25,6 @@ constexpr const char* reader_of_new = "pops";
 constexpr const char* reader_of_returned = "pops again";
 /// How long a read waits for news before it is repeated.
 constexpr std::chrono::milliseconds news_limit{15'000};
-/// Without members that say so, pops in the last minute count.
-constexpr std::chrono::minutes idle_limit{1};
 constexpr std::chrono::milliseconds short_polling{1'000};
 constexpr std::size_t waiting_max = 10'000;
 constexpr std::size_t light_queues_max = 10'000;
@@ -38,17 +36,6 @@ void serve(pointer self, const topic_name& topic);
 void note_change(pointer self, popped_state::one_queue& of) {
   of.is_changed = true;
   save_soon(self);
-}
-
-std::int64_t log_epoch_of(const consumer_group_state& state) {
-  return state.parts.past.epoch ? state.parts.past.epoch() : 0;
-}
-
-pop_progress progress_of(pointer self, const local_queue& queue, const popped_state::one_queue& of,
-                         bool is_open) {
-  auto result = of.content.progress(queue, self->clock().now(), self->state.parts.clock());
-  result.unsaved_epoch = of.unsaved.epoch_for(result.next, is_open ? log_epoch_of(self->state) : 0);
-  return result;
 }
 
 /// Null while another member has the queue: it is asked to give it back.
@@ -127,11 +114,21 @@ pull_messages question(pointer self, const local_queue& queue, const popped_queu
   pull.queue = queue.id;
   pull.from = wanted.from;
   pull.count_max = wanted.count;
+  pull.purpose = pull_purpose::other;
   if (const auto& open = self->state.pops.queues.at(queue); open.content.history().log_epoch != 0)
     pull.history = open.content.history();
   else
     pull.history = self->state.offsets.find(queue).history;
   return pull;
+}
+
+/// For messages that nobody had yet. Pre: pops wait for them.
+void select_for_pops(popped_state& pops, pull_messages& pull) {
+  const bool is_ordered = std::ranges::any_of(pops.waiting.at(pull.topic), [](const auto& one) {
+    return one.wanted.order != pop_order::none;
+  });
+  pull.filter = pops.filters[pull.topic];
+  pull.purpose = is_ordered ? pull_purpose::ordered_pop : pull_purpose::pop;
 }
 
 /// Calls `use` with what was read, unless the queue was given up meanwhile.
@@ -168,7 +165,7 @@ void read_again(pointer self, const local_queue& queue, popped_state::one_queue&
   if (of.is_reading_again || !wanted) return;
   of.is_reading_again = true;
   auto pull = question(self, queue, *wanted, reader_of_returned);
-  if (wanted->is_backlog) pull.filter = self->state.pops.filters[queue.topic];
+  if (wanted->is_backlog) select_for_pops(self->state.pops, pull);
   read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
     mine.is_reading_again = false;
     if (wanted->is_backlog && self->state.pops.filters[queue.topic] != pull.filter) return;
@@ -184,8 +181,7 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
   auto& pops = self->state.pops;
   const auto now = self->clock().now();
   auto pull = question(self, queue, *wanted, reader_of_new);
-  pull.filter = pops.filters[queue.topic];
-  pull.purpose = pull_purpose::pop;
+  select_for_pops(pops, pull);
   of.reads = reading::what_is_there;
   if (of.empty_for >= waiting.back().number) { // nothing is there: wait for news
     const auto last =
@@ -202,7 +198,7 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
   read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
     mine.reads = reading::nothing;
     if (found == nullptr || self->state.pops.filters[queue.topic] != pull.filter) return;
-    mine.content.take_new(*wanted, *found);
+    mine.content.take_new(*wanted, *found, self->clock().now());
     if (found->status == pull_status::found || found->next < found->max) return;
     mine.empty_for = number;
     if (pull.suspend.count() > 0) mine.rests_until = now + std::min(pull.suspend, short_polling);
@@ -321,7 +317,7 @@ caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
       of->content.drop_unused();
   }
   for (const auto& [queue, of] : queues_in(pops, wanted.topic))
-    if (takes) of->content.repeat(wanted.attempt);
+    if (takes && !wanted.is_handover) of->content.repeat(wanted.attempt);
   auto promise = self->make_response_promise<popped_messages>();
   const auto topic = wanted.topic;
   const auto until = pops.last_pop + std::max(wanted.suspend, std::chrono::milliseconds{0});
@@ -414,97 +410,6 @@ void look_at_pops(pointer self, const look_at_popped& reminder) {
       last != known.end() && last->second == reminder.at)
     known.erase(last);
   serve(self, reminder.topic);
-}
-
-void commit_pops(pointer self) {
-  auto& state = self->state;
-  for (auto& [queue, of] : state.pops.queues) {
-    if (!std::exchange(of.is_changed, false)) continue;
-    state.pops.is_unsaved = true;
-    commit_popped(self, queue, of.content.committed(), of.content.history());
-  }
-}
-
-void save_pops(pointer self, bool is_last) {
-  auto& state = self->state;
-  commit_pops(self);
-  state.pops.is_unsaved |= is_last && !state.pops.queues.empty();
-  if (!std::exchange(state.pops.is_unsaved, false)) return;
-  tell_offsets(self); // pops that are ahead of the stored offset would count as reset
-  save_popped all{state.parts.group, {}};
-  for (const auto& [queue, of] : state.pops.queues)
-    all.popped.push_back(progress_of(self, queue, of, !is_last || state.pops.has_successor));
-  for (const auto& known : state.parts.popped) // nobody has popped there since
-    if (!state.pops.queues.contains(known.queue)) all.popped.push_back(known);
-  lite::save_progress(self, all.popped);
-  std::ranges::sort(all.popped, {}, &pop_progress::queue);
-  self->send(state.parts.metadata_store, std::move(all));
-}
-
-namespace {
-
-/// The queue is free for other members.
-void give_back(pointer self, const local_queue& queue) {
-  auto& state = self->state;
-  if (state.pops.queues.erase(queue) > 0)
-    tell(self, state.owners.release(popping_members(), {queue}));
-  state.pops.is_unsaved = true;
-  save_soon(self);
-  schedule_rebalance(self);
-}
-
-void forget_progress(consumer_group_state& state, const local_queue& queue) {
-  std::erase_if(state.parts.popped, [&](const auto& known) { return known.queue == queue; });
-}
-
-} // namespace
-
-void end_popping(pointer self, const local_queue& queue) {
-  forget_progress(self->state, queue);
-  if (lite::forget_queue(self->state, queue))
-    tell(self, self->state.owners.release(popping_members(), {queue}));
-  give_back(self, queue);
-}
-
-void forget_popped(pointer self, const topic_name& topic, std::int32_t from) {
-  std::vector<local_queue> gone;
-  for (const auto& [queue, of] : queues_in(self->state.pops, topic))
-    if (queue->id.value >= from) gone.push_back(*queue);
-  for (const auto& known : self->state.parts.popped)
-    if (known.queue.topic == topic && known.queue.id.value >= from) gone.push_back(known.queue);
-  for (const auto& queue : lite::known_queues(self->state))
-    if (queue.topic == topic && queue.id.value >= from) gone.push_back(queue);
-  for (const auto& queue : gone)
-    end_popping(self, queue);
-}
-
-void keep_popped_queues(pointer self) {
-  auto& state = self->state;
-  const auto now = self->clock().now();
-  const auto is_popping =
-    now - state.pops.last_pop < idle_limit
-    || std::ranges::any_of(state.membership.members(), [](const auto& member) {
-         return member.second.sharing.strategy == popping_strategy;
-       });
-  std::vector<local_queue> unused;
-  for (const auto& [queue, of] : state.pops.queues)
-    if (is_popping)
-      state.owners.claim(popping_members(), queue, now);
-    else
-      unused.push_back(queue);
-  if (!unused.empty()) commit_pops(self);
-  for (const auto& queue : unused)
-    close_popped(self, queue);
-  limit_read_ahead(state);
-}
-
-void close_popped(pointer self, const local_queue& queue) {
-  auto& state = self->state;
-  if (!state.pops.queues.contains(queue)) return;
-  auto progress = progress_of(self, queue, state.pops.queues.at(queue), false);
-  forget_progress(state, queue);
-  state.parts.popped.push_back(std::move(progress));
-  give_back(self, queue);
 }
 
 } // namespace cafmq::consumers

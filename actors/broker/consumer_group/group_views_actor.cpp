@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/names.hpp"
@@ -112,6 +113,8 @@ group_description snapshot(pointer self) {
     static_cast<std::int32_t>(std::max<std::size_t>(state.membership.wishes().size(), 1));
   for (const auto& [topic, subscription] : state.membership.subscriptions())
     if (!is_retry_topic(topic)) group.summary.subscriptions.push_back(subscription);
+  group.reads_retries =
+    state.membership.subscriptions().contains(retry_topic_of(state.parts.group));
   add_members(self, group);
   add_queues(state, group);
   return group;
@@ -123,6 +126,7 @@ void show(pointer self, group_description& group, const std::vector<onlooker>& o
     state.progress.describe(queue, self->clock().now(), state.parts.clock());
   sum_up_queues(group);
   group.consumed = state.progress.consumed(self->clock().now());
+  group.redelivered = state.pops.redelivered.counts(self->clock().now());
   for (const auto& tell : onlookers)
     tell(group);
 }
@@ -188,7 +192,35 @@ void look(pointer self, bool fresh, onlooker tell) {
   state.onlookers.push_back(std::move(tell));
 }
 
+unfinished_messages unfinished_before(const consumer_group_state& state, const local_queue& queue,
+                                      queue_offset end) {
+  if (end.value <= 0) return {};
+  const auto bounds = bounds_for_group(state, queue);
+  if (std::min(std::max(state.offsets.find(queue).offset, bounds.min), bounds.max) >= end)
+    return {};
+  const auto open = state.pops.queues.find(queue);
+  auto groups =
+    open == state.pops.queues.end() ? std::nullopt : open->second.content.unfinished_before(end);
+  return groups ? unfinished_messages{false, std::move(*groups)} : unfinished_messages{true};
+}
+
 } // namespace
+
+unfinished_messages unfinished_in(pointer self, const get_unfinished& request) {
+  commit_pops(self);
+  unfinished_messages result;
+  for (local_queue queue{request.topic, {0}}; const auto end : request.ends) {
+    result.add(unfinished_before(self->state, queue, {end}));
+    ++queue.id.value;
+  }
+  if (result.may_be_any) {
+    ask_for_commits(self); // for the next request
+  } else {
+    tell_offsets(self);
+    save_pops(self);
+  }
+  return result;
+}
 
 caf::result<group_description> describe(pointer self, bool fresh) {
   auto promise = self->make_response_promise<group_description>();

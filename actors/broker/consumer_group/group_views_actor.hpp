@@ -18,4 +18,6 @@ void end_round(pointer self);
 /// With what pop consumers have finished so far.
 committed_offsets offsets_in(pointer self, const std::vector<local_queue>& queues);
 
+unfinished_messages unfinished_in(pointer self, const get_unfinished& request);
+
 } // namespace cafmq::consumers

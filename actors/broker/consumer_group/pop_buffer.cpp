@@ -75,8 +75,35 @@ void pop_buffer::reset(const std::map<std::uint32_t, queue_offset>& backlogs) {
     backlogs_.emplace(order, backlog{from});
 }
 
+void pop_buffer::hold(const held_groups& held) {
+  if (held.empty()) return;
+  std::map<std::uint32_t, std::size_t> buffered;
+  for (const auto& one : messages_)
+    ++buffered[one.record.order()];
+  for (const auto& [order, from] : held)
+    backlogs_.try_emplace(order, backlog{from, buffered[order], true, true});
+}
+
+void pop_buffer::defer_at(queue_offset from) {
+  for (auto& [order, rest] : backlogs_)
+    if (rest.from == from) rest.is_deferred = true;
+}
+
+void pop_buffer::retry_deferred() {
+  for (auto& [order, rest] : backlogs_)
+    rest.is_deferred = false;
+}
+
+bool pop_buffer::was_held_at(queue_offset from) const {
+  return std::ranges::all_of(
+    backlogs_, [=](const auto& one) { return one.second.from != from || one.second.was_held; });
+}
+
 void pop_buffer::add(queue_offset offset, pulled_record record) {
-  if (backlog_of(record) != nullptr) return;
+  if (auto* rest = backlog_of(record)) {
+    if (offset >= rest->from) return;
+    ++rest->buffered;
+  }
   bytes_ += record.size;
   messages_.push_back({offset, backlogs_.empty() ? std::move(record) : in_own_block(record)});
 }
@@ -108,13 +135,18 @@ std::optional<queue_offset> pop_buffer::needed_backlog(const blocked_check& is_b
   std::optional<queue_offset> result;
   if (is_full()) return result;
   for (const auto& [order, rest] : backlogs_)
-    if (rest.buffered == 0 && (!result || rest.from < *result) && !is_blocked(order))
+    if (rest.buffered == 0 && !rest.is_deferred && (!result || rest.from < *result)
+        && !is_blocked(order))
       result = rest.from;
   return result;
 }
 
 void pop_buffer::refill(const byte_block& records, queue_offset from, queue_offset to,
-                        queue_offset end) {
+                        queue_offset end, const held_groups& held) {
+  const auto end_of = [&](std::uint32_t order) {
+    const auto found = held.find(order);
+    return std::min({to, end, found == held.end() ? end : found->second});
+  };
   std::set<std::uint32_t> served;
   for (const auto& [order, rest] : backlogs_)
     if (rest.from >= from && rest.from < to && rest.buffered < refill_threshold)
@@ -122,17 +154,18 @@ void pop_buffer::refill(const byte_block& records, queue_offset from, queue_offs
   const auto former = std::ssize(messages_);
   for_each_pulled(records, [&](queue_offset offset, const pulled_record& record) {
     auto* rest = served.contains(record.order()) ? backlog_of(record) : nullptr;
-    if (rest == nullptr || offset < rest->from || offset >= end) return;
+    if (rest == nullptr || offset < rest->from || offset >= end_of(record.order())) return;
     messages_.push_back({offset, in_own_block(record)});
     bytes_ += record.size;
     ++rest->buffered;
   });
   std::ranges::inplace_merge(messages_, messages_.begin() + former, {}, &message::offset);
-  for (const auto order : served)
-    if (to >= end)
-      backlogs_.erase(order);
-    else
-      backlogs_.at(order).from = to;
+  for (const auto order : served) {
+    auto& rest = backlogs_.at(order);
+    rest.from = std::max(rest.from, end_of(order));
+    rest.was_held = rest.is_deferred = held.contains(order);
+    if (rest.from >= end) backlogs_.erase(order);
+  }
 }
 
 } // namespace cafmq

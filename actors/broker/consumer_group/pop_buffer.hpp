@@ -46,6 +46,7 @@ public:
   };
   /// Whether an earlier message of this message group is unfinished.
   using blocked_check = std::function<bool(std::uint32_t order)>;
+  using held_groups = std::map<std::uint32_t, queue_offset>; ///< as in `pulled_messages`
   enum class choice : std::uint8_t { take, keep, stop };
 
   /// Ascending. The backlog of a message group follows its messages here.
@@ -59,6 +60,16 @@ public:
   std::map<std::uint32_t, queue_offset> as_backlogs() const;
   /// Replaces all that it holds.
   void reset(const std::map<std::uint32_t, queue_offset>& backlogs = {});
+
+  /// These message groups wait for messages elsewhere. Their backlogs begin at these offsets,
+  /// unless they have one, so that they are read again from there. Call it before `add`.
+  void hold(const held_groups& held);
+  /// The backlogs that begin here cannot be read now.
+  void defer_at(queue_offset from);
+  /// Held and deferred backlogs are needed again.
+  void retry_deferred();
+  /// Whether all backlogs that begin here were held when they were read last.
+  bool was_held_at(queue_offset from) const;
 
   /// Pre: it is behind all that were added.
   void add(queue_offset offset, pulled_record record);
@@ -88,12 +99,15 @@ public:
   /// Where to read for the message groups that wait for nothing else.
   std::optional<queue_offset> needed_backlog(const blocked_check& is_blocked) const;
   /// `records` are all messages from `from` up to `to`. `end`: the first that `add` has not seen.
-  void refill(const byte_block& records, queue_offset from, queue_offset to, queue_offset end);
+  void refill(const byte_block& records, queue_offset from, queue_offset to, queue_offset end,
+              const held_groups& held = {});
 
 private:
   struct backlog {
     queue_offset from;
     std::size_t buffered = 0; ///< messages of its group in `messages_`
+    bool was_held = false;
+    bool is_deferred = false;
   };
 
   backlog* backlog_of(const pulled_record& record);

@@ -17,7 +17,12 @@ void count_read_ahead(consumer_group_state& state) {
 
 void limit_read_ahead(consumer_group_state& state) {
   count_read_ahead(state);
-  if (!state.pops.read_ahead || !state.parts.reads.read_ahead.is_exhausted()) return;
+  const bool is_tight = state.parts.reads.read_ahead.is_exhausted();
+  for (auto& [queue, of] : state.pops.queues) {
+    of.content.set_memory_tight(is_tight);
+    if (is_tight) of.content.drop_redeliveries(state.pops.waiting.contains(queue.topic));
+  }
+  if (!state.pops.read_ahead || !is_tight) return;
   for (auto& [queue, of] : state.pops.queues)
     // A read that waits for news would keep the queue from reading earlier messages again.
     if (state.pops.waiting.contains(queue.topic) || of.reads == popped_state::reading::news)

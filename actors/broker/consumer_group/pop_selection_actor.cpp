@@ -56,6 +56,8 @@ pop_attempt give_from(pointer self, popped_state::waiting_pop& one, const open_q
     if (messages.count > 0) {
       messages.queue = *queue;
       note_pop(self, *of, messages);
+      const auto repeated = messages.count - std::ranges::count(messages.deliveries, 1);
+      if (repeated > 0) self->state.pops.redelivered.add(repeated, self->clock().now());
       one.promise.deliver(self->state.parts.reads.responses.charged(std::move(messages)));
       return pop_attempt::answered;
     }

@@ -76,11 +76,17 @@ void popped_queue::begin_at(const pulled_messages& found) {
   next_ = given_end_ = found.next;
 }
 
-void popped_queue::take_new(const wish& asked, const pulled_messages& found) {
+void popped_queue::retry_backlogs_after(time_point now) {
+  if (!backlogs_readable_at_) backlogs_readable_at_ = now + between_reads;
+}
+
+void popped_queue::take_new(const wish& asked, const pulled_messages& found, time_point now) {
   if (asked.from != next_) return; // the queue goes on elsewhere meanwhile
   history_ = found.history;
   if (found.status == pull_status::offset_illegal || found.status == pull_status::history_changed)
     return begin_at(found);
+  unused_.hold(found.held);
+  if (!found.held.empty()) retry_backlogs_after(now);
   for_each_pulled(found.records, [this](queue_offset offset, place record) {
     if (early_.erase(offset) == 0) unused_.add(offset, std::move(record));
   });
@@ -88,26 +94,60 @@ void popped_queue::take_new(const wish& asked, const pulled_messages& found) {
   early_.erase(early_.begin(), early_.lower_bound(next_));
 }
 
+/// A record keeps its whole block in memory.
+std::size_t popped_queue::redelivery_bytes() const {
+  std::set<const std::uint8_t*> blocks;
+  std::size_t bytes = 0;
+  for (const auto offset : again_)
+    if (const auto& block = open_.at(offset).record.block; blocks.insert(block.data()).second)
+      bytes += block.size();
+  return bytes;
+}
+
+void popped_queue::drop_redeliveries(bool only_blocked) {
+  std::erase_if(again_, [&](queue_offset offset) {
+    auto& one = open_.at(offset);
+    if (only_blocked && !before(one.order, offset)) return false;
+    one.record = {};
+    unread_.insert(offset);
+    return true;
+  });
+}
+
+/// Beyond the limits it reads only what a pop could not do without: all that were read may wait
+/// for an earlier message, or for the member that has asked once more.
+std::optional<queue_offset> popped_queue::next_redelivery() const {
+  if (unread_.empty()) return std::nullopt;
+  if (!is_memory_tight_ && again_.size() < again_max && redelivery_bytes() < pop_buffer::bytes_max)
+    return *unread_.begin();
+  const auto is_kept = [this](queue_offset one) {
+    return kept_.contains({open_.at(one).visible_at, one});
+  };
+  const auto is_first = [this](queue_offset one) { return !before(open_.at(one).order, one); };
+  const bool is_any_ready =
+    std::ranges::any_of(again_, [&](queue_offset one) { return is_first(one) && !is_kept(one); });
+  for (const auto offset : unread_)
+    if ((!is_any_ready || is_kept(offset)) && is_first(offset)) return offset;
+  return std::nullopt;
+}
+
 std::optional<popped_queue::wish> popped_queue::next_again() const {
-  if (!unread_.empty() && again_.size() < again_max) {
-    const auto first = *unread_.begin();
+  if (const auto first = next_redelivery()) {
     // Neighbours come together, with those between them that nobody needs.
-    const auto behind = unread_.lower_bound(first + read_at_once);
-    return wish{first, static_cast<std::int32_t>(*std::prev(behind) - first) + 1};
+    const auto behind =
+      unread_.lower_bound(*first + (again_.size() < again_max ? read_at_once : 1));
+    return wish{*first, static_cast<std::int32_t>(*std::prev(behind) - *first) + 1};
   }
-  if (!orders_.empty()) // all that were read may wait for one of these
-    for (const auto offset : unread_)
-      if (!before(open_.at(offset).order, offset)) return wish{offset, 1};
-  const auto from = backlogs_readable_at_ ? std::nullopt : unused_.needed_backlog(is_blocked());
-  return from ? std::optional{wish{*from, read_at_once, true}} : std::nullopt;
+  const auto from = unused_.needed_backlog(is_blocked());
+  if (!from) return std::nullopt;
+  return wish{*from, unused_.was_held_at(*from) ? 1 : read_at_once, true};
 }
 
 void popped_queue::take_again(const wish& asked, const pulled_messages& found, time_point now) {
   if (asked.is_backlog) {
-    if (found.next > asked.from)
-      return unused_.refill(found.records, asked.from, found.next, next_);
-    backlogs_readable_at_ = now + between_reads;
-    return;
+    if (found.next <= asked.from || !found.held.empty()) retry_backlogs_after(now);
+    if (found.next <= asked.from) return unused_.defer_at(asked.from);
+    return unused_.refill(found.records, asked.from, found.next, next_, found.held);
   }
   // A new master hides its newest messages until its slaves have confirmed them.
   if (found.status == pull_status::no_new_message) {
@@ -356,11 +396,19 @@ bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
 }
 
 void popped_queue::expire(time_point now) {
-  if (backlogs_readable_at_ <= now) backlogs_readable_at_.reset();
+  if (backlogs_readable_at_ && *backlogs_readable_at_ <= now) {
+    backlogs_readable_at_.reset();
+    unused_.retry_deferred();
+  }
   while (!kept_.empty() && kept_.begin()->first <= now)
     kept_.erase(kept_.begin());
   while (!held_.empty() && held_.begin()->first <= now)
     lie_ready(held_.begin()->second);
+}
+
+void popped_queue::expire_others(std::uint32_t attempt, bool in_order) {
+  for (const auto& [offset, one] : open_)
+    if (one.attempt != attempt && (in_order || one.order == 0)) lie_ready(offset);
 }
 
 std::optional<popped_queue::time_point> popped_queue::next_expiry() const {
@@ -374,6 +422,16 @@ queue_offset popped_queue::committed() const {
   auto first = unused_.first().value_or(next_);
   if (!open_.empty()) first = std::min(first, open_.begin()->first);
   return first;
+}
+
+std::optional<std::set<std::uint32_t>> popped_queue::unfinished_before(queue_offset end) const {
+  if (next_ < end) return std::nullopt;
+  std::set<std::uint32_t> result;
+  for (const auto& [order, offset] : orders_)
+    if (offset < end) result.insert(order);
+  for (const auto& [order, offset] : unused_.as_backlogs())
+    if (offset < end) result.insert(order);
+  return result;
 }
 
 pop_progress popped_queue::progress(const local_queue& queue, time_point now,

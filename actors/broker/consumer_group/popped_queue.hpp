@@ -40,7 +40,7 @@ public:
   void make_room();
   /// Messages that nobody had yet; nothing while there are enough.
   std::optional<wish> next_new() const;
-  void take_new(const wish& asked, const pulled_messages& found);
+  void take_new(const wish& asked, const pulled_messages& found, time_point now = {});
   /// Messages that are given out again are read once more, and not kept meanwhile. So is the
   /// backlog of a message group.
   std::optional<wish> next_again() const;
@@ -54,7 +54,11 @@ public:
   void drop_blocked() {
     if (!orders_.empty()) unused_.drop_blocked(is_blocked(), 0);
   }
-  std::size_t unused_bytes() const { return unused_.bytes(); }
+  /// Drops what was read for redelivery: all, or only what waits for its message group.
+  void drop_redeliveries(bool only_blocked);
+  /// While it is, redeliveries are read only when none is ready.
+  void set_memory_tight(bool is_tight) { is_memory_tight_ = is_tight; }
+  std::size_t unused_bytes() const { return unused_.bytes() + redelivery_bytes(); }
 
   // -- giving -------------------------------------------------------------------------------------
 
@@ -83,11 +87,15 @@ public:
               time_point now);
   /// Messages whose time is over come again.
   void expire(time_point now);
+  /// So do those of all other attempts, ahead of their time. `in_order`: ordered ones, too.
+  void expire_others(std::uint32_t attempt, bool in_order);
   /// When `expire` has something to do.
   std::optional<time_point> next_expiry() const;
 
   /// Where somebody goes on who knows nothing of single messages.
   queue_offset committed() const;
+  /// The message groups with an unfinished message before `end`. nullopt: it has not read so far.
+  std::optional<std::set<std::uint32_t>> unfinished_before(queue_offset end) const;
   /// All that a next leader of the group needs.
   pop_progress progress(const local_queue& queue, time_point now, wall_time_ms wall) const;
   const queue_history& history() const { return history_; }
@@ -125,6 +133,8 @@ private:
   /// The message of the same group that comes before this one and is not finished.
   std::optional<queue_offset> before(std::uint32_t order, queue_offset offset) const;
   pop_buffer::blocked_check is_blocked() const;
+  std::size_t redelivery_bytes() const;
+  std::optional<queue_offset> next_redelivery() const;
   std::optional<queue_offset> end_without_backlogs() const;
   void reopen(const open_message& saved, std::chrono::milliseconds hidden_for, time_point now);
   bool may_go(const giving& to, std::uint32_t order, queue_offset offset) const;
@@ -135,12 +145,14 @@ private:
   popped_messages finished(giving what) const;
   void finish(queue_offset offset);
   void lie_ready(queue_offset offset);
+  void retry_backlogs_after(time_point now);
   void begin_at(const pulled_messages& found);
 
   wall_time_ms since_ = 0;
   queue_offset next_;         ///< the next message to read
   queue_offset given_end_{0}; ///< nothing behind was given out
   pop_buffer unused_;
+  bool is_memory_tight_ = false;
   std::optional<time_point> backlogs_readable_at_;
   queue_history history_;
   std::map<queue_offset, delivery> open_;              ///< all that are passed and not finished

@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_lanes_actor.hpp"
 #include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
@@ -17,6 +18,7 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/broker/dispatch/rate_limits_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -45,6 +47,7 @@ void take_tick(pointer self) {
   tend_drain(self);
   tend_settings(self);
   tend_layouts(self);
+  tend_lanes(self);
   self->delayed_send(self, tick_interval(self->state.config), tick{});
 }
 
@@ -52,6 +55,8 @@ void take_tick(pointer self) {
 const char* name_of_needed(const state& broker, const caf::actor_addr& who) {
   if (who == broker.parts.commit_log.address()) return "writes its commit log";
   if (who == broker.parts.metadata_store.address()) return "writes its metadata";
+  if (who == broker.parts.cold_reader.address()) return "reads its log";
+  if (who == broker.parts.log_source.address()) return "replicates its log";
   return is_keeper(broker, who) ? "decides whether it is the master" : nullptr;
 }
 
@@ -87,11 +92,15 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   broker.delays = make_delay_desk();
   broker.transactions = make_transaction_desk();
   broker.drain = make_drain_desk();
+  broker.lanes = make_lane_states();
+  broker.rate_limits = make_rate_limit_state();
   broker.levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{});
   broker.config = std::move(config);
   broker.parts = std::move(parts);
   self->monitor(broker.parts.commit_log);
   self->monitor(broker.parts.metadata_store);
+  if (broker.parts.cold_reader) self->monitor(broker.parts.cold_reader);
+  if (broker.parts.log_source) self->monitor(broker.parts.log_source);
   self->set_down_handler([=](caf::down_msg& down) { take_down(self, down); });
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
   begin_ordering(self);
@@ -150,7 +159,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
   return {
     [=](send_batch& batch) { return take_send(self, batch); },
     [=](send_oneway& oneway) { take_oneway(self, oneway); },
-    while_serving(self, service::reading, take_pull),
+    while_serving(self, service::reading, limit_pull),
     while_serving(self, service::writing, take_return),
     while_serving(self, service::writing, take_reset),
     while_serving(self, service::reading, ask_bounds),
@@ -161,10 +170,10 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     while_serving(self, service::groups, take_commit),
     while_serving(self, service::groups, ask_offsets),
     while_serving(self, service::groups, take_lock),
-    while_serving(self, service::groups, take_pop),
+    while_serving(self, service::groups, limit_pop),
     while_serving(self, service::groups, take_settling),
     while_serving(self, service::groups, take_lite_sync),
-    while_serving(self, service::groups, take_lite_pop),
+    while_serving(self, service::groups, limit_lite_pop),
     while_serving(self, service::writing, take_group_configuration),
     [=](const unlock_queues& notice) { take_unlock(self, notice); },
     while_serving(self, service::writing, join_producers),
@@ -231,6 +240,8 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](const get_definitions& request) { return definitions_of(self->state, request); },
     while_serving(self, service::writing, take_topic_recall),
     while_serving(self, service::groups, report_layout),
+    while_serving(self, service::groups, report_lanes),
+    [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
     [=](send_ordered& request) {
       request.batch.layout = request.layout;
       return take_send(self, request.batch);

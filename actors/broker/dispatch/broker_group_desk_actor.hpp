@@ -32,6 +32,7 @@ struct group_desk {
   };
 
   std::map<group_name, group_settings> on_disk;
+  bool have_settings_changed = true;   ///< since the lanes were derived from them
   std::map<group_name, entry> entries; ///< groups with actors, or about to have
   std::set<group_name> deleted; ///< their offsets were kept; it counts only without `on_disk`
 
@@ -48,6 +49,7 @@ struct group_desk {
 
   /// As config/subscriptionGroup.json has them.
   void set_groups(std::map<group_name, group_settings> groups) {
+    have_settings_changed = true;
     deleted.clear();
     std::erase_if(groups, [this](const auto& one) {
       return one.second.is_deleted && deleted.insert(one.first).second;

@@ -6,6 +6,7 @@
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_lanes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -17,6 +18,19 @@
 
 namespace cafmq::front_door {
 
+namespace {
+
+group_settings settings_before(const state& broker, const update_group& change) {
+  const auto* known = settings_of(broker, change.group);
+  if (known != nullptr && *known != group_settings{}) return *known;
+  const auto named = change.attributes.find(lane_parent_attribute);
+  const auto* parent =
+    named == change.attributes.end() ? nullptr : settings_of(broker, {named->second.value_or("")});
+  return parent == nullptr ? group_settings{} : settings_for_new_lane(*parent);
+}
+
+} // namespace
+
 caf::result<group_updated> change_group(pointer self, const update_group& change) {
   if (auto named = check_name(change.group); !named) return named.error();
   const auto& broker = self->state;
@@ -26,9 +40,10 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
     return no_group(broker, change.group);
   const auto earlier = unsaved.find(change.group);
   const bool is_writing = earlier != unsaved.end();
-  const auto stored = known == nullptr ? group_settings{} : *known;
+  const auto stored = settings_before(broker, change);
   const auto settings = changed_settings(is_writing ? earlier->second.settings : stored, change);
   if (!settings) return settings.error();
+  if (auto refused = check_lane_change(broker, change.group, *settings)) return refused;
   group_updated answer{*settings, known == nullptr};
   if (known != nullptr && !is_writing && stored == *settings) return answer;
   audit::native_change(self->system(), self->current_sender(), change_text(change));
@@ -44,7 +59,11 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
       [=](const metadata_saved&) mutable {
         end_write();
         self->state.groups->on_disk.insert_or_assign(change.group, answer.settings);
-        confirm_definitions(self, deliver_if_confirmed(promise, answer));
+        self->state.groups->have_settings_changed = true;
+        const auto confirm = [=] {
+          confirm_definitions(self, deliver_if_confirmed(promise, answer));
+        };
+        lane_in(answer.settings) ? apply_lanes(self, change.group, confirm) : confirm();
       },
       [=](caf::error& why) mutable {
         end_write();
@@ -73,6 +92,7 @@ void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
 void learn_groups(pointer self, const group_changes& changes) {
   auto& groups = *self->state.groups;
   const auto erase = [&](const group_name& group) {
+    groups.have_settings_changed = true;
     groups.on_disk.erase(group);
     groups.deleted.erase(group);
   };

@@ -7,6 +7,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
+#include "actors/broker/dispatch/broker_lanes_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/light_groups_actor.hpp"
@@ -120,7 +121,8 @@ caf::expected<const topic_config*> topic_to_pop(const state& broker, const group
   first.group = group;
   first.topic = name;
   first.queue = queue;
-  if (auto refused = check_pull_group(broker.config, settings_of(broker, group), first))
+  if (auto refused = check_pull_group(broker.config, settings_of(broker, group), first);
+      refused && !is_handed_over(broker, group, name))
     return refused;
   const auto* topic = open_topic(broker, name);
   if (auto refused = check_pull_topic(broker.config, topic, first)) return refused;
@@ -186,6 +188,9 @@ caf::result<group_joined> join_consumers(pointer self, const join_consumer_group
   auto& broker = self->state;
   const auto* settings = settings_of(broker, request.group);
   if (auto refused = check_join(broker.config, settings, request)) return refused;
+  if (auto refused =
+        check_lane_member(broker, request.group, request.model == message_model::broadcasting))
+    return refused;
   auto joining = request;
   joining.notifies_members = settings == nullptr || settings->notifies_members;
   return to_group<group_joined>(self, joining);
@@ -254,11 +259,12 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
     topic_to_pop(broker, request.group, request.topic, {std::max(request.queue.value, 0)});
   if (!found) return found.error();
   if (auto refused = check_not_lite_group(request.group, settings)) return refused;
+  if (auto held = pop_in_lane(self, request)) return std::move(*held);
   const auto* topic = *found;
   request.queues = topic->read_queues;
   static const group_settings usual;
   const auto& group = settings != nullptr ? *settings : usual;
-  request.deliveries_max = deliveries_max_of(group);
+  request.deliveries_max = request.is_handover ? INT32_MAX : deliveries_max_of(group);
   if (request.order == pop_order::none
       && (group.consume_orderly || may_be_fifo_elsewhere(broker, request.topic, group)))
     request.order = pop_order::one_by_one;

@@ -22,9 +22,9 @@ caf::error check_layout(pointer self, const send_batch& batch);
 caf::result<layout_report> report_layout(pointer self, const get_layout& request);
 
 bool may_meet_barrier(const state& broker, const pull_messages& pull);
-/// Responds to a pull, without the messages that must wait for earlier ones in other queues.
+/// Responds to a pull, without the messages that must wait for earlier ones in other queues or
+/// other lanes.
 void deliver_in_order(pointer self, const pull_messages& pull, pulled_messages found,
-                      caf::typed_response_promise<pulled_messages> promise,
-                      std::int64_t passed = 0);
+                      const caf::typed_response_promise<pulled_messages>& promise);
 
 } // namespace cafmq::front_door

@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_lanes_actor.hpp"
 #include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_replies_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
@@ -17,6 +18,7 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/broker/dispatch/send_quotas.hpp"
+#include "actors/broker/group_messages.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
@@ -271,7 +273,10 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
 caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   auto& broker = self->state;
   const auto* settings = settings_of(broker, pull.group);
-  if (auto refused = check_pull_group(broker.config, settings, pull)) return refused;
+  if (auto refused = check_pull_group(broker.config, settings, pull);
+      refused && !is_handed_over(broker, pull.group, pull.topic))
+    return refused;
+  if (auto refused = check_lane_member(broker, pull.group, pull.broadcasting)) return refused;
   const auto* topic = open_topic(broker, pull.topic);
   if (auto refused = check_pull_topic(broker.config, topic, pull)) return refused;
   if (settings == nullptr && !is_tools_group(pull.group) && !check_duty(broker, service::groups))
@@ -285,6 +290,7 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   pull.suspend = std::clamp(pull.suspend, std::chrono::milliseconds{0}, suspend_max);
   auto queue = queue_actor(self, *topic, pull.queue);
   if (!queue) return queue.error();
+  if (auto selected = pull_in_lane(self, pull, *queue)) return std::move(*selected);
   const group_settings* own = broker.config.slave_read_enable ? settings : nullptr;
   const std::int64_t usual = own == nullptr ? 0 : own->usual_replica;
   const std::int64_t slow = own == nullptr ? 1 : own->slow_replica;
@@ -329,6 +335,13 @@ void flush_queues(pointer self, const topic_name& topic, const std::function<voi
       open.finish();
     ++id.value;
   }
+}
+
+void end_pulls_of(pointer self, const topic_name& topic, const std::vector<group_name>& groups) {
+  for (const auto& queue : self->state.queues->actors[topic])
+    if (queue)
+      self->send(caf::actor_cast<typed_handle<void(end_waiting_pulls)>>(queue),
+                 end_waiting_pulls{{groups.begin(), groups.end()}});
 }
 
 void release_sends(pointer self) {

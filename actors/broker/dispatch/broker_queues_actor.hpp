@@ -34,4 +34,7 @@ bool bury_queue(pointer self, const caf::actor_addr& who);
 /// Calls `then` when the queues have passed all earlier sends on to the log.
 void flush_queues(pointer self, const topic_name& topic, const std::function<void()>& then);
 
+/// The long polls of these groups get an empty response.
+void end_pulls_of(pointer self, const topic_name& topic, const std::vector<group_name>& groups);
+
 } // namespace cafmq::front_door

@@ -92,7 +92,7 @@ caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
     batch.needs_replicas = true;
   if (plan.delay_level > 0) tell_used(self, broker.levels.capped(plan.delay_level) - 1);
   if (plan.due > 0) tell_used(self, timer_level);
-  note_send_backs(self, returned);
+  if (!returned.is_handover) note_send_backs(self, returned);
   const bool is_there = open_topic(broker, plan.topic) != nullptr;
   if (is_there && batches->size() == 1) {
     deliver_due due{std::move(batches->front())};

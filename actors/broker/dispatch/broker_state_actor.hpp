@@ -29,6 +29,8 @@
 //   broker_settings  changes of settings
 //   broker_definitions  what other brokers compare themselves with
 //   broker_ordering  queue layouts of FIFO topics
+//   broker_lanes    groups that share the messages of another group
+//   rate_limits     of consumer groups
 //   broker_drain    retiring this broker, and taking over from another one
 //
 // A desk's header says what the front door and the other desks may ask of it. Its state is defined
@@ -56,7 +58,7 @@ using inbox = extended_handle<
   void(retention_applied), log_description(describe_log), election_description(describe_election),
   void(producer_group_empty), broker_definitions(get_definitions),
   message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
-  void(ordering_reminder), void(tick)>;
+  lane_report(describe_lanes), group_demand(get_group_demand), void(ordering_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
@@ -68,6 +70,8 @@ struct transaction_desk;
 struct drain_desk;
 struct definitions_cache;
 struct ordering_state;
+struct lane_state_table;
+struct rate_limit_state;
 
 struct state {
   static inline const char* name = "broker";
@@ -78,7 +82,8 @@ struct state {
   delay_levels levels;
   wall_time_ms started_at = 0;
 
-  bool stops_owing = false; ///< as `prepare_stop` has found
+  bool stops_owing = false;        ///< as `prepare_stop` has found
+  bool has_joined_cluster = false; ///< it was new, and has got topics from the other brokers
   std::string log_id;
   /// As the log has them, and those of the master that are not in force here yet.
   std::map<std::string, std::string> shared_settings;
@@ -94,6 +99,8 @@ struct state {
   std::shared_ptr<transaction_desk> transactions;
   std::shared_ptr<drain_desk> drain;
   std::shared_ptr<ordering_state> ordering;
+  std::shared_ptr<lane_state_table> lanes;
+  std::shared_ptr<rate_limit_state> rate_limits;
   std::shared_ptr<definitions_cache> definitions; ///< null until somebody asks
 };
 

@@ -196,6 +196,7 @@ void adopt_topics(pointer self, const std::vector<topic_config>& topics, bool is
   for (const auto& topic : topics) {
     if (known.find(topic.topic) != nullptr) continue;
     lacks_none = false;
+    self->state.has_joined_cluster = true;
     submit_change(self, adopt_topic{without_broker_permission(topic)}, report);
   }
   if (lacks_none && is_last) submit_change(self, end_adoption{}, [](const auto&) {});

@@ -4,6 +4,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/lane_state_actor.hpp"
 #include "actors/broker/dispatch/ordering_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/request_actor.hpp"
@@ -15,34 +16,42 @@ namespace {
 /// A pull at a closed barrier is answered after this time, and its consumer then asks again.
 constexpr std::chrono::milliseconds barrier_poll_interval{250};
 
-using group_queues = std::map<queue_id, group_queue>;
-
-void with_group_queues(pointer self, const topic_name& topic, const describe_group& request,
-                       const std::function<void(const group_queues&)>& then,
-                       const confirmation& fail) {
-  if (settings_of(self->state, request.group) == nullptr) return then({});
-  make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite, request)
-    .then(
-      [=](const group_description& group) {
-        group_queues queues;
-        for (const auto& one : group.queues)
-          if (one.queue.topic == topic) queues.emplace(one.queue.id, one);
-        then(queues);
-      },
-      fail);
+/// A group that this broker does not know has consumed nothing.
+void ask_unfinished(pointer self, const get_unfinished& request, const on_unfinished& then) {
+  const auto fail = [=](const caf::error&) { then({true}); };
+  if (settings_of(self->state, request.group) == nullptr)
+    return make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite,
+                        get_topic_stats{request.topic})
+      .then(
+        [=](const topic_stats& stats) {
+          then({std::ranges::any_of(stats.queues, [&](const auto& one) {
+            const auto at = static_cast<std::size_t>(one.queue.value);
+            return at < request.ends.size() && one.bounds.min.value < request.ends[at];
+          })});
+        },
+        fail);
+  if (auto refused = check_duty(self->state, service::groups)) return fail(refused);
+  with_group(self, request.group, [=](const caf::expected<consumer_group_handle>& group) {
+    if (!group) return fail(group.error());
+    make_request(self, caf::actor_cast<ordered_group_handle>(*group), caf::infinite, request)
+      .then([=](const unfinished_messages& found) { then(found); }, fail);
+  });
 }
 
-bool has_backlog_before(const state& broker, const topic_name& topic, const layout_barrier& barrier,
-                        const topic_stats& stats, const group_queues& progress) {
-  const auto* config = open_topic(broker, topic);
-  return config != nullptr && std::ranges::any_of(stats.queues, [&](const auto& one) {
-           const auto known = progress.find(one.queue);
-           const auto first =
-             known == progress.end() ? one.bounds.min : known->second.first_waiting();
-           return one.queue.value < config->read_queues
-                  && first < std::min(barrier.offset_in(one.queue),
-                                      broker.parts.stored_end({topic, one.queue}));
-         });
+/// From the last request to the first, in turn, because messages move from lanes to their parent.
+void collect_unfinished(pointer self, std::vector<get_unfinished> requests,
+                        const on_unfinished& then, unfinished_messages sum = {}) {
+  if (requests.empty() || sum.may_be_any) return then(sum);
+  auto request = std::move(requests.back());
+  requests.pop_back();
+  const auto stored = readable_ends(self->state, request.topic);
+  if (is_retry_topic(request.topic)) request.ends = stored;
+  request.ends.resize(stored.size());
+  std::ranges::transform(request.ends, stored, request.ends.begin(), std::ranges::min);
+  ask_unfinished(self, request, [=](const unfinished_messages& found) mutable {
+    sum.add(found);
+    collect_unfinished(self, std::move(requests), then, std::move(sum));
+  });
 }
 
 /// A drained broker counts while it runs, because a new group still finds messages there.
@@ -57,44 +66,96 @@ bool is_gone(const state& broker, const ordered_topic& topic,
 
 /// `was_passed`: the group has consumed later messages, so it does not wait for an absent broker.
 void ask_holders(pointer self, const ordered_pointer& topic, const layout_barrier& barrier,
-                 const group_name& group, bool was_passed, const std::function<void(bool)>& then) {
+                 const group_name& group, bool was_passed, const on_unfinished& then) {
   const std::pair key{group, barrier.version};
   topic->checks[key].push_back(then);
   if (topic->checks[key].size() > 1) return;
   std::set<broker_name> holders;
   for (const auto& [broker, share] : topic->record.layout)
     if (barrier.holders.contains(broker.value)) holders.insert(broker);
-  ask_for_layouts(self, holders, {topic->name, barrier.version, group},
-                  [=](const layout_reports& reports) {
-                    if (std::ranges::any_of(reports, [](const auto& one) { return !one.second; })) {
-                      look_up_peers(self, topic->name, [](const auto&) {});
-                      want_round(self, topic);
-                    }
-                    const bool is_open = std::ranges::all_of(reports, [=](const auto& one) {
-                      return one.second ? !one.second->has_backlog
-                                        : was_passed || is_gone(self->state, *topic, one);
-                    });
-                    const auto waiting = topic->checks.extract(key);
-                    for (const auto& one : waiting.mapped())
-                      one(is_open);
-                  });
+  const auto take = [=](const layout_reports& reports) {
+    if (std::ranges::any_of(reports, [](const auto& one) { return !one.second; })) {
+      look_up_peers(self, topic->name, [](const auto&) {});
+      want_round(self, topic);
+    }
+    unfinished_messages sum;
+    for (const auto& one : reports)
+      if (!one.second)
+        sum.add({!was_passed && !is_gone(self->state, *topic, one)});
+      else if (const auto& groups = one.second->message_groups; one.second->has_backlog)
+        sum.add({groups.empty(), {groups.begin(), groups.end()}});
+    const auto waiting = topic->checks.extract(key);
+    for (const auto& one : waiting.mapped())
+      one(sum);
+  };
+  ask_for_layouts(self, holders, {topic->name, barrier.version, group}, take);
+}
+
+/// A response on its way past the changes of layouts and lanes that lie within it.
+struct ordered_read {
+  pull_messages pull;
+  pulled_messages found;
+  caf::typed_response_promise<pulled_messages> promise;
+  std::vector<group_queue> progress{}; ///< of the group in this topic
+  bool is_locked = false;
+  bool is_cut = false;
+
+  /// A group that pops can pass over message groups. A pull ends here.
+  void wait_for(const unfinished_messages& earlier, queue_offset at) {
+    if (earlier.empty()) return;
+    if (earlier.may_be_any || pull.purpose == pull_purpose::consume) {
+      cut_pulled(found, at);
+      found.suggested_member = 0; // a slave does not know the group's progress
+      is_cut = true;
+      return;
+    }
+    for (const auto order : earlier.message_groups) {
+      auto& from = found.held.try_emplace(order, at).first->second;
+      from = std::min(from, at);
+    }
+  }
+};
+using read_pointer = std::shared_ptr<ordered_read>;
+
+void pass_lane_changes(pointer self, const read_pointer& read, queue_offset from) {
+  const auto change = lane_change_within(self->state, read->pull, read->found, from);
+  if (change
+      && (read->is_locked || read->pull.purpose == pull_purpose::ordered_pop || change->is_ordered))
+    return collect_unfinished(self, change->holders,
+                              [=, at = change->at](const unfinished_messages& earlier) {
+                                read->wait_for(earlier, at);
+                                pass_lane_changes(self, read, at + 1);
+                              });
+  const auto deliver = [=] { read->promise.deliver(std::move(read->found)); };
+  if (!read->is_cut || read->found.next != read->pull.from) return deliver();
+  call_later(self, std::min(read->pull.suspend, barrier_poll_interval), deliver);
+}
+
+const layout_barrier* next_barrier(const state& broker, const ordered_read& read,
+                                   std::int64_t passed) {
+  const auto topic =
+    may_meet_barrier(broker, read.pull) ? find_ordered(broker, read.pull.topic) : nullptr;
+  return topic && !topic->is_suspended
+           ? barrier_within(topic->record, read.pull, read.found, passed)
+           : nullptr;
 }
 
 /// Only consumers that pop or lock their queues keep any order.
-void check_barrier(pointer self, const ordered_pointer& topic, const layout_barrier& barrier,
-                   const pull_messages& pull, const std::function<void(bool)>& then) {
-  const auto decide = [=](const group_queues& queues) {
-    const bool is_locked =
-      std::ranges::any_of(queues, [](const auto& one) { return one.second.is_locked; });
-    if (pull.purpose != pull_purpose::pop && !is_locked) return then(true);
-    if (barrier.holders.empty()) return then(false); // they are not known yet
-    const bool was_passed = std::ranges::any_of(queues, [&](const auto& one) {
-      return one.second.committed > std::max(barrier.offset_in(one.first), one.second.min);
-    });
-    ask_holders(self, topic, barrier, pull.group, was_passed, then);
+void pass_barriers(pointer self, const read_pointer& read, std::int64_t passed) {
+  const auto* barrier = next_barrier(self->state, *read, passed);
+  if (barrier == nullptr || (read->pull.purpose == pull_purpose::consume && !read->is_locked))
+    return pass_lane_changes(self, read, read->pull.from);
+  const auto take = [=, at = barrier->offset_in(read->pull.queue),
+                     version = barrier->version](const unfinished_messages& earlier) {
+    read->wait_for(earlier, at);
+    pass_barriers(self, read, version);
   };
-  with_group_queues(self, pull.topic, {pull.group}, decide,
-                    [=](const caf::error&) { then(false); });
+  if (barrier->holders.empty()) return take({true}); // they are not known yet
+  const bool was_passed = std::ranges::any_of(read->progress, [&](const group_queue& one) {
+    return one.committed > std::max(barrier->offset_in(one.queue.id), one.min);
+  });
+  ask_holders(self, find_ordered(self->state, read->pull.topic), *barrier, read->pull.group,
+              was_passed, take);
 }
 
 } // namespace
@@ -108,11 +169,12 @@ caf::result<layout_report> report_layout(pointer self, const get_layout& request
   const bool is_for_group = !request.group.value.empty();
   if (!is_for_group && request.version > version_of(record.layout)) want_round(self, topic);
   auto promise = self->make_response_promise<layout_report>();
-  const confirmation fail = [promise](const caf::error& why) mutable { promise.deliver(why); };
-  // The other broker relies on the layout, and on the offsets with which a group has finished.
-  const auto respond = [=](bool has_backlog) {
-    const auto deliver = deliver_if_confirmed(promise, layout_report{record.layout, has_backlog});
-    if ((is_for_group ? has_backlog : topic->is_confirmed)
+  // The other broker relies on the layout, and on the progress with which a group has finished.
+  const auto respond = [=](const unfinished_messages& found) {
+    const auto& groups = found.message_groups;
+    const auto deliver = deliver_if_confirmed(
+      promise, layout_report{record.layout, !found.empty(), {groups.begin(), groups.end()}});
+    if ((is_for_group ? found.may_be_any : topic->is_confirmed)
         || duty_of(self->state) == broker_duty::acting)
       return deliver({});
     confirm_definitions(self, [=](const caf::error& why) {
@@ -120,48 +182,40 @@ caf::result<layout_report> report_layout(pointer self, const get_layout& request
       deliver(why);
     });
   };
-  const auto* found = barrier_before(record, request.version);
-  if (found == nullptr) {
-    respond(false);
-    return promise;
-  }
-  const auto compare = [=, barrier = *found](const group_queues& queues) {
-    make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite,
-                 get_topic_stats{request.topic})
-      .then(
-        [=](const topic_stats& stats) {
-          respond(has_backlog_before(self->state, request.topic, barrier, stats, queues));
-        },
-        fail);
-  };
-  with_group_queues(self, request.topic, {request.group, true}, compare, fail);
+  if (const auto* barrier = barrier_before(record, request.version))
+    collect_unfinished(
+      self, holders_of(self->state, {request.group, request.topic, barrier->offsets}), respond);
+  else
+    respond({});
   return promise;
 }
 
 bool may_meet_barrier(const state& broker, const pull_messages& pull) {
   return broker.ordering->topics.contains(pull.topic) && !pull.broadcasting
-         && !is_tools_group(pull.group);
+         && pull.purpose != pull_purpose::other && !is_tools_group(pull.group);
 }
 
 void deliver_in_order(pointer self, const pull_messages& pull, pulled_messages found,
-                      caf::typed_response_promise<pulled_messages> promise, std::int64_t passed) {
-  const auto topic =
-    may_meet_barrier(self->state, pull) ? find_ordered(self->state, pull.topic) : nullptr;
-  const auto* barrier =
-    topic && !topic->is_suspended ? barrier_within(topic->record, pull, found, passed) : nullptr;
-  if (barrier == nullptr) {
-    promise.deliver(std::move(found));
-    return;
-  }
-  const auto end = barrier->offset_in(pull.queue);
-  check_barrier(self, topic, *barrier, pull, [=, version = barrier->version](bool is_open) mutable {
-    if (is_open) return deliver_in_order(self, pull, found, promise, version);
-    cut_pulled(found, end);
-    found.suggested_member = 0; // a slave does not know the group's progress
-    const auto delay = std::min(pull.suspend, barrier_poll_interval);
-    call_later(self, end == pull.from ? delay : std::chrono::milliseconds{},
-               [=]() mutable { promise.deliver(std::move(found)); });
-  });
+                      const caf::typed_response_promise<pulled_messages>& promise) {
+  const auto read = std::make_shared<ordered_read>(ordered_read{pull, std::move(found), promise});
+  const auto& broker = self->state;
+  if (settings_of(broker, pull.group) == nullptr
+      || (next_barrier(broker, *read, 0) == nullptr
+          && !lane_change_within(broker, pull, read->found, pull.from)))
+    return pass_barriers(self, read, 0);
+  make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite,
+               describe_group{pull.group})
+    .then(
+      [=](const group_description& group) {
+        for (const auto& one : group.queues)
+          if (one.queue.topic == read->pull.topic) read->progress.push_back(one);
+        read->is_locked = std::ranges::any_of(read->progress, &group_queue::is_locked);
+        pass_barriers(self, read, 0);
+      },
+      [=](const caf::error&) {
+        read->wait_for({true}, read->pull.from);
+        pass_barriers(self, read, 0);
+      });
 }
 
 } // namespace cafmq::front_door

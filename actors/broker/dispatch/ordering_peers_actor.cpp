@@ -36,18 +36,21 @@ void link_peer(pointer self, const std::string& address, const ordering_state::o
           });
 }
 
-void ask_for_layout(pointer self, const broker_name& broker, const get_layout& request,
-                    const std::function<void(const caf::expected<layout_report>&)>& then) {
-  const auto ask = [=](const ordering_handle& to, const std::string& address) {
+/// The master, or for a group the replica that serves it.
+template <class Reply, class Request>
+void ask_peer(pointer self, const broker_name& broker, capability needed, const Request& request,
+              const std::function<void(const caf::expected<Reply>&)>& then) {
+  using peer_handle = typed_handle<Reply(Request)>;
+  const auto ask = [=](const peer_handle& to, const std::string& address) {
     make_request(self, to, peer_request_limit, request)
-      .then([=](const layout_report& report) { then(report); },
+      .then([=](const Reply& reply) { then(reply); },
             [=](const caf::error& why) {
               if (why.category() != error_category) self->state.ordering->links.erase(address);
               then(why);
             });
   };
   if (broker.value == self->state.config.broker_name)
-    return ask(caf::actor_cast<ordering_handle>(self), {});
+    return ask(caf::actor_cast<peer_handle>(self), {});
   const auto& known = self->state.ordering->brokers;
   const auto route = std::ranges::find(known, broker, &broker_route::broker);
   if (route == known.end()) return then(make_error(errc::broker_not_exist, "it is not registered"));
@@ -57,9 +60,8 @@ void ask_for_layout(pointer self, const broker_name& broker, const get_layout& r
   const auto address = replica->second;
   link_peer(self, address, [=](const caf::expected<broker_link>& link) {
     if (!link) return then(link.error());
-    if (!link->capabilities.has(capability::queue_layouts))
-      return then(make_error(errc::not_supported));
-    ask(caf::actor_cast<ordering_handle>(link->handle), address);
+    if (!link->capabilities.has(needed)) return then(make_error(errc::not_supported));
+    ask(caf::actor_cast<peer_handle>(link->handle), address);
   });
 }
 
@@ -97,10 +99,39 @@ void ask_for_layouts(pointer self, const std::set<broker_name>& brokers, const g
   const auto reports = std::make_shared<layout_reports>();
   const countdown open{brokers.size(), [=](const caf::error&) { then(*reports); }};
   for (const auto& broker : brokers)
-    ask_for_layout(self, broker, request, [=](const caf::expected<layout_report>& report) {
-      reports->emplace(broker, report);
-      open.finish();
-    });
+    ask_peer<layout_report>(self, broker, capability::queue_layouts, request,
+                            [=](const caf::expected<layout_report>& report) {
+                              reports->emplace(broker, report);
+                              open.finish();
+                            });
+}
+
+void ask_for_demands(pointer self, const group_name& group,
+                     const std::function<void(const std::vector<std::int64_t>&)>& then) {
+  auto& ordering = *self->state.ordering;
+  const auto ask = [=] {
+    const auto& brokers = self->state.ordering->brokers;
+    const auto demands = std::make_shared<std::vector<std::int64_t>>();
+    const countdown open{brokers.size(), [=](const caf::error&) { then(*demands); }};
+    for (const auto& one : brokers)
+      if (one.broker.value == self->state.config.broker_name)
+        open.finish();
+      else
+        ask_peer<group_demand>(self, one.broker, capability::group_flow, get_group_demand{group},
+                               [=](const caf::expected<group_demand>& demand) {
+                                 if (demand) demands->push_back(demand->per_second);
+                                 open.finish();
+                               });
+  };
+  const auto server = linked_name_server(self->state, ordering.name_server_turn);
+  if (!server) return ask();
+  make_request(self, server, peer_request_limit, get_cluster_info{})
+    .then(
+      [=](const cluster_info& cluster) {
+        self->state.ordering->brokers = cluster.brokers;
+        ask();
+      },
+      [=](const caf::error&) { ask(); });
 }
 
 } // namespace cafmq::front_door

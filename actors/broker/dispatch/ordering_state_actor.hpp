@@ -8,11 +8,14 @@
 
 #include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/layout_round.hpp"
+#include "actors/broker/group_messages.hpp"
 
 // broker_ordering_actor.cpp agrees on layouts, ordering_barriers_actor.cpp holds consumers back,
 // and ordering_peers_actor.cpp reaches the other brokers for both.
 
 namespace cafmq::front_door {
+
+using on_unfinished = std::function<void(const unfinished_messages&)>;
 
 struct ordered_topic {
   topic_name name;
@@ -26,7 +29,7 @@ struct ordered_topic {
   std::int32_t idle_rounds = 0; ///< in a row, which have stored nothing
   std::string problem;          ///< of the last round
   /// Who waits to hear whether a group may pass the barrier of a version.
-  std::map<std::pair<group_name, std::int64_t>, std::vector<std::function<void(bool)>>> checks;
+  std::map<std::pair<group_name, std::int64_t>, std::vector<on_unfinished>> checks;
 };
 using ordered_pointer = std::shared_ptr<ordered_topic>;
 
@@ -56,5 +59,9 @@ void look_up_peers(pointer self, const topic_name& topic,
                    const std::function<void(caf::expected<std::set<broker_name>>)>& then);
 void ask_for_layouts(pointer self, const std::set<broker_name>& brokers, const get_layout& request,
                      const std::function<void(const layout_reports&)>& then);
+
+/// Of the other brokers that respond.
+void ask_for_demands(pointer self, const group_name& group,
+                     const std::function<void(const std::vector<std::int64_t>&)>& then);
 
 } // namespace cafmq::front_door

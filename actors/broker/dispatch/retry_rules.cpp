@@ -25,6 +25,8 @@ constexpr std::int32_t levels_before_first = 2;
 
 retry_plan plan_retry(const return_messages& returned, const group_settings& settings,
                       wall_time_ms now, std::chrono::milliseconds longest) {
+  if (returned.is_handover)
+    return {retry_topic_of(returned.group), std::max(settings.retry_queues, 1), 0};
   const auto retries_max =
     returned.retries_max >= 0 ? returned.retries_max : settings.retry_times_max;
   if (returned.delay_level < 0 || returned.failures > retries_max)

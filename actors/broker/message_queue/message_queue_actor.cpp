@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/broker/group_messages.hpp"
 #include "actors/broker/message_queue/pull_wait_list.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
@@ -30,7 +31,7 @@ namespace cafmq {
 namespace {
 
 using queue::check_deadlines;
-using inbox = extended_handle<message_queue_handle, void(check_deadlines)>;
+using inbox = extended_handle<message_queue_handle, void(check_deadlines), void(end_waiting_pulls)>;
 using pull_promise = caf::typed_response_promise<pulled_messages>;
 
 struct waiting_client {
@@ -114,6 +115,15 @@ std::optional<pulled_messages> begin_again(pointer self, pull_messages& pull) {
   return result;
 }
 
+pulled_messages nothing_for(const message_queue_state& state, const pull_messages& pull) {
+  pulled_messages empty;
+  empty.next = pull.from;
+  empty.min = state.min;
+  empty.max = state.max;
+  empty.history = state.history;
+  return empty;
+}
+
 caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   auto& state = self->state;
   if (is_of_former_topic(state, pull))
@@ -129,12 +139,7 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   if (!parked) return parked.error();
   if (parked->replaced) {
     const auto& [id, earlier] = *parked->replaced;
-    pulled_messages empty;
-    empty.next = earlier.from;
-    empty.min = state.min;
-    empty.max = state.max;
-    empty.history = state.history;
-    take_promise(self, id).deliver(std::move(empty));
+    take_promise(self, id).deliver(nothing_for(state, earlier));
   }
   auto promise = self->make_response_promise<pulled_messages>();
   state.promises.emplace(parked->id, waiting_client{promise, reader});
@@ -178,7 +183,8 @@ void go_on(pointer self, pull_wait_list::ticket id) {
   const bool has_condition = !pull.filter.properties.empty();
   if (const auto reader = state.promises.at(id).reader;
       reader && !has_condition && pull.from < state.parts.shown_max())
-    return pull.filter.codes.empty() ? hand_over(self, id, reader) : look_through(self, id, reader);
+    return pull.filter.codes.empty() && !pull.selects ? hand_over(self, id, reader)
+                                                      : look_through(self, id, reader);
   auto found = read(self, pull);
   if (!found && has_condition) return look_through(self, id, cold_reader_of(self));
   if (!found) return hand_over(self, id, cold_reader_of(self));
@@ -247,6 +253,11 @@ inbox::behavior_type message_queue_actor(pointer self, const broker_config& conf
       remind(self); // those that were passed over wait less now
     },
     [=](check_deadlines) { serve_due(self); },
+    [=](const end_waiting_pulls& request) {
+      for (const auto id : self->state.waiting.reached({INT64_MAX}))
+        if (const auto& pull = self->state.waiting.at(id); request.groups.contains(pull.group))
+          answer(self, id, nothing_for(self->state, pull));
+    },
   };
 }
 

@@ -345,6 +345,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     natively<recall_in_topic>(self),
     natively<get_drain_status>(self),
     natively<configure_group>(self),
+    natively<describe_lanes>(self),
   };
 }
 

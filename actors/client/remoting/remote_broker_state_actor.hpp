@@ -31,7 +31,8 @@ using broker_inbox =
   extended_handle<broker_handle, void(frames_received), void(look_at_groups), void(route_polled),
                   relayed_reply(relay_call), settings_changed(change_settings),
                   drain_status(get_drain_status), group_updated(configure_group),
-                  scheduled_page(list_scheduled), message_recalled(recall_in_topic)>;
+                  scheduled_page(list_scheduled), message_recalled(recall_in_topic),
+                  lane_report(describe_lanes)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.

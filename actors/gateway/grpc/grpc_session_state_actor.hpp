@@ -138,6 +138,7 @@ struct member {
   lite_topic_set lite_topics;
   std::uint32_t broker_turn = 0;
   std::map<broker_name, time_point> retries_due; ///< when to look at the retry topic again
+  std::map<broker_name, time_point> retries_expected_until;
 };
 
 /// A call that the owner of its client serves.

@@ -30,6 +30,8 @@ constexpr std::size_t unread_messages_bytes_max = unsent_bytes_max / 2;
 
 /// How often a consumer looks for resent dead letters at a broker.
 constexpr milliseconds retry_topic_interval = 5s;
+/// After a FIFO message from there, its successor is ready as soon as that is acknowledged.
+constexpr milliseconds busy_retry_topic_interval = 50ms, busy_retry_topic_time = 60s;
 
 std::size_t count_renewals(const session_state& session) {
   std::size_t result = 0;
@@ -147,7 +149,11 @@ void pop_retries_first(pointer self, const member_key& key, const relay_attempt&
   retries.filter = {};
   const auto popped = [=](const popped_messages& found) {
     if (found.count == 0) return pop_topic();
-    if (auto* mine = find_member(self, key)) mine->retries_due.erase(attempt.queue().broker);
+    if (auto* mine = find_member(self, key)) {
+      mine->retries_due.erase(attempt.queue().broker);
+      if (wanted.order != pop_order::none)
+        mine->retries_expected_until[attempt.queue().broker] = now + busy_retry_topic_time;
+    }
     done(found);
   };
   attempt.port().request(attempt.who(), std::move(retries), popped,
@@ -206,7 +212,16 @@ void pop(pointer self, const std::shared_ptr<receive>& wanted) {
     auto message = wanted->pop;
     message.suspend =
       std::max(std::chrono::ceil<milliseconds>(wanted->until - self->clock().now()), 0ms);
+    const bool expects_retries =
+      self->clock().now() < known->second.retries_expected_until[attempt.queue().broker];
+    const bool looks_again = expects_retries && message.suspend > busy_retry_topic_interval;
+    if (expects_retries) known->second.retries_due.erase(attempt.queue().broker);
+    if (looks_again) message.suspend = busy_retry_topic_interval;
     const auto popped = [=](const popped_messages& found) {
+      if (found.count == 0 && looks_again) {
+        if (attempt.succeed()) pop(self, wanted);
+        return;
+      }
       deliver(self, *wanted, attempt, found);
     };
     if (is_lite_consumer(known->second))

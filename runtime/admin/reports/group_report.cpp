@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/duration_text.hpp"
+#include "runtime/admin/reports/lane_views.hpp"
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 
@@ -60,6 +61,7 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   if (summary.waiting_since != 0)
     text +=
       ", the oldest message has waited for " + duration_text(age_of(summary.waiting_since, now));
+  if (group.rate_limit > 0) text += ", limited to " + grouped(group.rate_limit) + " messages/s";
   text += "\n";
   for (const auto& trouble : troubles_of(summary, now))
     text += "! " + trouble.sentence + "\n";
@@ -145,7 +147,8 @@ std::string group_table(const std::vector<group_summary>& groups, wall_time_ms n
 }
 
 std::string group_report(const consumer_group& group, wall_time_ms now) {
-  return heading(group, now) + "\n" + member_table(group) + queue_table(group, now);
+  return heading(group, now) + "\n" + lane_table(group.lanes) + member_table(group)
+         + queue_table(group, now);
 }
 
 void group_rates::add(const consumer_group& group, rate_history::time_point now) {

@@ -2,6 +2,7 @@
 
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/group_report.hpp"
+#include "runtime/admin/reports/lane_views.hpp"
 
 namespace cafmq {
 
@@ -176,7 +177,13 @@ std::string json_of(const consumer_group& group, wall_time_ms now) {
   std::vector<std::string> unreachable;
   for (const auto& broker : group.unreachable)
     unreachable.push_back(broker.broker.value);
+  std::vector<std::string> lanes;
+  lanes.reserve(group.lanes.size());
+  for (const auto& one : group.lanes)
+    lanes.push_back(json_of(one));
   return summary_line(group.summary, now)
+    .number("rateLimit", group.rate_limit)
+    .raw("lanes", json_array(lanes))
     .raw("members", json_array(members))
     .raw("queues", json_array(queues))
     .texts("unreachableBrokers", unreachable)

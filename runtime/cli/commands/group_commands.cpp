@@ -7,6 +7,7 @@
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/commands/lane_commands.hpp"
 #include "runtime/cli/loss_prompt.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/stop_signal.hpp"
@@ -35,6 +36,7 @@ struct group_options : client_options {
   std::string lite_parent;
   bool no_lite_parent = false;
   std::string lite_model;
+  std::optional<std::int64_t> rate;
 };
 
 wall_time_ms wall_now() { return system_wall_clock()(); }
@@ -173,6 +175,7 @@ group_alteration alteration_of(const group_options& options) {
   if (options.no_lite_parent) change.lite_parent = topic_name{};
   if (!options.lite_model.empty())
     change.has_exclusive_lite_topics = options.lite_model == "exclusive";
+  change.rate_limit = options.rate;
   return change;
 }
 
@@ -201,6 +204,11 @@ exit_code set_group(const group_options& options) {
   if (!options.lite_model.empty()) {
     line.text("liteModel", options.lite_model);
     text += "; lite subscriptions are " + options.lite_model;
+  }
+  if (options.rate) {
+    line.number("rateLimit", *options.rate);
+    text += *options.rate == 0 ? "; its rate is not limited"
+                               : "; it gets at most " + grouped(*options.rate) + " messages/s";
   }
   print((options.json ? line.str() : text) + "\n");
   return end_with(absent, "it takes the change from the other brokers when it is back");
@@ -235,6 +243,9 @@ void add_set_options(CLI::App& set, group_options& options) {
     .add_option("--fifo", options.fifo,
                 "on: gRPC and pop consumers get each message group in order")
     ->check(CLI::IsMember({"on", "off"}));
+  set
+    .add_option("--rate", options.rate, "Most messages per second for the whole group; 0: no limit")
+    ->check(zero_or_more);
   auto* parent = set
                    .add_option("--lite-parent", options.lite_parent,
                                "The group accepts only lite consumers of this topic")
@@ -299,6 +310,8 @@ void add_group_commands(CLI::App& app, action& chosen) {
   add_set_options(*set, *options);
   add_client_options(*set, *options);
   set->callback([&chosen, options] { chosen = [options] { return set_group(*options); }; });
+
+  add_lane_commands(*group, chosen);
 
   auto* remove =
     group->add_subcommand("delete", "Delete a consumer group without members, with its offsets");

@@ -352,13 +352,14 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
   const std::map<std::string, scenario::family> families{{"short", scenario::family::short_running},
                                                          {"long", scenario::family::long_running},
                                                          {"strict", scenario::family::strict},
-                                                         {"grpc", scenario::family::grpc}};
+                                                         {"grpc", scenario::family::grpc},
+                                                         {"lanes", scenario::family::lanes}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
       "Only short scenarios, long-running ones with retention and operator steps, strict ones "
-      "that accept no loss, or ones with gRPC clients; default: the seed chooses short or "
+      "that accept no loss, or ones with gRPC clients or lanes; default: the seed chooses short or "
       "long-running")
     ->check(CLI::IsMember(families));
   command->add_flag("--coverage", options->lists_coverage,

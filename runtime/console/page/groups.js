@@ -5,6 +5,7 @@ import * as changes from './changes.js';
 import {chart} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
+import {laneTable} from './lanes.js';
 import {messageBody} from './message_parts.js';
 import {empty, figures, filter, groupLink, heading, lacking, pager, section, table, tag, topicLink} from './parts.js';
 import {link} from './route.js';
@@ -163,6 +164,7 @@ export const groupPage = {
           '◆ It is paused: its members get no messages. ',
           change('Resume', () => changes.endPause(group)),
         ),
+      one.rateLimit > 0 && h('p', {class: 'notice'}, `It gets at most ${count(one.rateLimit)} messages per second.`),
       troubles.map((sentence) => h('p', {class: 'notice bad', key: sentence}, '▲ ', sentence, '.')),
       one.unreachableBrokers.map((name) =>
         h(
@@ -192,6 +194,7 @@ export const groupPage = {
             }),
           ),
         ],
+      one.lanes.length > 0 && section('Lanes', laneTable(one.lanes)),
       section('Members', members(one)),
       one.queues.length > 0 && section('Queues', queues(one)),
     ];

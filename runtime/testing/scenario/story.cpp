@@ -29,6 +29,14 @@ std::string type_of_topic(const story& of, const std::string& topic) {
   return found == of.topics.end() ? std::string{} : found->type;
 }
 
+bool has_lanes(const story& of) {
+  return has_step(of, {deed::set_lane, deed::close_lane})
+         || std::ranges::any_of(of.clients, [](const client_role& one) {
+              const auto* member = std::get_if<member_role>(&one.does);
+              return member != nullptr && !member->lane_of.empty();
+            });
+}
+
 std::string broker_served_by(const story& of, std::string_view process) {
   const bool is_proxy = of.proxies && std::ranges::count(of.name_servers, process) > 0;
   return is_proxy ? broker_name_of(of.brokers.front()) : broker_name_of(of, process);

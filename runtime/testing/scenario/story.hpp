@@ -80,6 +80,7 @@ struct member_role {
   /// Members share messages, not queues, and each has a message for so long; 0: they own queues.
   story_time pops{0};
   std::int32_t rejects_every = 0; ///< every n-th message always fails; 0: none
+  std::string lane_of{};          ///< its group is a lane of this one, at first with 0 percent
 
   bool operator==(const member_role&) const = default;
 };
@@ -124,6 +125,8 @@ enum class deed : std::uint8_t {
   change_topic, ///< `topic` gets `queues` queues
   delete_topic,
   lose_response, ///< of an SDK client: its next one about a message, and its connection with it
+  set_lane,      ///< a lane is open, and gets `amount` percent
+  close_lane,
   // From here on: virtual time only. Each makes a scenario long-running.
   skip,             ///< all clocks advance by `by` at once
   configure,        ///< brokers get `settings` at their next start
@@ -244,6 +247,7 @@ struct story {
 bool uses_remoting(const client_role& client);
 bool uses_grpc(const client_role& client);
 bool has_sdk_clients(const story& of);
+bool has_lanes(const story& of);
 /// Empty: it has none, or only a step creates the topic.
 std::string type_of_topic(const story& of, const std::string& topic);
 

@@ -261,6 +261,8 @@ private:
       miss(path + (member ? "consumes" : "sends"), "topic", topic, topics_);
     if (member) {
       check_member(path, *member);
+      if (!member->lane_of.empty() && !std::ranges::binary_search(groups_, member->lane_of))
+        miss(path + "laneOf", "group", member->lane_of, groups_);
     } else if (const auto& asker = std::get<sender_role>(client.does);
                asker.asks.count() > 0
                && (asker.batch > 1 || asker.in_order || asker.transactions

@@ -87,6 +87,7 @@ std::vector<story_key> keys_of(member_role& of) {
           {"broadcasting", &of.broadcasting},
           {"failsEvery", &of.fails_every, optional, 0, int32_max},
           {"rejectsEvery", &of.rejects_every, optional, 0, int32_max},
+          {"laneOf", &of.lane_of},
           {"filter", &of.filter},
           {"pops", &of.pops}};
 }
@@ -146,6 +147,8 @@ const std::vector<step_form>& step_forms() {
     {deed::delete_topic, "deleteTopic", object::topic, "", "{who} is deleted"},
     {deed::lose_response, "loseResponse", object::processes, "",
      "the next response to {who} is lost"},
+    {deed::set_lane, "setLane", object::groups, "percent", "the lane {who} gets {amount}"},
+    {deed::close_lane, "closeLane", object::groups, "", "the lane {who} is closed"},
     {deed::skip, "skip", object::time, "", "{who} pass"},
     {deed::configure, "configure", object::brokers, "settings",
      "{who} is configured with {amount}"},

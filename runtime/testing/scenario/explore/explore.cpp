@@ -6,6 +6,7 @@
 
 #include "runtime/testing/scenario/explore/dice.hpp"
 #include "runtime/testing/scenario/explore/grpc_scenario.hpp"
+#include "runtime/testing/scenario/explore/lane_scenario.hpp"
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
@@ -319,6 +320,7 @@ story invent_short(std::uint64_t seed, checking mode) {
 story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient); }
 
 story invent(std::uint64_t seed, family of) {
+  if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);
   // 7 is coprime to the periods of the short family's features.
   const bool is_mixed = of == family::strict || (of == family::by_seed && seed >= mixed_seeds_from);

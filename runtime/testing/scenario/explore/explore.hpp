@@ -17,6 +17,7 @@ enum class family : std::uint8_t {
   long_running,  ///< `invent_long`: weeks, with retention and operator steps
   strict,        ///< both kinds, on three replicas, of which one at a time is faulty
   grpc,          ///< `invent_grpc`: gRPC clients and remoting pops, with message groups
+  lanes,         ///< `invent_lanes`: the same with lanes, and also with push consumers
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "runtime/testing/scenario/judge/expectations.hpp"
+#include "runtime/testing/scenario/judge/lane_checks.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/storage_checks.hpp"
@@ -78,6 +79,7 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
 } // namespace
 
 std::vector<verdict> judge(const story& of, const chronicle& run) {
+  if (!lane_parents(of).empty()) return judge_with_lanes(of, run);
   const evidence seen{of, run};
   auto verdicts = is_long_running(of) ? long_running_verdicts(seen) : general_verdicts(seen);
   const auto add = [&](std::vector<verdict> more) {

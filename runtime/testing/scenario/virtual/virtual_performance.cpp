@@ -119,9 +119,10 @@ caf::error virtual_performance::open(const story& of) {
   cluster_.has_proxies = of.proxies;
   cluster_.has_sdk_clients = has_sdk_clients(of);
   begun_ = cluster_.system.now();
-  for (const auto step : {&virtual_performance::add_nodes, &virtual_performance::add_clients,
-                          &virtual_performance::start_nodes, &virtual_performance::make_topics,
-                          &virtual_performance::configure_groups})
+  for (const auto step :
+       {&virtual_performance::add_nodes, &virtual_performance::add_clients,
+        &virtual_performance::start_nodes, &virtual_performance::make_topics,
+        &virtual_performance::configure_groups, &virtual_performance::create_lanes})
     if (auto problem = (this->*step)()) return problem;
   cluster_.system.advance(10ms);
   for (const auto& client : story_.clients)

@@ -105,6 +105,8 @@ private:
   caf::error start_nodes();
   caf::error make_topics();
   caf::error configure_groups();
+  caf::error create_lanes();
+  caf::error change_lanes(const step& what);
   /// Lets time pass until there is no `problem` any more.
   caf::error await(const std::function<std::string()>& problem);
   int index_of(const step& what) const;

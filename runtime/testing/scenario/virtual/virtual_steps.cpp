@@ -80,6 +80,8 @@ caf::error virtual_performance::carry_out(const step& what) {
       for (const auto& group : what.who)
         replay(group);
       break;
+    case deed::set_lane:
+    case deed::close_lane: return change_lanes(what);
     case deed::lose_response:
       for (const auto& name : what.who)
         if (cluster_.runs(name)) cluster_.system.send(clients_.at(name).sdk, lose_response{});

@@ -179,4 +179,26 @@ TEST_CASE("popped_queue: an open message that is not readable yet is not finishe
   CHECK(s.pop() == offsets{0, 1, 2});
 }
 
+TEST_CASE("popped_queue: redeliveries count as read ahead, and can be read again") {
+  queue_stage s{{"x", "x", "y"}};
+  REQUIRE(s.pop(pop_order::in_runs) == offsets{0, 1, 2});
+  CHECK(s.queue.unused_bytes() == 0);
+  s.queue.expire(start + 61s);
+  s.refill();
+  CHECK(s.queue.unused_bytes() == s.read({{0}, 3}).records.size());
+  s.queue.set_memory_tight(true);
+  SUBCASE("all") {
+    s.queue.drop_redeliveries(false);
+    CHECK(s.queue.unused_bytes() == 0);
+    CHECK(s.pop(pop_order::in_runs) == offsets{0, 1, 2});
+  }
+  SUBCASE("a blocked one only when it is next") {
+    s.queue.drop_redeliveries(true);
+    CHECK(s.pop(pop_order::in_runs) == offsets{0, 2});
+    CHECK_FALSE(s.queue.next_again());
+    CHECK(s.done(0, 2));
+    CHECK(s.pop(pop_order::in_runs) == offsets{1});
+  }
+}
+
 } // namespace popped_queue_test

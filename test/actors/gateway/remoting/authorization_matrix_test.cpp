@@ -176,6 +176,7 @@ row row_of(update_topic x) {
 }
 row row_of(const delete_topic&) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
 row row_of(const list_groups& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const describe_lanes&) { return native(describe_lanes{pay}, {on_group(may_get)}); }
 row row_of(const describe_group&) { return native(describe_group{pay}, {on_group(may_get)}); }
 row row_of(const update_group&) { return native(update_group{pay, 3}, {on_group(may_update)}); }
 row row_of(const delete_group&) { return native(delete_group{pay}, {on_group(may_delete)}); }
@@ -193,7 +194,11 @@ row row_of(const access_request&) {
 row row_of(const get_controller_status& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const promote_member& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const change_settings& x) { return native(x, {on_cluster(may_update)}); }
-row row_of(const configure_group&) { return native(configure_group{pay}, {on_group(may_update)}); }
+row row_of(const configure_group&) {
+  return native(
+    configure_group{.group = {"canary"}, .attributes = {{lane_parent_attribute, pay.value}}},
+    {on_group(may_update), {"Group:canary", may_update}});
+}
 row row_of(const get_drain_status& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const get_controller_set& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const change_controllers& x) { return native(x, {on_cluster(may_update)}); }

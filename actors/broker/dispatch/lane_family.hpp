@@ -1,0 +1,67 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors/rules/group_rules.hpp"
+#include "messages/filter/property_filter.hpp"
+
+namespace cafmq {
+
+/// A group with its lanes, as a broker has stored them (decision 0033). Operators change `lanes`.
+/// The master then brings `history` up to date, and nothing is delivered in between.
+struct lane_family {
+  static constexpr std::size_t lanes_max = 16;
+  static constexpr std::size_t periods_max = 64;
+
+  group_name parent;
+  std::map<group_name, lane_definition> lanes{};
+  lane_history history{};
+  std::map<std::string, property_filter> filters{}; ///< of all periods, by their text
+
+  /// The lanes, and then the parent.
+  std::vector<group_name> groups() const;
+  /// The rules that should be in force. A lane reopens only after its handover.
+  lane_rules wanted_rules() const;
+  /// None if the family has not consumed this life of the topic under a rule.
+  const std::vector<lane_period>& periods_of(const topic_config& topic) const;
+
+  /// Whether it is a lane that gets no new messages.
+  bool is_inactive(const group_name& group) const {
+    return group != parent && !history.rules.contains(group);
+  }
+  /// Whether the parent is to get the lane's unfinished messages of this topic.
+  bool hands_over(const group_name& lane, const topic_name& topic) const;
+  /// The same for any topic but its retry topic.
+  bool hands_over(const group_name& lane) const;
+  /// Null: a lane that has finished with it.
+  const group_name* owner_of(const lane_period& period, std::string_view properties) const;
+};
+using family_pointer = std::shared_ptr<const lane_family>;
+
+/// By the name of the parent, and by that of each lane.
+using lane_families = std::map<group_name, family_pointer>;
+
+/// A family that has not changed keeps its pointer from `before`.
+lane_families families_in(const std::map<group_name, group_settings>& groups,
+                          const lane_families& before);
+
+/// The first offset of each group whose messages a pull gets.
+using group_starts = std::map<group_name, queue_offset>;
+
+record_selector selector_for(const family_pointer& family, const topic_config& topic,
+                             queue_id queue, const group_starts& groups);
+
+/// Whether a key can be the group's in this period, and another group's in an earlier one.
+bool may_gain_keys(const lane_family& family, const std::vector<lane_period>& periods,
+                   std::size_t index, const group_name& group);
+
+/// Empty if the group may get these settings. Else the reason.
+std::string lane_conflict(const lane_families& families,
+                          const std::map<group_name, group_settings>& groups,
+                          const group_name& group, const group_settings& wanted);
+
+} // namespace cafmq

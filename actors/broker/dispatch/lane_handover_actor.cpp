@@ -1,0 +1,146 @@
+#include <algorithm>
+
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/lane_state_actor.hpp"
+#include "actors/support/request_actor.hpp"
+#include "messages/codec/record.hpp"
+
+namespace cafmq::front_door {
+
+namespace {
+
+settle_popped receipts_for(const group_name& lane, const popped_messages& popped) {
+  settle_popped result{lane, {}};
+  for_each_record(popped.records.span(), [&](const record_view& record) {
+    result.receipts.push_back({popped.queue, popped.history, popped.since, record.offset,
+                               popped.deliveries[result.receipts.size()]});
+  });
+  return result;
+}
+
+/// The broker consumes in the lane's place: it pops, stores the messages in the parent's retry
+/// topic, and acknowledges them. The log has the copies before the lane's progress.
+void move_to_retries(pointer self, const state_pointer& seen, const group_name& parent,
+                     const pop_messages& pop) {
+  const auto host = caf::actor_cast<broker_handle>(self);
+  const auto finish = [=](const caf::error& why) {
+    auto& lane = seen->groups[pop.group];
+    lane.handovers.erase(pop.topic);
+    if (why) lane.problem = "its handover is blocked: " + sentence(why);
+  };
+  const auto store = [=](const popped_messages& popped) {
+    if (popped.count == 0) return finish({});
+    const auto settle = [=, all = receipts_for(pop.group, popped)](const caf::error& why) {
+      auto request = all;
+      request.outcome = why ? pop_outcome::untried : pop_outcome::done;
+      if (!why) seen->groups[pop.group].handed_over += std::ssize(all.receipts);
+      make_request(self, host, caf::infinite, std::move(request))
+        .then(
+          [=](const popped_settled&) {
+            why ? finish(why) : move_to_retries(self, seen, parent, pop);
+          },
+          finish);
+    };
+    make_request(self, host, caf::infinite,
+                 return_messages{
+                   .group = parent, .records = popped.records, .failures = 0, .is_handover = true})
+      .then([=](const send_receipt&) { settle({}); }, settle);
+  };
+  make_request(self, host, caf::infinite, pop).then(store, finish);
+}
+
+void begin_move(pointer self, const lane_family& family, const group_name& lane,
+                const topic_name& topic, const message_filter& filter) {
+  const auto seen = state_of(self->state, family);
+  if (!seen->groups[lane].handovers.insert(topic).second) return;
+  // So little is stored as one batch, which keeps its order.
+  const auto bytes_max =
+    std::min<std::int64_t>(65'536, self->state.config.store.mapped_file_size_commit_log / 16);
+  move_to_retries(self, seen, family.parent,
+                  {.group = lane,
+                   .client = {"handover"},
+                   .topic = topic,
+                   .count_max = 256,
+                   .bytes_max = static_cast<std::int32_t>(bytes_max),
+                   .filter = filter,
+                   .from = consume_from::first_offset,
+                   .order = seen->is_ordered ? pop_order::in_runs : pop_order::none,
+                   .attempt = handover_attempt,
+                   .is_admitted = true,
+                   .is_handover = true});
+}
+
+/// The lanes whose members have had their time to commit.
+group_starts replay_starts(pointer self, const lane_family& family,
+                           const group_descriptions& groups, const local_queue& queue,
+                           queue_offset end) {
+  group_starts result;
+  for (const auto& [lane, group] : groups) {
+    const auto* known = family.hands_over(lane, queue.topic) ? queue_in(group, queue) : nullptr;
+    if (known == nullptr || known->first_waiting() >= end) continue;
+    if (group.members.empty()
+        || state_of(self->state, family)->groups[lane].last_active
+             < self->clock().now() - handover_grace)
+      result.emplace(lane, known->first_waiting());
+  }
+  return result;
+}
+
+void update_replays(pointer self, const lane_family& family, const group_descriptions& groups) {
+  auto& seen = *state_of(self->state, family);
+  auto former = std::exchange(seen.replays, {});
+  for (const auto& one : groups.at(family.parent).queues) {
+    const auto& name = one.queue.topic;
+    const auto reader = seen.readers.find(name);
+    if (seen.reads_retries || reader == seen.readers.end() || reader->second.pops
+        || !family.history.topics.contains(name))
+      continue;
+    const auto end = family.history.topics.at(name).periods.back().offset_in(one.queue.id);
+    auto starts = replay_starts(self, family, groups, one.queue, end);
+    if (starts.empty()) continue;
+    auto& replay = seen.replays[one.queue] = former[one.queue];
+    if (!replay || replay->starts() != starts) {
+      replay = std::make_shared<lane_replay>(std::move(starts), end);
+      end_pulls_of(self, name, {family.parent});
+    }
+    replay->note_commit(one.committed);
+  }
+}
+
+/// Else it would have a lag, for which alerts and drains would wait.
+void forget_finished_topics(pointer self, const lane_family& family, const group_summary& lane) {
+  for (const auto& one : lane.topics)
+    if (lane.members == 0 && !family.hands_over(lane.group, one.topic))
+      with_group(self, lane.group, [=](const caf::expected<consumer_group_handle>& group) {
+        if (group) self->send(*group, forget_topic{one.topic});
+      });
+}
+
+} // namespace
+
+void hand_over_lanes(pointer self, const family_pointer& family, const group_descriptions& groups) {
+  auto& seen = *state_of(self->state, *family);
+  for (const auto& [lane, definition] : family->lanes) {
+    auto& known = seen.groups[lane];
+    known.problem.clear();
+    if (!family->is_inactive(lane) || !known.last_active) known.last_active = self->clock().now();
+    if (!family->is_inactive(lane)) continue;
+    forget_finished_topics(self, *family, groups.at(lane).summary);
+    if (const auto retries = retry_topic_of(lane);
+        !has_finished_before(groups.at(lane), retries, readable_ends(self->state, retries)))
+      begin_move(self, *family, lane, retries, {});
+    for (const auto& [topic, periods] : family->history.topics) {
+      if (!family->hands_over(lane, topic)) continue;
+      if (const auto reader = seen.readers.find(topic); reader == seen.readers.end())
+        known.problem = "its handover waits until group " + family->parent.value
+                        + " consumes topic " + topic.value;
+      else if (reader->second.pops || seen.reads_retries)
+        begin_move(self, *family, lane, topic, reader->second.filter);
+    }
+  }
+  update_replays(self, *family, groups);
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/ids.hpp"
+
+namespace cafmq {
+
+/// A lane gets this percentage of the keys of the messages that pass the filter.
+struct lane_rule {
+  std::string filter{};
+  std::int32_t percent = 0;
+
+  bool operator==(const lane_rule&) const = default;
+};
+
+/// The first one that matches gets a message. The parent gets the rest.
+using lane_rules = std::map<group_name, lane_rule>;
+
+/// The rules for the messages of a topic from these offsets on, until the next period.
+struct lane_period {
+  lane_rules rules{};
+  std::vector<std::int64_t> offsets{}; ///< by queue id
+  std::set<group_name> finished{}; ///< lanes that have consumed or handed over all their messages
+
+  bool operator==(const lane_period&) const = default;
+  queue_offset offset_in(queue_id queue) const {
+    const auto at = static_cast<std::size_t>(queue.value);
+    return {at < offsets.size() ? offsets[at] : 0};
+  }
+  bool waits_for(const group_name& lane) const {
+    return rules.contains(lane) && !finished.contains(lane);
+  }
+};
+
+struct topic_periods {
+  wall_time_ms topic_created = 0;
+  std::vector<lane_period> periods{}; ///< oldest first; earlier messages are the parent's
+
+  bool operator==(const topic_periods&) const = default;
+};
+
+/// What a broker stores about the lanes of a group.
+struct lane_history {
+  lane_rules rules{}; ///< in force
+  wall_time_ms since = 0;
+  std::set<group_name> absent{}; ///< open lanes without consumers
+  std::map<topic_name, topic_periods> topics{};
+
+  bool operator==(const lane_history&) const = default;
+};
+
+/// Empty if it has no effect.
+std::string encode_lane_history(const lane_history& history);
+/// An empty one if the text is not valid. Each topic has a period.
+lane_history decode_lane_history(std::string_view text);
+
+} // namespace cafmq

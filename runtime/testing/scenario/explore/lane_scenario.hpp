@@ -1,0 +1,12 @@
+#pragma once
+
+#include <cstdint>
+
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+/// A scenario of the family grpc in which lanes are opened, changed and closed.
+story invent_lanes(std::uint64_t seed);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <map>
+
+#include "runtime/testing/scenario/judge/judgement.hpp"
+
+namespace cafmq::scenario {
+
+/// By the name of the lane.
+std::map<std::string, std::string> lane_parents(const story& of);
+
+/// A group and its lanes count as one group, except that each owns the queues for itself.
+std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run);
+
+} // namespace cafmq::scenario

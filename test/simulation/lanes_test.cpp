@@ -1,0 +1,241 @@
+// Lanes and rate limits at a broker. The explorer's family `lanes` adds faults and real clients.
+#include <doctest/doctest.h>
+#include <set>
+
+#include "messages/codec/group_json.hpp"
+#include "messages/names.hpp"
+#include "support/producing_stage.hpp"
+
+using namespace std::chrono_literals;
+
+namespace cafmq::test::lanes_test {
+
+using attributes = std::map<std::string, std::string>;
+using keys = std::multiset<std::string>;
+
+struct lane_stage : producing_stage {
+  template <class Reply, class Request>
+  Reply must(const Request& request) {
+    const auto reply = ask<Reply>(request);
+    REQUIRE_MESSAGE(reply, sentence(reply ? caf::error{} : reply.error()));
+    return *reply;
+  }
+  std::string refusal(const std::string& group, const attributes& wanted) {
+    const auto reply = ask<group_updated>(configure_group{.group = {group}, .attributes = wanted});
+    return reply ? "" : sentence(reply.error());
+  }
+  void set_lane(attributes wanted) {
+    wanted[lane_parent_attribute] = "billing";
+    REQUIRE(refusal("canary", wanted) == "");
+  }
+  void close() { set_lane({{lane_closed_attribute, "true"}}); }
+  lane_status lane() { return must<lane_report>(describe_lanes{}).groups.back(); }
+
+  void send(int count) {
+    for (int key = 0; key < count; ++key) {
+      message content{{"orders"}, {}};
+      content.set(property::sharding_key, std::to_string(key));
+      content.set("region", key % 2 == 0 ? "eu" : "us");
+      send_async(1, content);
+    }
+    system.advance(1s);
+  }
+  static std::string key_of(const record_view& record) {
+    return std::string{find_property(record.properties, property::sharding_key)};
+  }
+
+  pop_order order = pop_order::none;
+  message_filter filter;
+  /// Pops for three seconds, and acknowledges all but the key `kept`.
+  keys pop(const std::string& group, const std::string& kept = {},
+           const std::string& topic = "orders") {
+    keys result;
+    for (int look = 0; look < 12; ++look, system.advance(250ms)) {
+      const auto found =
+        must<popped_messages>(pop_messages{.group = {group},
+                                           .client = {"test"},
+                                           .topic = {topic},
+                                           .count_max = 1'000,
+                                           .invisible = 1h,
+                                           .filter = topic == "orders" ? filter : message_filter{},
+                                           .order = order});
+      settle_popped done{{group}, {}};
+      auto delivery = found.deliveries.begin();
+      for_each_record(found.records.span(), [&](const record_view& record) {
+        const pop_receipt receipt{found.queue, found.history, found.since, record.offset,
+                                  *delivery++};
+        if (*result.insert(key_of(record)) != kept) done.receipts.push_back(receipt);
+      });
+      must<popped_settled>(done);
+    }
+    return result;
+  }
+  keys pop_handed_over() { return pop("billing", {}, "%RETRY%billing"); }
+
+  /// To the end of the queue, as Java's pull consumers do.
+  keys pull(const std::string& group, queue_offset& from, const std::string& client = "test") {
+    keys result;
+    for (int look = 0; look < 12; ++look, system.advance(250ms)) {
+      const auto found = system.ask_from<pulled_messages>(
+        puller, broker("a"),
+        pull_messages{{group}, {client}, {"orders"}, {0}, from, 1'000, 1'000'000, {}, {}});
+      REQUIRE(found);
+      for_each_record(found->records.span(),
+                      [&](const record_view& record) { result.insert(key_of(record)); });
+      from = found->next;
+    }
+    return result;
+  }
+  void commit(queue_offset offset) {
+    must<offsets_committed>(commit_offsets{{"billing"}, {"test"}, {{{{"orders"}, {0}}, offset}}});
+    system.advance(3s);
+  }
+  decltype(system.spawn_probe()) puller = system.spawn_probe();
+};
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a rule applies from its position on, also after a restart") {
+  send(2);
+  SUBCASE("in a topic that the parent knows") {
+    must<offsets_committed>(reset_offsets{{"billing"}, {{{{"orders"}, {0}}, {0}}}});
+  }
+  SUBCASE("in a new one") {}
+  set_lane({{lane_filter_attribute, "region = 'eu'"}});
+  send(4);
+  stop("a");
+  REQUIRE_FALSE(start("a"));
+  system.advance(2s);
+  CHECK(pop("canary") == keys{"0", "2"});
+  CHECK(pop("billing") == keys{"0", "1", "1", "3"});
+  CHECK(pop("shipping").size() == 6);
+  CHECK(lane().delivered.total == 2);
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a higher percentage keeps the keys of a lower one") {
+  keys before;
+  for (const int percent : {5, 50}) {
+    set_lane({{lane_percent_attribute, std::to_string(percent)}});
+    send(400);
+    const auto now = pop("canary");
+    CHECK(std::abs(std::ssize(now) - 4L * percent) < 15 + percent / 4);
+    CHECK(std::ranges::includes(now, std::exchange(before, now)));
+    auto all = pop("billing");
+    all.insert(now.begin(), now.end());
+    CHECK(all.size() == 400);
+    CHECK(std::set(all.begin(), all.end()).size() == 400);
+  }
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: closing hands over only what is unfinished and subscribed") {
+  filter.properties = "region = 'eu'";
+  set_lane({{lane_percent_attribute, "100"}});
+  send(6);
+  CHECK(pop("canary", "2") == keys{"0", "2", "4"});
+  send(2);
+  CHECK_FALSE(ask<group_deleted>(delete_group{{"canary"}}));
+  must<group_updated>(update_group{.group = {"canary"}, .consume_enable = 0});
+  close();
+  CHECK(lane().problem == "its handover waits until group billing consumes topic orders");
+  CHECK(pop("billing").empty());
+  system.advance(20s);
+  CHECK(pop_handed_over() == keys{"0", "2"});
+  send(1);
+  CHECK(pop("billing") == keys{"0"});
+  CHECK(lane().state == lane_state::closed);
+  CHECK(lane().lag == 0);
+  CHECK(decode_group_settings(must<group_config>(get_group_config{{"billing"}}).json).lane_history
+        == "");
+  CHECK_FALSE(ask<group_deleted>(delete_group{{"billing"}}));
+  must<group_deleted>(delete_group{{"canary"}});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a key that changes sides waits for its own messages only") {
+  order = pop_order::one_by_one;
+  send(2);
+  CHECK(pop("billing") == keys{"0", "1"});
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  CHECK(pop("canary", "0") == keys{"0", "1"});
+  set_lane({{lane_percent_attribute, "0"}});
+  send(2);
+  CHECK(pop("billing") == keys{"1"});
+  close();
+  system.advance(20s);
+  CHECK(pop("billing").empty());
+  CHECK(pop_handed_over() == keys{"0"});
+  CHECK(pop("billing") == keys{"0"});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: the parent takes over while the consumers are absent") {
+  set_lane({{lane_percent_attribute, "100"}, {lane_absence_attribute, "10000"}});
+  send(2);
+  CHECK(pop("billing").empty());
+  CHECK(lane().state == lane_state::open);
+  system.advance(12s);
+  CHECK(lane().state == lane_state::absent);
+  send(1);
+  CHECK(pop("billing") == keys{"0"});
+  CHECK(pop_handed_over() == keys{"0", "1"});
+  CHECK(pop("canary").empty());
+  send(1);
+  CHECK(pop("canary") == keys{"0"});
+  CHECK(pop("billing").empty());
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a pull consumer is moved back until its commit is a proof") {
+  queue_offset from;
+  CHECK(pull("billing", from).empty());
+  commit(from);
+  set_lane({{lane_filter_attribute, "region = 'eu'"}});
+  send(4);
+  CHECK(pull("billing", from) == keys{"1", "3"});
+  commit(from);
+  close();
+  CHECK(pull("billing", from) == keys{"0", "2"});
+  commit(from); // as before: it may not have processed them
+  CHECK(lane().state == lane_state::handing_over);
+  CHECK(pull("billing", from, "its successor") == keys{"0", "2"});
+  send(1);
+  CHECK(pull("billing", from, "its successor") == keys{"0"});
+  commit(from);
+  CHECK(lane().state == lane_state::closed);
+  CHECK(pull("billing", from).empty());
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: what cannot work is refused by name") {
+  set_lane({});
+  CHECK(refusal("canary", {{lane_percent_attribute, "5"}}).ends_with("its parent in lane.parent"));
+  CHECK(
+    refusal("canary", {{lane_parent_attribute, "other"}}).ends_with("close and delete it first"));
+  CHECK(refusal("x", {{lane_parent_attribute, "canary"}}).ends_with("a lane cannot have lanes"));
+  CHECK(refusal("billing", {{lane_parent_attribute, "x"}}).ends_with("a lane cannot have lanes"));
+  CHECK(refusal("x", {{lane_parent_attribute, "x"}}).ends_with("another name than its parent"));
+  CHECK(refusal("x", {{lane_percent_attribute, "101"}}).ends_with("a number from 0 to 100"));
+  CHECK(refusal("x", {{lane_filter_attribute, "a = '\xff'"}}).ends_with("must be UTF-8"));
+  CHECK(refusal("x", {{lane_filter_attribute, "a ="}}).find("column") != std::string::npos);
+  const auto broadcast = ask<pulled_messages>(
+    pull_messages{{"canary"}, {"test"}, {"orders"}, {0}, {0}, 1, 1, {}, {}, true});
+  REQUIRE_FALSE(broadcast);
+  CHECK(sentence(broadcast.error()).ends_with("lanes do not work with broadcasting"));
+}
+
+TEST_CASE_FIXTURE(lane_stage, "rate limits: responses are delayed, and a change applies at once") {
+  send_async(3'000);
+  system.advance(2s);
+  pull_messages next{{"billing"}, {"test"}, {"orders"}, {0}, {0}, 32, 1'000'000, 5s, {}};
+  const auto pull_for = [&](std::chrono::seconds time) {
+    const auto first = next.from;
+    for (const auto end = system.now() + time; system.now() < end;)
+      next.from = must<pulled_messages>(next).next;
+    return next.from - first;
+  };
+  for (const std::int64_t limit : {200, 10}) {
+    REQUIRE(refusal("billing", {{rate_limit_attribute, std::to_string(limit)}}) == "");
+    pull_for(2s);
+    CHECK(std::abs(pull_for(5s) - 5 * limit) <= limit / 4);
+  }
+  REQUIRE(refusal("billing", {{rate_limit_attribute, ""}}) == "");
+  pull_for(1s);
+  CHECK(next.from.value == 3'000);
+}
+
+} // namespace cafmq::test::lanes_test
