@@ -374,13 +374,14 @@ const std::vector<operation> operations{
 const names other_commands{
   // They only read.
   "topic list", "topic show", "group list", "group show", "message show", "message trace",
-  "message find", "dead-letter list", "dead-letter show", "dead-letter export", "transaction list",
-  "transaction show", "cluster show",
+  "message find", "message scheduled", "key get", "dead-letter list", "dead-letter show",
+  "dead-letter export", "transaction list", "transaction show", "cluster show",
   // They act on processes, as the explorer does with all kinds of consumer.
   "cluster forget", "cluster promote", "cluster controller", "cluster start", "cluster restart",
   "cluster stop",
-  // One makes the kinds, one needs a group without consumers, and one stores an ordinary message.
-  "group set", "group delete", "transaction resolve"};
+  // One makes the kinds, one needs a group without consumers, and the others store ordinary
+  // messages.
+  "group set", "group delete", "transaction resolve", "key put", "key delete"};
 
 TEST_CASE("consumer matrix: every operation works for every kind of consumer") {
   for (const auto& what : operations)
