@@ -49,6 +49,18 @@ void store_history(pointer self, const round_pointer& round) {
           [=](const caf::error& why) { end_lane_round(self, round, why); });
 }
 
+/// After a crash, a parent must not resume before a period that was dropped.
+void store_behind_progress(pointer self, const round_pointer& round) {
+  const auto& parent = round->family->parent;
+  const auto fail = [=](const caf::error& why) { end_lane_round(self, round, why); };
+  with_group(self, parent, [=](const caf::expected<consumer_group_handle>& group) {
+    if (!group) return fail(group.error());
+    make_request(self, caf::actor_cast<ordered_group_handle>(*group), caf::infinite,
+                 get_unfinished{})
+      .then([=](const unfinished_messages&) { store_history(self, round); }, fail);
+  });
+}
+
 /// A parent without members still consumes the topics in which it has offsets.
 std::vector<topic_config> topics_of_family(const state& broker, const lane_round& round) {
   auto names = std::exchange(round.seen->new_topics, {});
@@ -174,8 +186,9 @@ void decide_lanes(pointer self, const round_pointer& round) {
       return add_topic(self, round, topic);
   find_absent_lanes(self, *round);
   retire_all_periods(self->state, *round);
-  if (round->history == family.history) hand_over_lanes(self, round->family, round->groups);
-  store_history(self, round);
+  if (round->history != family.history) return store_behind_progress(self, round);
+  hand_over_lanes(self, round->family, round->groups);
+  end_lane_round(self, round);
 }
 
 prepare_lane preparation_of(const state& broker, const lane_round& round, const group_name& lane) {
