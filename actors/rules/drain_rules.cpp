@@ -99,12 +99,13 @@ unread_plan plan_unread(const broker_config& config, const topic_configs& topics
     }
   }
   for (const auto& topic : topics.topics) {
-    if (is_compacted(topic)) {
-      plan.whole.push_back({topic.topic, {}}); // its keys are needed after they were consumed
-    } else if (const auto known = absent.find(topic.topic); known != absent.end()) {
+    const bool keeps_keys = is_compacted(topic); // they are needed after they were consumed
+    if (const auto known = absent.find(topic.topic); known != absent.end() && !keeps_keys) {
       for (const auto& group : known->second)
         plan.whole.push_back({topic.topic, group});
-    } else if (!is_system_topic(topic.topic, config) && !readers.broadcast.contains(topic.topic)) {
+    } else if (keeps_keys
+               || (!is_system_topic(topic.topic, config)
+                   && !readers.broadcast.contains(topic.topic))) {
       plan.whole.push_back({topic.topic, {}});
     }
   }

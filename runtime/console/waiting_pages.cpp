@@ -32,14 +32,16 @@ std::string show_delayed(page_ground& ground, const page_request& request) {
   const auto now = system_wall_clock()();
   // The page is reloaded every few seconds, so it must not read millions of messages each time.
   constexpr std::size_t requests_max = 100;
-  auto listed =
-    value_of(ground.watch.cluster().scheduled_messages({{request.field_or("topic", "")},
-                                                        request.field_or("key", ""),
-                                                        time_in(request, "begin", 0),
-                                                        time_in(request, "end", INT64_MAX),
-                                                        listed_max,
-                                                        request.field_or("retries", "") == "true",
-                                                        requests_max}));
+  auto asked = ground.watch.cluster().scheduled_messages({{request.field_or("topic", "")},
+                                                          request.field_or("key", ""),
+                                                          time_in(request, "begin", 0),
+                                                          time_in(request, "end", INT64_MAX),
+                                                          listed_max,
+                                                          request.field_or("retries", "") == "true",
+                                                          requests_max});
+  const bool has_no_broker = !asked && asked.error().code == errc::broker_not_exist
+                             && ground.watch.latest()->cluster.report.brokers.empty();
+  auto listed = has_no_broker ? scheduled_list{} : value_of(std::move(asked));
   auto& found = listed.messages;
   std::erase_if(found,
                 [&](const scheduled_message& one) { return !request.may_read(one.message); });

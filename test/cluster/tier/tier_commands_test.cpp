@@ -124,9 +124,10 @@ TEST_CASE_FIXTURE(expiring_broker,
   };
   as_anna({"key", "get", "prices", "chair"}, 1);
   ask({"acl", "allow", "anna", "Topic:prices", "Pub,Sub"});
-  for (const auto* key : {"red chair", "table"})
-    CHECK(ask({"key", "put", "prices", key, "1"}).at(0).at("queueId")
-          == as_anna({"key", "put", "prices", key, "2"}).at(0).at("queueId"));
+  for (const auto* key : {"red chair", "table"}) {
+    const int queue = ask({"key", "put", "prices", key, "1"}).at(0).at("queueId");
+    CHECK(as_anna({"key", "put", "prices", key, "2"}).at(0).at("queueId") == queue);
+  }
   as_anna({"key", "delete", "prices", "table"});
   fill();
   await_expiry();

@@ -424,7 +424,8 @@ TEST_CASE("story_file: what docs/scenarios.md shows is read without faults") {
     ["shop", "billing-1", "billing-2", "broker-a", "broker-b", "broker-a-slave"]}, )";
   const std::string world = R"({"brokers": {"broker-a": {}, "broker-b": {},
     "broker-a-slave": {"slaveOf": "broker-a"}}, "controllers": 3, "topics": {"t": {}},
-    "clients": {"shop": {"sends": "t"}, "billing-1..2": {"consumes": "t", "group": "billing"}},
+    "clients": {"shop": {"sends": "t"}, "billing-1..2": {"consumes": "t", "group": "billing"},
+    "canary-1": {"consumes": "t", "group": "canary", "laneOf": "billing"}},
     "steps": [)";
   int steps = 0;
   for (auto at = text.find("`{\"at\""); at != std::string::npos;
