@@ -150,7 +150,7 @@ void measure_keys(message_store& store, std::int64_t keys) {
   do
     must(store.clean(10 * start_time, any_delete_hour, positions));
   while (store.cleaned().has_more || store.cleaned().segments > 0);
-  const auto kept = store.contents()->retained.snapshot()->count({{"state"}, {0}});
+  const auto kept = store.contents()->sealed.retained.snapshot()->count({{"state"}, {0}});
   if (kept != keys) throw std::runtime_error{std::to_string(kept) + " messages were kept"};
   const auto per_key = [&](std::size_t bytes) {
     return static_cast<std::int64_t>(bytes - std::min(bytes, before)) / keys;

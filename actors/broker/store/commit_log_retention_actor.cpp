@@ -150,7 +150,10 @@ void commit_log_state::finish_clean() {
   close_burst();
   const auto round = std::exchange(sealing, nullptr);
   const auto time = round->time;
+  close_files deleted;
+  if (sealer && where == placement::own_thread) deleted.files = store().files_to_close_later();
   const auto done = store().finish_clean(consumers);
+  if (!deleted.files.empty()) self->send(sealer, std::move(deleted));
   if (!done) log::error("clean-failed", sentence(done.error()));
   const auto& cleaned = store().cleaned();
   if (cleaned.segments == 0 && !cleaned.has_more && !store().wants_thorough_flush()

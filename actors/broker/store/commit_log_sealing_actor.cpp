@@ -43,7 +43,7 @@ void commit_log_state::advance_tier() {
   store().refresh_catalog();
   if (!parts.tier || ending) return;
   const auto contents = store().contents();
-  const auto catalog = contents->tier.catalog();
+  const auto catalog = contents->sealed.tier.catalog();
   // A small disk cannot wait for the next round: there is a segment to upload, or one to delete.
   const std::pair state{store().end().value / config.mapped_file_size_commit_log,
                         catalog->uploaded_until};
@@ -60,7 +60,8 @@ caf::result<metadata_saved> commit_log_state::append_catalog(const catalog_chang
   const auto contents = store().contents();
   if (!has_led || !may_store() || ending || contents->epochs.all().back() != change.epoch)
     return not_master();
-  if (!store().is_catalog_settled() || contents->tier.catalog()->sequence != change.former_sequence)
+  if (!store().is_catalog_settled()
+      || contents->sealed.tier.catalog()->sequence != change.former_sequence)
     return make_error(errc::service_not_available, "the catalog has changed meanwhile");
   close_burst();
   const auto appended = store().append_catalog(change.encoded.view(), parts.clock());

@@ -51,9 +51,9 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   if (auto loaded = contents_->deletions.load(); !loaded) return loaded;
   if (auto loaded = contents_->epochs.load(); !loaded) return loaded;
   if (auto loaded = contents_->damage.load(); !loaded) return loaded;
-  if (auto loaded = contents_->retained.load(); !loaded) return loaded;
+  if (auto loaded = contents_->sealed.retained.load(); !loaded) return loaded;
   if (auto complete = check_manifest(now, abort_file->has_value()); !complete) return complete;
-  contents_->retained.set_deletions(contents_->deletions.all());
+  contents_->sealed.retained.set_deletions(contents_->deletions.all());
   const bool is_clean = !*abort_file && ends_soundly(*contents_);
   const auto exit = is_clean ? last_exit::clean : last_exit::crash;
   auto checkpoint = load_checkpoint(directory);
@@ -304,7 +304,7 @@ caf::expected<void> message_store::remove_topic(const topic_name& topic) {
     if (auto synced = sync(); !synced) return synced;
   // First, so that no start enters again what the log still holds, wherever a crash comes.
   if (auto added = contents_->deletions.add(topic.value, visible_); !added) return added;
-  contents_->retained.set_deletions(contents_->deletions.all());
+  contents_->sealed.retained.set_deletions(contents_->deletions.all());
   is_manifest_due_ = true;
   return contents_->queues.remove_topic(topic.value, visible_);
 }

@@ -159,6 +159,10 @@ public:
   bool is_clean_urgent() const {
     return cleaning_.decision.unexpired > 0 || !contents_->directory.keeps_messages();
   }
+  /// The segments that `finish_clean` may delete. Closing a deleted file frees its pages and
+  /// blocks, which is slow, so another thread can hold these. Empty if the store depends on that
+  /// room.
+  std::vector<store_file_ptr> files_to_close_later() const;
   /// Syncs the log, and runs the job in this thread.
   void run_clean();
   caf::expected<void> finish_clean(const consumer_positions& consumers);
@@ -189,7 +193,7 @@ public:
   /// As `find_stalls`, and records that were set aside.
   std::vector<store_alert> stalls(const consumer_positions& consumers, wall_time_ms now,
                                   wall_time_ms next_timer) const;
-  std::int64_t retained_bytes() const { return contents_->retained.snapshot()->bytes(); }
+  std::int64_t retained_bytes() const { return contents_->sealed.retained.snapshot()->bytes(); }
   /// 0 in memory.
   std::int32_t disk_used_percent() const { return contents_->directory.used_percent(); }
   /// To be asked after each burst; looks at the disk now and then. Whether `clean` should run now,

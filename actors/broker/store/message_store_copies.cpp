@@ -114,7 +114,7 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
   *sealing_ = sealing_progress{};
   manifest_.synced = {};
   if (auto saved = save_manifest(std::min(end, begin()), {INT64_MAX}); !saved) return saved;
-  return contents_->retained.remove_from(std::min(end, begin()));
+  return contents_->sealed.retained.remove_from(std::min(end, begin()));
 }
 
 /// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
@@ -156,7 +156,7 @@ log_position message_store::resumable_until(const cafmq::begin_copy& how) const 
   if (retained_copied_at_ && steady_now_ - *retained_copied_at_ < pause_max
       && how.epochs == contents_->epochs.all())
     return {INT64_MAX};
-  for (const auto& file : contents_->retained.files())
+  for (const auto& file : contents_->sealed.retained.files())
     for (const auto& section : file->sections())
       if (!outlives_segments(section.queue.topic)) return file->begin();
   return {INT64_MAX};
@@ -181,9 +181,9 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   manifest_.begin = std::max(begin(), how.begin);
   if (auto prepared = prepare_truncation(is_resumed ? begin() : log_position{}); !prepared)
     return prepared;
-  if (const auto kept = resumable_until(how); kept < contents_->retained.end()) {
+  if (const auto kept = resumable_until(how); kept < contents_->sealed.retained.end()) {
     if (auto saved = save_manifest(kept, {INT64_MAX}); !saved) return saved;
-    if (auto removed = contents_->retained.remove_from(kept); !removed) return removed;
+    if (auto removed = contents_->sealed.retained.remove_from(kept); !removed) return removed;
   }
   if (auto adopted = contents_->epochs.adopt({}); !adopted) return adopted;
   if (auto cleared = contents_->queues.clear(); !cleared) return cleared;
@@ -204,7 +204,7 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   hidden_.clear();
   go_on_at(how.begin);
   synced_ = checkpoint_end_ = manifest_.begin = how.begin;
-  contents_->retained.set_deletions({});
+  contents_->sealed.retained.set_deletions({});
   manifest_.synced = list_contents(*contents_); // the log cannot tell where its queues begin
   return save_manifest();
 }
@@ -247,7 +247,7 @@ log_extent message_store::extent() const {
 }
 
 caf::expected<log_position> message_store::append_retained(std::span<const std::uint8_t> records) {
-  auto& retained = contents_->retained;
+  auto& retained = contents_->sealed.retained;
   const auto from = std::min(retained.end(), begin());
   auto end = from;
   retained_file_writer file{contents_->delays};
@@ -268,7 +268,7 @@ caf::expected<log_position> message_store::append_retained(std::span<const std::
   if (!change) return change.error();
   if (auto installed = retained.install(*change); !installed) return installed.error();
   retained_copied_at_ = steady_now_;
-  if (contents_->tier.catalog()->sequence == 0) catalog_end_ = {}; // it may be among them
+  if (contents_->sealed.tier.catalog()->sequence == 0) catalog_end_ = {}; // it may be among them
   return end;
 }
 
@@ -277,7 +277,7 @@ caf::expected<void> message_store::copy_deletions(const std::vector<topic_deleti
   for (const auto& [topic, log_end] : deletions) {
     if (contents_->deletions.covers(topic.value, log_end + -1)) continue; // known
     if (auto added = contents_->deletions.add(topic.value, log_end); !added) return added;
-    contents_->retained.set_deletions(contents_->deletions.all());
+    contents_->sealed.retained.set_deletions(contents_->deletions.all());
     if (auto removed = contents_->queues.remove_topic(topic.value, log_end); !removed)
       return removed;
   }

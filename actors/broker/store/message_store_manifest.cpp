@@ -44,12 +44,12 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_cra
   for (const auto& name : manifest_.metadata_files)
     roster_->add(name);
   const bool was_beginning_anew = found && found->synced.end.value == 0 && contents_->log.empty();
-  if (contents_->retained.end() > contents_->log.capacity() && !was_beginning_anew)
+  if (contents_->sealed.retained.end() > contents_->log.capacity() && !was_beginning_anew)
     return make_error(errc::store_corrupt,
                       directory.description() + "/commitlog is missing or older than the directory "
                         + retained_folder + ". Restore it, or empty the store");
   // These were written for a segment that is still here.
-  return contents_->retained.remove_from(begin());
+  return contents_->sealed.retained.remove_from(begin());
 }
 
 /// After recovery. What it has rebuilt is in memory only, so the manifest gains nothing.
@@ -73,7 +73,7 @@ store_manifest message_store::current_manifest() const {
   result.fingerprint = contents_->directory.fingerprint();
   result.retained.clear();
   result.retained_ends.clear();
-  for (const auto& file : contents_->retained.files()) {
+  for (const auto& file : contents_->sealed.retained.files()) {
     result.retained.push_back(file->begin());
     result.retained_ends.emplace(file->begin(), file->end());
   }

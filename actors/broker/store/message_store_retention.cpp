@@ -67,7 +67,7 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
                  static_cast<std::size_t>(config.delete_file_batch_max));
       may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
-  if (has_tier) keep_from(decision, log, contents_->tier.catalog()->uploaded_until);
+  if (has_tier) keep_from(decision, log, contents_->sealed.tier.catalog()->uploaded_until);
   return decision;
 }
 
@@ -109,7 +109,7 @@ std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int h
   auto& review_from = sealing_->review_from;
   if (!review_from && (wall >= next_review_ || wall < next_review_ - review_interval)) {
     next_review_ = wall + review_interval;
-    if (!contents_->retained.files().empty()) review_from = log_position{};
+    if (!contents_->sealed.retained.files().empty()) review_from = log_position{};
     remove_unacknowledged(wall);
   }
   if (now == 0) return nullptr; // the master has expired nothing so far
@@ -142,7 +142,7 @@ std::shared_ptr<sealing_job> message_store::make_job(const consumer_positions& c
                                              : expiry_cause::age;
     sealing_->carried_until = std::max(sealing_->carried_until, begin());
   }
-  order.may_drop_tombstones = !contents_->retained.has_stray_files()
+  order.may_drop_tombstones = !contents_->sealed.retained.has_stray_files()
                               && !contents_->was_retained_read
                               && steady_now_ - retained_read_at_ >= retained_copy_time_max;
   return cleaning_.job = std::make_shared<sealing_job>(contents_, sealing_, std::move(order));
@@ -154,6 +154,18 @@ void message_store::run_clean() {
   if (!repair_.is_broken())
     if (auto synced = sync(); !synced) cleaning_.problem = synced.error();
   if (!cleaning_.problem) cleaning_.job->run();
+}
+
+std::vector<store_file_ptr> message_store::files_to_close_later() const {
+  const auto& config = contents_->config;
+  if (cleaning_.decision.segments_to_remove == 0 || is_clean_urgent() || refusal()
+      || contents_->directory.used_percent() >= std::min(config.disk_space_clean_forcibly_ratio,
+                                                         config.disk_space_warning_level_ratio))
+    return {};
+  std::vector<store_file_ptr> files(cleaning_.decision.segments_to_remove);
+  for (std::size_t i = 0; i < files.size(); ++i)
+    files[i] = contents_->log.read({contents_->log.first_of(i)}).file;
+  return files;
 }
 
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
@@ -184,7 +196,7 @@ caf::expected<void> message_store::apply_job(const sealing_job& job,
   for (const auto& change : job.done().changes) {
     // A new file covers all that it replaces, so the manifest holds in any case.
     if (!change.file && !note(save_manifest(change.begin, change.end))) continue;
-    note(contents_->retained.install(change));
+    note(contents_->sealed.retained.install(change));
     if (is_review) note(save_manifest());
     cleaned_.has_expired |= is_review;
   }
@@ -218,7 +230,7 @@ caf::expected<void> message_store::remove_segments(const retention_decision& dec
   const auto of_age = decision.segments_to_remove - decision.unexpired - decision.short_lived;
   (decision.unexpired > 0 ? cleaned_.unexpired : cleaned_.short_lived) =
     cleaned_.segments - std::min(cleaned_.segments, of_age);
-  if (contents_->retained.files().empty()) return result;
+  if (contents_->sealed.retained.files().empty()) return result;
   if (!sealing_->review_from) sealing_->review_from = log_position{};
   if (decision.unexpired > 0) sealing_->review_cause = expiry_cause::disk_full;
   return result;
@@ -262,7 +274,7 @@ wall_time_ms message_store::last_backup() const {
 
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers,
                                                   wall_time_ms now) {
-  const auto retained = contents_->retained.snapshot();
+  const auto retained = contents_->sealed.retained.snapshot();
   for (const auto& queue : contents_->queues.all()) {
     const auto former = queue->units.min();
     const auto former_start = first_kept(*queue);

@@ -14,7 +14,7 @@ bool message_store::refresh_catalog() {
   if (catalog_first_ != no_offset) is_catalog_restored_ = false;
   catalog_first_ = found->first;
   catalog_position_ = found->position;
-  contents_->tier.set_catalog(std::move(found->catalog));
+  contents_->sealed.tier.set_catalog(std::move(found->catalog));
   apply_catalog();
   return true;
 }
@@ -25,14 +25,14 @@ void message_store::reload_catalog() {
   catalog_end_ = {};
   catalog_position_ = {-1};
   if (refresh_catalog()) return;
-  contents_->tier.set_catalog({});
+  contents_->sealed.tier.set_catalog({});
   apply_catalog();
 }
 
 /// A queue whose files are lost must not give out the offsets of the tier again.
 caf::expected<void> message_store::load_catalog() {
   reload_catalog();
-  const auto catalog = contents_->tier.catalog();
+  const auto catalog = contents_->sealed.tier.catalog();
   is_catalog_restored_ = is_restored_;
   for (const auto& one : catalog->queues) {
     if (one.last >= begin() || contents_->deletions.covers(one.queue.topic.value, one.last))
@@ -48,7 +48,7 @@ caf::expected<void> message_store::load_catalog() {
 }
 
 void message_store::apply_catalog() {
-  auto& tier = contents_->tier;
+  auto& tier = contents_->sealed.tier;
   const auto catalog = tier.catalog();
   for (const auto& queue : contents_->queues.all()) {
     const auto* entry = catalog->find(queue->name);
@@ -84,7 +84,7 @@ caf::expected<void> message_store::append_catalog(std::string_view encoded, wall
 }
 
 tier_status message_store::tier() const {
-  const auto& state = contents_->tier;
+  const auto& state = contents_->sealed.tier;
   const auto catalog = state.catalog();
   const auto segment = contents_->log.segment_bytes();
   const auto unsent =

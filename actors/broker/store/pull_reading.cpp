@@ -4,7 +4,6 @@
 
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
-#include "actors/broker/store/sealed/pending_rules.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
 #include "messages/filter/property_filter.hpp"
 
@@ -121,25 +120,13 @@ caf::expected<examined_units> units_for(const store_contents& contents, const st
     result.units = std::move(*units);
     return result;
   }
-  // In this order: a record is in the catalog before it leaves the retained files.
-  const auto retained = contents.retained.snapshot();
-  const bool is_unsure = may_have_unlisted(contents, queue);
-  const auto uploaded = contents.in_tier(queue);
-  const auto skip_end = [&](queue_offset missing) {
-    if (is_unsure) return missing;
-    return uploaded && missing < uploaded->end ? std::clamp(uploaded->first, missing, log_min)
-                                               : log_min;
-  };
-  result.end = skip_end(from);
-  retained->for_each(queue.name, from, [&](const retained_record& one) {
-    if (one.offset > result.end || one.offset >= log_min) return false;
-    result.end = one.offset;
-    if (std::ssize(result.units) == count) return false;
-    result.units.push_back(one.unit);
-    result.offsets.push_back(one.offset);
-    result.end = skip_end(one.offset + 1);
-    return true;
-  });
+  result.end =
+    contents.sealed.for_each_local(queue, from, log_min, [&](const retained_record& one) {
+      if (std::ssize(result.units) == count) return false;
+      result.units.push_back(one.unit);
+      result.offsets.push_back(one.offset);
+      return true;
+    });
   return result;
 }
 
@@ -169,7 +156,7 @@ void collect(const store_contents& contents, const stored_queue& queue,
     if (target == unit_target::sound) bytes += unit.size;
     if (target == unit_target::damaged) reply.damaged.push_back(offset);
     if (target != unit_target::gone) continue;
-    if (const auto uploaded = contents.in_tier(queue); uploaded && uploaded->has(offset)) {
+    if (contents.sealed.uploaded(queue).has(offset)) {
       reply.next = offset; // the next pull finds it there
       break;
     }
@@ -181,10 +168,10 @@ void collect(const store_contents& contents, const stored_queue& queue,
 caf::expected<void> collect_from_tier(const store_contents& contents, const local_queue& queue,
                                       const pull_messages& request, const property_check& wanted,
                                       tier_access* tier, pulled_messages& reply) {
-  const auto catalog = contents.tier.catalog();
+  const auto catalog = contents.sealed.tier.catalog();
   const auto* entry = catalog->find(queue);
   if (entry == nullptr || !entry->has(request.from)) {
-    if (contents.tier.is_incomplete) return catalog_incomplete();
+    if (contents.sealed.tier.is_incomplete) return catalog_incomplete();
     if (entry != nullptr && entry->first <= request.from && request.from < entry->end) {
       constexpr std::int64_t reported_max = 1'024;
       reply.next =
@@ -222,10 +209,6 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
 }
 
 } // namespace
-
-bool may_have_unlisted(const store_contents& contents, const stored_queue& queue) {
-  return contents.tier.is_incomplete && !queue.is_compacted && may_be_tiered(queue.name.topic);
-}
 
 caf::error catalog_incomplete() {
   return make_error(errc::service_not_available,

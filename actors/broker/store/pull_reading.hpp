@@ -8,9 +8,7 @@ namespace cafmq {
 class property_filter;
 class tier_access;
 
-/// Whether the tier may have messages of this queue that its catalog does not list yet.
-bool may_have_unlisted(const store_contents& contents, const stored_queue& queue);
-/// The refusal to pass over such messages.
+/// The refusal to pass over messages that the tier may have, but does not list yet.
 caf::error catalog_incomplete();
 
 /// Fills in the records, the status and the next offset of a response, from the log, the retained

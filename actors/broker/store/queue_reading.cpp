@@ -11,7 +11,7 @@ namespace cafmq {
 stored_bytes read_bytes(const store_contents& contents, log_position position) {
   if (auto reading = contents.log.read(position); !reading.bytes.empty())
     return {reading.bytes, std::move(reading.file)};
-  auto retained = contents.retained.snapshot();
+  auto retained = contents.sealed.retained.snapshot();
   const auto bytes = retained->at(position);
   return {bytes, std::move(retained)};
 }
@@ -61,7 +61,7 @@ for_each_unit(const store_contents& contents, const local_queue& queue, queue_of
   for (std::size_t count = 1;; count = std::min(count * 16, read_count_max)) {
     if (const auto min = stored->units.min(); from < min) {
       bool goes_on = true;
-      contents.retained.snapshot()->for_each(queue, from, [&](const retained_record& one) {
+      contents.sealed.retained.snapshot()->for_each(queue, from, [&](const retained_record& one) {
         return one.offset < min && (goes_on = visit(one.offset, one.unit));
       });
       if (!goes_on) return caf::unit;

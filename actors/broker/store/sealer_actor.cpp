@@ -44,6 +44,7 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
       self->state.writer = caf::actor_cast<caf::actor_addr>(self->current_sender());
       self->state.uploader->advance(std::move(round));
     },
+    [](close_files& request) { request.files.clear(); },
     [](const posted_task& task) { task.run(); },
   };
 }

@@ -14,7 +14,11 @@ struct run_sealing {
   std::shared_ptr<sealing_job> job;
 };
 
-using sealer_handle = typed_handle<run_sealing(run_sealing), void(tier_round)>;
+struct close_files {
+  std::vector<store_file_ptr> files;
+};
+
+using sealer_handle = typed_handle<run_sealing(run_sealing), void(tier_round), void(close_files)>;
 /// The sender of a `tier_round`. Errors: is_slave, service_not_available.
 using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
 
@@ -28,3 +32,4 @@ sealer_handle spawn_sealer(caf::actor_system& system, placement where, tier_uplo
 CAFMQ_LOCAL_MESSAGE(cafmq::run_sealing)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::catalog_change)
+CAFMQ_LOCAL_MESSAGE(cafmq::close_files)

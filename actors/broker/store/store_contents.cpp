@@ -102,7 +102,7 @@ caf::expected<void> queue_table::remove_topic(std::string_view topic, log_positi
 store_contents::store_contents(store_directory& place, const store_config& settings)
     : directory(place), config(settings), opened_with(settings),
       delays(delay_levels::parse(settings.message_delay_level).value_or(delay_levels{})),
-      log(place, "commitlog", settings.mapped_file_size_commit_log), retained(place),
+      log(place, "commitlog", settings.mapped_file_size_commit_log), sealed(place),
       queues(place, settings.mapped_file_size_consume_queue),
       index(place, "index", {settings.max_hash_slot_num, settings.max_index_num}), deletions(place),
       epochs(place), damage(place) {}

@@ -17,8 +17,7 @@
 #include "actors/broker/store/log/damage_table.hpp"
 #include "actors/broker/store/log/log_epochs.hpp"
 #include "actors/broker/store/log/segmented_log.hpp"
-#include "actors/broker/store/sealed/retained_log.hpp"
-#include "actors/broker/store/tier/tier_catalog.hpp"
+#include "actors/broker/store/sealed/sealed_catalog.hpp"
 #include "config/store_config.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
@@ -96,19 +95,14 @@ struct store_contents {
 
   /// For the writer: no record before this can be read.
   log_position oldest_position() const {
-    const auto local =
-      retained.files().empty() ? log.begin() : std::min(retained.begin(), log.begin());
+    const auto local = sealed.retained.files().empty()
+                         ? log.begin()
+                         : std::min(sealed.retained.begin(), log.begin());
     const bool may_have_catalog = has_tier() || queues.find(metadata_topic, catalog_queue_id);
-    return may_have_catalog ? std::min(local, tier.catalog()->begin()) : local;
+    return may_have_catalog ? std::min(local, sealed.tier.catalog()->begin()) : local;
   }
 
   bool has_tier() const { return !opened_with.tiered_store_file_path.empty(); }
-  /// Null: the tier has nothing of this queue.
-  std::shared_ptr<const tier_queue> in_tier(const stored_queue& queue) const {
-    if (queue.tier_first < 0) return nullptr;
-    const auto catalog = tier.catalog();
-    return {catalog, catalog->find(queue.name)};
-  }
 
   /// Whether the log holds, or has held, anything but metadata.
   bool has_messages() const { return messages_end > 0 || damage.any(); }
@@ -118,8 +112,7 @@ struct store_contents {
   const store_config opened_with; ///< for readers, which need no key that can change
   delay_levels delays;
   segmented_log log;
-  retained_log retained;
-  mutable tier_state tier;
+  sealed_catalog sealed;
   /// Another replica has copied retained records since the writer last looked.
   mutable std::atomic<bool> was_retained_read{true};
   queue_table queues;

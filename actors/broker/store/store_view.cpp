@@ -20,14 +20,9 @@ namespace {
 /// The first offset that can be read, also from the retained records and the tier.
 queue_offset first_readable(const store_contents& contents, const stored_queue& queue,
                             queue_offset log_min) {
-  if (may_have_unlisted(contents, queue)) return {};
+  if (contents.sealed.may_have_unlisted(queue)) return {};
   const auto unexpired = std::min(queue_offset{queue.first_readable}, queue.units.shown_max());
-  if (const queue_offset uploaded{queue.tier_first}; uploaded.value >= 0)
-    log_min = std::min(log_min, uploaded);
-  if (log_min.value == 0) return unexpired;
-  return std::max(
-    unexpired,
-    std::min(log_min, contents.retained.snapshot()->first(queue.name).value_or(log_min)));
+  return std::max(unexpired, contents.sealed.first(queue, log_min));
 }
 
 } // namespace
@@ -46,8 +41,7 @@ wall_time_ms store_view::store_time(const local_queue& queue, queue_offset offse
   const auto stored = contents_->queues.find(queue.topic.value, queue.id);
   if (!stored) return 0;
   if (stored->is_compacted) return first_store_time(*contents_, queue, offset);
-  const auto catalog = contents_->tier.catalog();
-  const auto* uploaded = stored->tier_first < 0 ? nullptr : catalog->find(queue);
+  const auto [catalog, uploaded] = contents_->sealed.uploaded(*stored);
   if (uploaded == nullptr || !uploaded->has(offset)) return 0;
   if (offset + 1 == uploaded->end) return uploaded->last_time;
   if (offset == uploaded->first) return uploaded->first_time;
@@ -67,7 +61,7 @@ queue_bounds store_view::offsets(const local_queue& queue) const {
   queue_bounds result;
   if (auto found = contents_->queues.find(queue.topic.value, queue.id)) {
     result.min = first_kept(*found);
-    if (outlives_segments(queue.topic) || may_have_unlisted(*contents_, *found))
+    if (outlives_segments(queue.topic) || contents_->sealed.may_have_unlisted(*found))
       result.min = first_readable(*contents_, *found, result.min);
     result.max = found->units.shown_max();
   }
@@ -153,7 +147,7 @@ caf::expected<pulled_messages> store_view::read(const pull_messages& request,
   return reply;
 }
 
-tier_state& store_view::tier() const { return contents_->tier; }
+tier_state& store_view::tier() const { return contents_->sealed.tier; }
 
 std::optional<std::chrono::milliseconds> store_view::retention(const local_queue& queue) const {
   const auto found = contents_->queues.find(queue.topic.value, queue.id);
@@ -204,7 +198,8 @@ caf::expected<log_piece> store_view::read_records(log_position begin, log_positi
 
 caf::expected<log_piece> store_view::read_retained(log_position begin, log_position end) const {
   contents_->was_retained_read = true;
-  auto records = contents_->retained.snapshot()->between(begin, end, retained_file_bytes / 2);
+  auto records =
+    contents_->sealed.retained.snapshot()->between(begin, end, retained_file_bytes / 2);
   if (records.empty()) return make_error(errc::message_not_found, "no record is retained there");
   return log_piece{begin, byte_block{std::move(records)}, {}, {}, false, {}};
 }

@@ -65,10 +65,9 @@ caf::expected<queue_offset> search_queue(const store_contents& contents,
   // Else a message in the log is older, and so is all of the tier before it.
   if (const auto log_min = queue->units.min();
       tier != nullptr && found <= log_min && log_min.value > 0) {
-    if (may_have_unlisted(contents, *queue)) return catalog_incomplete();
-    const auto catalog = contents.tier.catalog();
-    if (const auto* uploaded =
-          queue->tier_first >= 0 && min < log_min ? catalog->find(queue->name) : nullptr) {
+    if (contents.sealed.may_have_unlisted(*queue)) return catalog_incomplete();
+    if (const auto [catalog, uploaded] = contents.sealed.uploaded(*queue);
+        uploaded != nullptr && min < log_min) {
       const auto there = tier_reader{*catalog, tier}.search(
         *uploaded, [&](wall_time_ms stored) { return is_before_time(stored, request); });
       if (!there) return there.error();
@@ -122,7 +121,7 @@ caf::expected<found_messages> find_latest(const store_view& view, const store_co
                   [begin = contents.log.read_begin()](auto one) { return one < begin; });
     if (auto found = newest_of(*positions); !found || found->count > 0) return found;
   }
-  return newest_of(contents.retained.snapshot()->find(hash));
+  return newest_of(contents.sealed.retained.snapshot()->find(hash));
 }
 
 } // namespace
@@ -149,8 +148,8 @@ caf::expected<found_messages> store_view::view_message(log_position position,
   if (contents_->damage.covers(position)) return damaged;
   auto reading = read_bytes(*contents_, position);
   if (reading.bytes.empty() && tier != nullptr) {
-    if (contents_->tier.is_incomplete) return catalog_incomplete();
-    const auto catalog = contents_->tier.catalog();
+    if (contents_->sealed.tier.is_incomplete) return catalog_incomplete();
+    const auto catalog = contents_->sealed.tier.catalog();
     const auto record = tier_reader{*catalog, tier}.at(position);
     if (!record) return record.error();
     if (is_readable_in_tier(*contents_, *record)) return found_messages{1, *record};
@@ -181,7 +180,7 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
   auto positions =
     contents_->index.find(hash, query.begin, query.end, static_cast<std::size_t>(count_max));
   if (!positions) return positions.error();
-  auto retained = contents_->retained.snapshot()->find(hash);
+  auto retained = contents_->sealed.retained.snapshot()->find(hash);
   std::ranges::reverse(retained); // the newest count
   for (const auto position : retained) {
     if (std::ssize(*positions) >= count_max) break;
@@ -200,8 +199,8 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
   bounded.count_max = count_max;
   if (tier != nullptr && !query.skips_tier && !query.wants_latest && may_be_tiered(query.topic)
       && !is_search_complete(found, bounded)) {
-    if (contents_->tier.is_incomplete) return catalog_incomplete();
-    const auto catalog = contents_->tier.catalog();
+    if (contents_->sealed.tier.is_incomplete) return catalog_incomplete();
+    const auto catalog = contents_->sealed.tier.catalog();
     const auto older = tier_reader{*catalog, tier}.find(bounded, hash, contents_->log.read_begin());
     if (!older) return older.error();
     for (const auto& one : *older)

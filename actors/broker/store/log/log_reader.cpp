@@ -192,7 +192,7 @@ caf::expected<log_piece> read_log(const store_contents& contents, log_position f
 caf::expected<log_piece> read_records(const store_contents& contents, log_position begin,
                                       log_position end) {
   const auto log_begin = contents.log.read_begin();
-  if (auto kept = contents.retained.snapshot()->between(begin, std::min(end, log_begin), 1);
+  if (auto kept = contents.sealed.retained.snapshot()->between(begin, std::min(end, log_begin), 1);
       !kept.empty()) {
     const auto at = check_record(kept).record.position;
     return log_piece{at, byte_block{std::move(kept)}, {contents.copy_end.load()}, {}, false, {}};

@@ -67,7 +67,7 @@ caf::expected<void> set_aside_end(store_contents& contents, log_position begin, 
 
 caf::expected<void> set_aside_all(store_contents& contents, log_position end,
                                   bool was_acknowledged) {
-  for (const auto& file : contents.retained.files()) {
+  for (const auto& file : contents.sealed.retained.files()) {
     const auto first = file->in_log_order(0);
     if (auto copied = contents.directory.duplicate(
           retained_log::path_of(file->begin()),

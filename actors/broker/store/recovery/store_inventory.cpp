@@ -105,7 +105,7 @@ caf::error check_full_segments(const store_contents& contents, log_position sync
 }
 
 caf::error check_retained(const store_contents& contents, const store_manifest& manifest) {
-  const auto& files = contents.retained.files();
+  const auto& files = contents.sealed.retained.files();
   const auto lacks = [&](log_position position) {
     return position < contents.log.begin() && std::ranges::none_of(files, [=](const auto& file) {
              return file->begin() <= position && position < file->end();
@@ -237,7 +237,7 @@ caf::error check_epoch_starts(const store_contents& contents, log_position synce
 
 caf::expected<void> restore_expired_queues(store_contents& contents,
                                            const store_checkpoint_contents& expected) {
-  auto ends = contents.retained.snapshot()->ends();
+  auto ends = contents.sealed.retained.snapshot()->ends();
   for (const auto& one : expected.queues)
     if (one.end_position <= contents.log.begin() && !is_deleted(contents, one))
       ends[one.queue] = std::max(ends[one.queue], one.max);

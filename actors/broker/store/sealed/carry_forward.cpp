@@ -70,7 +70,7 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
 
 caf::expected<void> carry_forward::write(log_position begin, log_position end,
                                          const retained_file_writer& file, tally counted) {
-  auto change = contents_.retained.write(begin, end, file);
+  auto change = contents_.sealed.retained.write(begin, end, file);
   if (!change) return change.error();
   bytes_written_ += file.record_bytes();
   done_ = std::move(counted);

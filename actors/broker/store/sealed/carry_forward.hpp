@@ -27,7 +27,7 @@ public:
   };
 
   carry_forward(store_contents& contents, pending_rules& rules)
-      : contents_(contents), rules_(rules), retained_(contents.retained.snapshot()),
+      : contents_(contents), rules_(rules), retained_(contents.sealed.retained.snapshot()),
         deletions_(contents.deletions.shared()) {}
 
   /// Retains the pending records from `begin` towards `end`, and returns how far it got. Pre: the

@@ -254,7 +254,7 @@ std::optional<pending_rule> pending_rules::of_young(const local_queue& queue) co
   const auto stored = contents_.queues.find(queue.topic.value, queue.id);
   const bool may_be_young =
     retention > usual || cause_ == expiry_cause::short_lived
-    || (cause_ == expiry_cause::age && contents_.retained.snapshot()->first(queue));
+    || (cause_ == expiry_cause::age && contents_.sealed.retained.snapshot()->first(queue));
   if (!stored || !may_be_young) return std::nullopt;
   const auto from = first_younger(contents_, *stored, {clock_, now_, retention});
   const auto* uploaded =

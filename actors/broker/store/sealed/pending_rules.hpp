@@ -99,8 +99,8 @@ public:
   pending_rules(const store_contents& contents, const store_config& config,
                 const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now,
                 expiry_cause cause)
-      : contents_(contents), config_(config), tier_(contents.tier.catalog()), consumers_(consumers),
-        clock_(clock), now_(now), cause_(cause) {}
+      : contents_(contents), config_(config), tier_(contents.sealed.tier.catalog()),
+        consumers_(consumers), clock_(clock), now_(now), cause_(cause) {}
 
   /// Null: nothing in the queue is pending.
   const pending_rule* of(const local_queue& queue);

@@ -142,6 +142,8 @@ bool retained_file_writer::add(log_position position, std::span<const std::uint8
     keys_.emplace_back(key.hash, index);
   queues_[{{std::string{record.topic}}, record.queue}].push_back(index);
   entries_.push_back({record.offset, place.unit, records_.size()});
+  // Growing further would copy the records, and leave the former buffers in the heap.
+  if (record_bytes() > retained_file_bytes / 32) records_.reserve(retained_file_bytes * 9 / 8);
   records_.append(reinterpret_cast<const char*>(bytes.data()),
                   static_cast<std::size_t>(checked.size));
   return true;

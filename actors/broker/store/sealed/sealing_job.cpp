@@ -83,7 +83,7 @@ caf::expected<void> sealing_job::review() {
     progress.review_from = files.begin == files.end ? std::nullopt : std::optional{files.end};
     if (files.is_needed) return steps_.rewrite(files);
   }
-  const auto retained = contents_->retained.snapshot();
+  const auto retained = contents_->sealed.retained.snapshot();
   for (const auto& [queue, plan] : plans)
     progress.compactions[queue] = {retained->count(queue), order_.now,
                                    progress.review_drops_tombstones};
@@ -95,7 +95,7 @@ caf::expected<void> sealing_job::review() {
 
 compaction_plans sealing_job::plan_review() const {
   compaction_plans plans;
-  const auto retained = contents_->retained.snapshot();
+  const auto retained = contents_->sealed.retained.snapshot();
   for (const auto& queue : contents_->queues.all()) {
     const auto records =
       order_.consumers.is_compacted(queue->name.topic) ? retained->count(queue->name) : 0;

@@ -38,7 +38,7 @@ std::int64_t expired_bytes(const stored_queue& queue, log_position before) {
 
 queue_offset first_younger(const store_contents& contents, const stored_queue& queue,
                            const age_limit& limit, queue_offset log_min) {
-  const auto retained = contents.retained.snapshot();
+  const auto retained = contents.sealed.retained.snapshot();
   const auto next_present = [&](queue_offset from) {
     auto found = std::max(from, log_min);
     if (from < log_min)
@@ -64,7 +64,7 @@ queue_offset first_younger(const store_contents& contents, const stored_queue& q
 queue_offset usual_start(const store_contents& contents, const stored_queue& queue,
                          const age_limit& limit, queue_offset log_min) {
   auto kept = no_offset;
-  if (const auto retained = contents.retained.snapshot(); retained->first(queue.name))
+  if (const auto retained = contents.sealed.retained.snapshot(); retained->first(queue.name))
     retained->for_each(queue.name, first_younger(contents, queue, limit, log_min),
                        [&](const retained_record& one) {
                          if (one.unit.position < contents.log.begin()) kept = one.offset;
@@ -98,7 +98,8 @@ void move_start(const store_contents& contents, stored_queue& queue,
   const auto log_min = first_in_log(contents, queue);
   auto kept = has_own ? first_younger(contents, queue, limit, log_min)
                       : usual_start(contents, queue, limit, log_min);
-  if (const auto uploaded = contents.in_tier(queue); uploaded && kept <= log_min) {
+  if (const auto [catalog, uploaded] = contents.sealed.uploaded(queue);
+      uploaded != nullptr && kept <= log_min) {
     if (kept == no_offset) kept = log_min;
     // The tier expires whole ranges, but what has expired in the log does not come back.
     const queue_offset former{has_own && is_same_limit ? queue.first_kept.load() : 0};
@@ -115,7 +116,8 @@ void move_start(const store_contents& contents, stored_queue& queue,
   queue.expired_until = readable.value;
   queue.is_compacted = consumers.is_compacted(topic);
   if (queue.is_compacted) {
-    kept = std::min(log_min, contents.retained.snapshot()->first(queue.name).value_or(log_min));
+    kept =
+      std::min(log_min, contents.sealed.retained.snapshot()->first(queue.name).value_or(log_min));
     readable = {};
   }
   queue.first_kept = kept.value;

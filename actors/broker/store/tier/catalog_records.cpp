@@ -47,8 +47,8 @@ std::optional<logged_catalog> read_catalog(const store_contents& contents, queue
                                            queue_offset end) {
   const auto queue = contents.queues.find(metadata_topic, catalog_queue().id);
   if (!queue) return std::nullopt;
-  const auto oldest =
-    std::min(queue->units.min(), contents.retained.snapshot()->first(queue->name).value_or(end));
+  const auto oldest = std::min(
+    queue->units.min(), contents.sealed.retained.snapshot()->first(queue->name).value_or(end));
   for (auto last = end + -1; last >= oldest && last > known; last = last + -1) {
     const auto record = read_body(contents, queue->name, last);
     const auto head = record ? decode_metadata_part(record->second) : std::nullopt;

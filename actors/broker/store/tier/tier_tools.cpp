@@ -154,7 +154,7 @@ caf::expected<tier_catalog> stored_catalog(store_directory& directory, const sto
   if (auto loaded = queue->units.load(); !loaded) return loaded.error();
   if (queue->units.max().value == 0) return tier_catalog{};
   if (auto loaded = contents.log.load(); !loaded) return loaded.error();
-  if (auto loaded = contents.retained.load(); !loaded) return loaded.error();
+  if (auto loaded = contents.sealed.retained.load(); !loaded) return loaded.error();
   auto found = read_catalog(contents, no_offset, queue->units.max());
   if (!found)
     return make_error(

@@ -49,7 +49,7 @@ newest_catalogs(const std::vector<object_store::listed_object>& listed) {
 }
 
 tier_uploader::tier_uploader(tier_uploader_parts parts)
-    : parts_(std::move(parts)), state_(parts_.contents->tier),
+    : parts_(std::move(parts)), state_(parts_.contents->sealed.tier),
       tables_(parts_.objects, state_, uploader_cache_bytes, parts_.post) {}
 
 /// Goes on in this thread, unless the request has failed or this broker is no longer that master.
@@ -269,7 +269,7 @@ log_position tier_uploader::upload_end() const {
   const auto& contents = *parts_.contents;
   const auto begin = catalog().uploaded_until;
   if (const auto log_begin = contents.log.read_begin(); begin < log_begin) {
-    const auto retained = contents.retained.snapshot();
+    const auto retained = contents.sealed.retained.snapshot();
     std::int64_t bytes = 0;
     for (const auto& file : retained->files())
       if (file->end() > begin && (bytes += file->bytes()) >= parts_.sizes.range_bytes)
