@@ -8,6 +8,7 @@
 #include "actors/support/countdown.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/errors.hpp"
+#include "messages/name_server_start.hpp"
 
 namespace cafmq::gateway {
 
@@ -91,7 +92,11 @@ void broker_relay::ask_for_routes() {
           open.finish();
         },
         [this, open, topic](const caf::error& why) {
-          fail_route(topic, why);
+          // Meanwhile the subscription may bring the route.
+          const auto give_up = [this, topic, why](const auto&) { fail_route(topic, why); };
+          make_request(session_, caf::actor_cast<name_server_start_handle>(parts_.name_server),
+                       caf::infinite, await_registrations{})
+            .then(give_up, give_up);
           open.finish();
         });
 }

@@ -8,11 +8,11 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
-#include <set>
 
 #include "actors/name_server/known_logs.hpp"
 #include "actors/name_server/kv_writer_actor.hpp"
 #include "actors/name_server/registration_refusals.hpp"
+#include "actors/name_server/responsible_brokers_actor.hpp"
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
 #include "actors/rules/change_text.hpp"
@@ -23,28 +23,33 @@
 #include "messages/broker_lookup.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/name_server_local.hpp"
+#include "messages/name_server_start.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::name_server {
 
-/// A reminder to itself.
+// Reminders to itself.
 struct expire_silent {};
+struct end_startup {};
 
 } // namespace cafmq::name_server
 
 CAFMQ_LOCAL_MESSAGE(cafmq::name_server::expire_silent)
+CAFMQ_LOCAL_MESSAGE(cafmq::name_server::end_startup)
 
 namespace cafmq {
 
 namespace {
 
 using name_server::check_registration;
+using name_server::end_startup;
 using name_server::expire_silent;
 using name_server::refuse;
 using name_server::refuse_second;
 using inbox =
-  extended_handle<name_server_handle, void(expire_silent), writers_admitted(admit_writers),
+  extended_handle<name_server_handle, void(expire_silent), void(end_startup),
+                  await_registrations(await_registrations), writers_admitted(admit_writers),
                   broker_registered(register_replica), broker_registered(register_in_zone),
                   responsible_brokers(find_responsible_brokers),
                   responsible_brokers(
@@ -52,6 +57,9 @@ using inbox =
 
 /// How long a broker may take to show that it lives, when another one wants its name.
 constexpr std::chrono::seconds life_sign_limit{3};
+/// Brokers dial an absent name server every second, so all follow the first within this time.
+constexpr std::chrono::seconds registration_spread{2};
+constexpr std::chrono::seconds startup_time_max{10};
 
 /// Who sent what the machines keep: registrants and subscribers, all monitored.
 struct name_server_state {
@@ -68,6 +76,8 @@ struct name_server_state {
   bool follows_order_config = false;
   kv_storage kv;
   kv_writer_handle kv_writer; ///< null until the first change
+  bool is_starting = true;
+  std::vector<caf::typed_response_promise<await_registrations>> awaiting_registrations;
 };
 
 using pointer = inbox::stateful_pointer<name_server_state>;
@@ -139,6 +149,8 @@ void forget_member(pointer self, const broker_key& member) {
 void note_registrant(pointer self, const register_broker& broker, const caf::actor_addr& sender,
                      capability_set capabilities = {}) {
   auto& state = self->state;
+  if (state.is_starting && state.registrants.empty())
+    self->delayed_send(self, registration_spread, end_startup{});
   auto known = state.registrants.find(key_of(broker));
   if (known == state.registrants.end() || known->second != sender) {
     if (sender && !is_known(state, sender)) self->monitor(sender);
@@ -348,38 +360,6 @@ caf::result<name_server_changed> change_kv(pointer self, const change_kv_config&
   return promise;
 }
 
-/// Apache's brokers cannot check a user for us.
-responsible_brokers find_responsible(pointer self, const broker_name& name) {
-  const auto& state = self->state;
-  auto live = state.routes.brokers();
-  cluster_name cluster;
-  for (const auto& one : live)
-    if (one.broker == name) cluster = one.cluster;
-  std::erase_if(live, [&](const auto& one) { return state.routes.is_apache(one.broker); });
-  for (const auto& one : state.routes.missing(self->clock().now()))
-    if (one.broker == name) cluster = one.cluster;
-  std::set<broker_name> names;
-  for (const auto& one : live)
-    if (one.broker == name) names.insert(name);
-  if (names.empty())
-    for (const auto& one : live)
-      if (cluster.value.empty() || one.cluster == cluster) names.insert(one.broker);
-  responsible_brokers result;
-  for (const auto& [member, registrant] : state.registrants)
-    if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(registrant);
-        handle && names.contains(member.broker))
-      result.brokers.push_back(caf::actor_cast<broker_handle>(handle));
-  return result;
-}
-
-responsible_brokers find_registered(const name_server_state& state, const std::string& address) {
-  for (const auto& [member, registrant] : state.registrants)
-    if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(registrant);
-        handle && member.address == address && !state.routes.is_apache(member.broker))
-      return {{caf::actor_cast<broker_handle>(handle)}, state.capabilities.at(registrant)};
-  return {};
-}
-
 void subscribe(pointer self, const subscribe_routes& wanted) {
   auto& state = self->state;
   auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
@@ -439,7 +419,18 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
   self->state.follows_order_config = config.order_message_enable;
   self->state.subscriptions = route_subscriptions{config};
   self->delayed_send(self, config.scan_not_active_broker_interval, expire_silent{});
+  self->delayed_send(self, startup_time_max, end_startup{});
   return {
+    [=](await_registrations done) -> caf::result<await_registrations> {
+      if (!self->state.is_starting) return done;
+      return self->state.awaiting_registrations.emplace_back(
+        self->make_response_promise<await_registrations>());
+    },
+    [=](end_startup) {
+      self->state.is_starting = false;
+      for (auto& one : std::exchange(self->state.awaiting_registrations, {}))
+        one.deliver(await_registrations{});
+    },
     [=](const register_broker& broker) { return take_registration(self, broker); },
     [=](const register_replica& replica) { return take_replica(self, replica); },
     [=](const register_in_zone& one) { return take_replica(self, one.registration, one.zone); },
@@ -466,8 +457,15 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       publish(self, topics);
       return writers_admitted{static_cast<std::int32_t>(topics.size())};
     },
-    [=](const find_responsible_brokers& query) { return find_responsible(self, query.broker); },
-    [=](const find_registered_broker& at) { return find_registered(self->state, at.address); },
+    [=](const find_responsible_brokers& query) {
+      return name_server::find_responsible(self->state.routes, self->state.registrants,
+                                           query.broker, self->clock().now());
+    },
+    [=](const find_registered_broker& at) {
+      const auto& state = self->state;
+      return name_server::find_registered(state.routes, state.registrants, state.capabilities,
+                                          at.address);
+    },
     [=](const register_apache_broker& broker) { return take_apache_registration(self, broker); },
     [=](const apache_broker_signal& signal) { return take_apache_signal(self, signal); },
     [=](const set_topic_queues& change) { return set_queues(self, change); },

@@ -53,10 +53,10 @@ registration_table::effects registration_table::linked(const std::string& addres
 void registration_table::lost(const std::string& address, time_point now) {
   auto* one = find(address);
   if (one == nullptr) return;
+  if (one->now == phase::linked) wait_longer(*one, now);
   one->now = phase::away;
   one->asked.reset();
   one->refusal.clear();
-  wait_longer(*one, now);
 }
 
 registration_table::effects registration_table::answered(const std::string& address,

@@ -39,8 +39,9 @@ using registration_effect =
 ///     away --dial--> dialling --linked--> linked --lost, refused, mute--> away
 ///
 /// Linked, it announces itself at once, every period, and when its topics changed, one announcement
-/// at a time; what changed meanwhile follows the answer. Away, it dials again after 1 s, then 2 s,
-/// and so on up to the period.
+/// at a time; what changed meanwhile follows the answer. Away, it dials at each tick, because a
+/// name server serves clients as soon as it is back. After a link that fails, it first waits 1 s,
+/// then 2 s, and so on up to the period.
 ///
 /// A name server may refuse it, because another living broker has its name and id: a copied
 /// configuration. A broker that has just started ends then, with the name server's sentence. One

@@ -46,11 +46,20 @@ TEST_CASE("registration_table: topic changes are announced one at a time, the la
   CHECK(table.topics_changed(start) == effects{announce_broker{"ns1:9876"}});
 }
 
-TEST_CASE("M4 registration_table: a lost name server is dialled again, ever more slowly") {
+TEST_CASE("M4 registration_table: an absent name server is dialled at each tick") {
+  registration_table table{{"ns1:9876"}, 30s};
+  for (auto now = start; now < start + 1min; now += 1s) {
+    CHECK(table.tick(now) == effects{dial_name_server{"ns1:9876"}});
+    table.lost("ns1:9876", now + 5ms);
+  }
+}
+
+TEST_CASE("M4 registration_table: a link that keeps failing is dialled ever more slowly") {
   registration_table table{{"ns1:9876"}, 30s};
   auto now = start;
   table.tick(now);
   for (auto wait : {1s, 2s, 4s, 8s, 16s, 30s, 30s}) {
+    table.linked("ns1:9876", now);
     table.lost("ns1:9876", now);
     CHECK(table.tick(now + wait - 1ms).empty());
     now += wait;

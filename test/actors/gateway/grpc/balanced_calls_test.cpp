@@ -206,4 +206,24 @@ TEST_CASE_FIXTURE(stage, "balanced calls: sends on connections of their own use 
     CHECK(queue.bounds.max.value == 2);
 }
 
+TEST_CASE("balanced calls: a name server that has just started fails no send, after any outage") {
+  grpc_cluster cluster;
+  cluster.config.broker_name = "b";
+  cluster.system.advance(700ms);
+  cluster.add_and_start("b");
+  cluster.create_topic("payments", {}, "b");
+  for (const auto outage : {0ms, 3'300ms, 100'000ms})
+    for (const auto* topic : {"orders", "payments", "unknown"}) {
+      cluster.stop("names");
+      cluster.system.advance(outage);
+      REQUIRE_FALSE(cluster.start("names"));
+      const auto begin = cluster.system.now();
+      const bool exists = topic != std::string{"unknown"};
+      grpc_client client{cluster};
+      CHECK(client.code_of("SendMessage", send_of("x", topic))
+            == (exists ? pb::OK : pb::TOPIC_NOT_FOUND));
+      CHECK(cluster.system.now() - begin < (exists ? 3s : 5s)); // the SDKs wait for 3 s
+    }
+}
+
 } // namespace balanced_calls_test

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
+
+namespace cafmq {
+
+/// A name server starts without routes. It returns this request when the running brokers have had
+/// time to register: only then does a missing route mean that there is no such topic.
+struct await_registrations {};
+
+using name_server_start_handle = typed_handle<await_registrations(await_registrations)>;
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::await_registrations)
