@@ -3,6 +3,7 @@
 #include <set>
 
 #include "messages/codec/group_json.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
 #include "support/producing_stage.hpp"
 
@@ -142,6 +143,8 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: closing hands over only what is unfinished
   CHECK(pop("billing") == keys{"0"});
   CHECK(lane().state == lane_state::closed);
   CHECK(lane().lag == 0);
+  CHECK(lane().delivered.total == 3);
+  CHECK(must<lane_report>(describe_lanes{}).groups.front().delivered.total == 3);
   CHECK(decode_group_settings(must<group_config>(get_group_config{{"billing"}}).json).lane_history
         == "");
   CHECK_FALSE(ask<group_deleted>(delete_group{{"billing"}}));
@@ -182,6 +185,8 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: the parent takes over while the consumers 
 }
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: a pull consumer is moved back until its commit is a proof") {
+  SUBCASE("without a rate limit") {}
+  SUBCASE("with one") { REQUIRE(refusal("billing", {{rate_limit_attribute, "1000"}}) == ""); }
   queue_offset from;
   CHECK(pull("billing", from).empty());
   commit(from);
@@ -194,6 +199,9 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a pull consumer is moved back until its co
   commit(from); // as before: it may not have processed them
   CHECK(lane().state == lane_state::handing_over);
   CHECK(pull("billing", from, "its successor") == keys{"0", "2"});
+  puller = system.spawn_probe(); // a restart under the same client id
+  CHECK(pull("billing", from, "its successor") == keys{"0", "2"});
+  CHECK(must<lane_report>(describe_lanes{}).groups.front().delivered.total == 8);
   send(1);
   CHECK(pull("billing", from, "its successor") == keys{"0"});
   commit(from);

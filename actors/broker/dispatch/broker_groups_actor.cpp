@@ -278,6 +278,9 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
     request.takes_retries_last =
       percentile >= broker.config.pop_from_retry_probability_for_priority;
   }
+  if (request.purpose == pop_purpose::take && !request.is_handover
+      && is_in_lane_family(broker, request.group))
+    return pop_and_count(self, request);
   return to_group<popped_messages>(self, request);
 }
 

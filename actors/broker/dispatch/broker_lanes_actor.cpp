@@ -37,9 +37,8 @@ void add_figures(pointer self, lane_status& to, const group_description& group) 
   to.members = group.summary.members;
   to.lag = group.summary.lag;
   to.failed = group.redelivered;
-  for (const auto& one : group.summary.topics)
-    if (const auto meter = broker.parts.counters->topics.find(one.topic))
-      add_counts(to.delivered, meter->delivered(to.group).messages.counts(now));
+  if (const auto family = family_of(broker, to.group))
+    to.delivered = state_of(broker, *family)->groups[to.group].received.counts(now);
   if (const auto found = broker.groups->send_backs.find(to.group);
       found != broker.groups->send_backs.end())
     for (const auto& [topic, meter] : found->second)
@@ -114,6 +113,31 @@ caf::error check_lane_member(const state& broker, const group_name& group, bool 
 bool is_handed_over(const state& broker, const group_name& group, const topic_name& topic) {
   const auto family = family_of(broker, group);
   return family && family->hands_over(group, topic);
+}
+
+bool is_in_lane_family(const state& broker, const group_name& group) {
+  return families_of(broker).contains(group);
+}
+
+void count_received(pointer self, const group_name& group, std::int32_t messages) {
+  if (const auto family = family_of(self->state, group))
+    state_of(self->state, *family)->groups[group].received.add(messages, self->clock().now());
+}
+
+caf::result<popped_messages> pop_and_count(pointer self, const pop_messages& pop) {
+  auto promise = self->make_response_promise<popped_messages>();
+  auto fail = [=](const caf::error& why) mutable { promise.deliver(why); };
+  with_group(self, pop.group, [=](const caf::expected<consumer_group_handle>& group) mutable {
+    if (!group) return fail(group.error());
+    make_request(self, *group, caf::infinite, pop)
+      .then(
+        [=](popped_messages& found) mutable {
+          count_received(self, pop.group, found.count);
+          promise.deliver(std::move(found));
+        },
+        fail);
+  });
+  return promise;
 }
 
 caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request) {

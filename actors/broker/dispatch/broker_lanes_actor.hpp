@@ -31,6 +31,10 @@ std::optional<caf::result<pulled_messages>> pull_in_lane(pointer self, pull_mess
 /// Nothing: the pop goes to its group.
 std::optional<caf::result<popped_messages>> pop_in_lane(pointer self, const pop_messages& pop);
 
+/// Whether the group is a lane or has one. Its responses must then be passed to `count_received`.
+bool is_in_lane_family(const state& broker, const group_name& group);
+void count_received(pointer self, const group_name& group, std::int32_t messages);
+caf::result<popped_messages> pop_and_count(pointer self, const pop_messages& pop);
 caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request);
 
 } // namespace cafmq::front_door

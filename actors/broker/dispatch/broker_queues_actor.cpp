@@ -296,7 +296,8 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   const std::int64_t slow = own == nullptr ? 1 : own->slow_replica;
   const bool has_group_replicas = usual != 0 || slow != 1;
   const bool is_following = duty_of(broker) == broker_duty::following;
-  if (!has_group_replicas && !is_following && !may_meet_barrier(broker, pull))
+  if (!has_group_replicas && !is_following && !may_meet_barrier(broker, pull)
+      && !is_in_lane_family(broker, pull.group))
     return self->delegate(*queue, std::move(pull));
   auto promise = self->make_response_promise<pulled_messages>();
   make_request(self, *queue, caf::infinite, pull)

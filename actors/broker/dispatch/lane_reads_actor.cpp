@@ -4,6 +4,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/lane_state_actor.hpp"
 #include "actors/broker/dispatch/ordering_state_actor.hpp"
+#include "actors/broker/dispatch/rate_limits_actor.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/record.hpp"
@@ -68,8 +69,7 @@ caf::result<pulled_messages> read_own_messages(pointer self, const family_pointe
     known != replays.end() && pull.group == family->parent && pull.purpose == pull_purpose::consume
       ? known->second
       : nullptr;
-  const auto& sender = self->current_sender();
-  const lane_replay::consumer who{pull.client, sender ? sender->id() : 0};
+  const lane_replay::consumer who{pull.client, original_sender(self)};
   group_starts starts{{pull.group, {}}};
   if (replay) {
     if (const auto next = replay->admit(who, pull.from); next != pull.from)

@@ -20,6 +20,7 @@ struct family_state {
     std::optional<time_point> last_active; ///< a lane's rule was in force
     std::set<topic_name> handovers;        ///< that are running
     std::int64_t handed_over = 0;
+    rate_meter received; ///< by its consumers; reads also serve barriers, buffers and handovers
     std::string problem;
   };
   /// How the parent has read a topic last.

@@ -126,6 +126,8 @@ void pass_lane_changes(pointer self, const read_pointer& read, queue_offset from
                                 read->wait_for(earlier, at);
                                 pass_lane_changes(self, read, at + 1);
                               });
+  if (read->pull.purpose == pull_purpose::consume)
+    count_received(self, read->pull.group, read->found.count);
   const auto deliver = [=] { read->promise.deliver(std::move(read->found)); };
   if (!read->is_cut || read->found.next != read->pull.from) return deliver();
   call_later(self, std::min(read->pull.suspend, barrier_poll_interval), deliver);

@@ -8,7 +8,6 @@
 #include "actors/broker/dispatch/ordering_state_actor.hpp"
 #include "actors/broker/dispatch/rate_limiter.hpp"
 #include "actors/rules/group_rules.hpp"
-#include "actors/support/request_actor.hpp"
 
 namespace cafmq::front_door {
 
@@ -31,6 +30,7 @@ struct limited_group {
 
 struct rate_limit_state {
   std::map<group_name, std::shared_ptr<limited_group>> groups;
+  std::map<caf::message_id, caf::actor_id> senders; ///< of the admitted requests
 };
 
 namespace {
@@ -108,6 +108,7 @@ caf::result<Reply> with_rate_limit(pointer self, Request& request,
   if (group->waiting.size() >= limited_requests_max)
     return too_many(self->state, "requests waiting for group " + request.group.value);
   const auto arrival = group->last_request = self->clock().now();
+  const auto sender = original_sender(self);
   auto promise = self->make_response_promise<Reply>();
   const auto resume = [=](bool is_admitted) mutable {
     if (!is_admitted) {
@@ -121,17 +122,23 @@ caf::result<Reply> with_rate_limit(pointer self, Request& request,
     request.count_max = std::min(request.count_max, group->limiter.batch());
     const auto reserved = std::max(request.count_max, 0);
     group->limiter.reserve(reserved, now);
-    make_request(self, caf::actor_cast<typed_handle<Reply(Request)>>(self), caf::infinite,
-                 std::move(request))
-      .then(
-        [=](Reply& reply) mutable {
-          group->limiter.charge(reserved, delivered_in(reply), self->clock().now());
-          group->delivered += delivered_in(reply);
-          group->was_in_debt |= group->limiter.is_in_debt();
-          promise.deliver(std::move(reply));
-          admit_waiting(self, group);
-        },
-        [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+    auto response = self->request(caf::actor_cast<typed_handle<Reply(Request)>>(self),
+                                  caf::infinite, std::move(request));
+    const auto id = response.id().request_id();
+    self->state.rate_limits->senders.emplace(id, sender);
+    response.then(
+      [=](Reply& reply) mutable {
+        self->state.rate_limits->senders.erase(id);
+        group->limiter.charge(reserved, delivered_in(reply), self->clock().now());
+        group->delivered += delivered_in(reply);
+        group->was_in_debt |= group->limiter.is_in_debt();
+        promise.deliver(std::move(reply));
+        admit_waiting(self, group);
+      },
+      [=](caf::error& why) mutable {
+        self->state.rate_limits->senders.erase(id);
+        promise.deliver(std::move(why));
+      });
   };
   const auto patience =
     std::max(std::min(request.suspend, self->state.config.long_polling_max), demand_interval);
@@ -158,6 +165,14 @@ caf::result<popped_messages> limit_pop(pointer self, pop_messages& request) {
 
 caf::result<popped_lite> limit_lite_pop(pointer self, pop_lite& request) {
   return with_rate_limit(self, request, take_lite_pop, {});
+}
+
+caf::actor_id original_sender(pointer self) {
+  const auto& sender = self->current_sender();
+  if (sender.get() != self->ctrl()) return sender ? sender->id() : 0;
+  const auto& senders = self->state.rate_limits->senders;
+  const auto found = senders.find(self->current_message_id().request_id());
+  return found == senders.end() ? self->id() : found->second;
 }
 
 group_demand demand_of(const state& broker, const group_name& group) {

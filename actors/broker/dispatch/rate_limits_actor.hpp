@@ -13,6 +13,9 @@ caf::result<pulled_messages> limit_pull(pointer self, pull_messages& request);
 caf::result<popped_messages> limit_pop(pointer self, pop_messages& request);
 caf::result<popped_lite> limit_lite_pop(pointer self, pop_lite& request);
 
+/// Who has sent the current request, even if it has waited for its turn since; 0: nobody.
+caf::actor_id original_sender(pointer self);
+
 group_demand demand_of(const state& broker, const group_name& group);
 
 } // namespace cafmq::front_door
