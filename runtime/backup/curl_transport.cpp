@@ -117,7 +117,7 @@ private:
 
   /// Redirects are not followed, which is the default.
   bool set_connection(CURL* handle) const {
-    return set(handle, CURLOPT_NOSIGNAL, 1L)
+    return set(handle, CURLOPT_NOSIGNAL, 1L) && set(handle, CURLOPT_BUFFERSIZE, 128L * 1024)
            && set(handle, CURLOPT_CONNECTTIMEOUT, curl_connect_seconds)
            && set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L)
            && set(handle, CURLOPT_XFERINFOFUNCTION, &must_abort)

@@ -128,6 +128,7 @@ void threaded_object_store::get(std::string name, std::int64_t at, std::int64_t 
                                 callback<byte_block> done) {
   readers_->submit(std::move(done), [=, from = backend_]() -> caf::expected<byte_block> {
     std::string part;
+    part.reserve(static_cast<std::size_t>(std::max<std::int64_t>(bytes, 0)));
     const auto found = from->get(name, at, bytes, part);
     if (!found) return found.error();
     if (!*found) return make_error(errc::message_not_found, "the tier has no object " + name);

@@ -28,6 +28,14 @@ bool is_pull_full(const pull_messages& request, std::int32_t count, std::int64_t
   return count > 0 && (count >= request.count_max || bytes_with_next > request.bytes_max);
 }
 
+/// A check reads both ends of a record, and would wait for the memory at each.
+void prefetch_record(std::span<const std::uint8_t> bytes, std::int64_t at, std::int64_t size) {
+  constexpr std::int64_t line = 64;
+  const auto last = at + size - 1;
+  for (const auto place : {at, at + line, at + 2 * line, last - 2 * line, last - line, last})
+    if (place >= 0 && place < std::ssize(bytes)) __builtin_prefetch(bytes.data() + place);
+}
+
 /// What stands where a unit points to.
 enum class unit_target : std::uint8_t {
   sound,
@@ -43,8 +51,9 @@ public:
                    const property_check& wanted)
       : contents_(contents), queue_(queue), wanted_(wanted) {}
 
-  /// Adds the record of the unit at `offset` when it is sound and wanted.
-  unit_target add(const queue_unit& unit, queue_offset offset, bool has_wanted_tag) {
+  /// Adds the record of the unit at `offset` when it is sound and wanted. `later` follows soon.
+  unit_target add(const queue_unit& unit, queue_offset offset, bool has_wanted_tag,
+                  const queue_unit& later) {
     if (contents_.damage.covers(unit.position)) return unit_target::damaged;
     auto bytes = !run_.empty() && unit.position == run_end_ ? reading_.bytes.subspan(run_.size())
                                                             : std::span<const std::uint8_t>{};
@@ -55,12 +64,18 @@ public:
       bytes = other.bytes;
     }
     if (bytes.empty()) return unit_target::gone;
+    prefetch_record(bytes, later.position - unit.position, later.size);
+    // Another group of the family checks the body of its own record.
+    if (wanted_.selects != nullptr && is_record_of(unit, queue_, offset, bytes, body_check::skip)
+        && !property_check{nullptr, wanted_.selects}.accepts(offset, bytes))
+      return unit_target::refused;
     if (!is_record_of(unit, queue_, offset, bytes, check_of(unit.position))) {
       if (is_damaged_record(unit, bytes))
         contents_.damage.add({unit.position, unit.position + unit.size});
       return unit_target::damaged;
     }
-    if (!has_wanted_tag || !wanted_.accepts(offset, bytes)) return unit_target::refused;
+    if (!has_wanted_tag || !property_check{wanted_.condition}.accepts(offset, bytes))
+      return unit_target::refused;
     if (!follows) {
       finish_run();
       reading_ = std::move(other);
@@ -152,7 +167,8 @@ void collect(const store_contents& contents, const stored_queue& queue,
       reply.next = offset;
       break;
     }
-    const auto target = records.add(unit, offset, has_wanted_tag);
+    const auto& later = from.units[std::min(i + 4, from.units.size() - 1)];
+    const auto target = records.add(unit, offset, has_wanted_tag, later);
     if (target == unit_target::sound) bytes += unit.size;
     if (target == unit_target::damaged) reply.damaged.push_back(offset);
     if (target != unit_target::gone) continue;
