@@ -396,7 +396,8 @@ def main() -> None:
                 step()
                 seconds, logged = time.monotonic() - began, cluster.log.stat().st_size - before
                 expect(node.poll() is None, "the node has exited")
-                expect("actor-failed" not in cluster.log.read_text(errors="replace"), "an actor has failed, probably for lack of memory")
+                failures = re.findall("actor-failed.*", cluster.log.read_text(errors="replace"))
+                expect(not failures, (failures[:3], re.findall(r"Vm(?:Data|HWM).*", Path(f"/proc/{node.pid}/status").read_text())))
                 peak = int(re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{node.pid}/status").read_text())[0]) * KIB
                 print(f"{step.__name__}: {seconds:.0f} s, {logged // KIB} KiB of log, peak {peak // MIB} MiB", flush=True)
                 expect(peak < MEMORY_MAX and logged < (seconds + 10) * LOG_BYTES_PER_SECOND_MAX, "too much memory or log")
