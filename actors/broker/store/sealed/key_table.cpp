@@ -2,7 +2,6 @@
 
 #include <bit>
 #include <cstring>
-#include <malloc.h>
 #include <memory>
 #include <new>
 #include <openssl/evp.h>
@@ -49,15 +48,11 @@ void key_table::put(const key_digest& key, queue_offset offset, bool is_expired_
 }
 
 void key_table::drain(const std::function<void(queue_offset)>& visit) {
-  std::size_t keys = 0;
   for (auto& part : shards_) {
-    keys += part.used;
     for (const auto& one : part.slots)
       if (const auto value = std::bit_cast<std::int64_t>(one.value); value > 0) visit({value - 1});
     part = shard{};
   }
-  // The shards leave holes that are too small for the buffers of the rewrite that follows.
-  if (keys > 200'000) ::malloc_trim(0);
 }
 
 } // namespace cafmq
