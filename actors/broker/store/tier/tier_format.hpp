@@ -63,7 +63,7 @@ struct frame_address {
   std::int64_t bytes = 0;
   frame_kind kind = frame_kind::plain;
 
-  auto operator<=>(const frame_address&) const = default;
+  auto operator<=>(const frame_address&) const = default; // NOLINT(modernize-use-nullptr)
 };
 
 inline frame_address table_address(const tier_range& range) {
