@@ -22,6 +22,10 @@ struct members_changed {
   bool is_for_client = true; ///< false: the group's clients find it out by polling
 };
 
+/// The sender serves requests that a former master forwards. The session that replaces it is the
+/// same client on its own connection, and continues with its queues and locks.
+struct member_forwarded {};
+
 /// An operator has moved the group in these queues: what a choosing member commits there is from
 /// before, until it goes on at the new place.
 struct group_moved {
@@ -61,6 +65,7 @@ struct chosen_queues {
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::members_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::member_forwarded)
 CAFMQ_LOCAL_MESSAGE(cafmq::group_moved)
 CAFMQ_LOCAL_MESSAGE(cafmq::claim_queue)
 CAFMQ_LOCAL_MESSAGE(cafmq::queue_claimed)

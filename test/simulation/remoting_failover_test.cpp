@@ -227,6 +227,33 @@ TEST_CASE_FIXTURE(replicated_cluster, "former master: a consumer that has a conn
   CHECK(success(next, pull(next, 2)).find("third") != std::string::npos); // it has new routes
 }
 
+TEST_CASE_FIXTURE(replicated_cluster, "former master: a lock that it has forwarded stays with the "
+                                      "consumer when that connects to the new master") {
+  const auto gets_lock = [&](const connection& at, const std::string& client) {
+    const auto body = R"({"consumerGroup":"billing","clientId":")" + client
+                      + R"(","mqSet":[{"topic":"orders","brokerName":"a","queueId":0}]})";
+    return success(at, ask(at, request_code::lock_queues, {}, body)).find("orders")
+           != std::string::npos;
+  };
+  const auto former = connect("a");
+  success(former, ask(former, request_code::heart_beat, {}, consumer_heartbeat));
+  promote(2);
+  system.advance(500ms);
+  REQUIRE(gets_lock(former, "c1"));
+  const auto next = connect("a-2");
+  success(next, ask(next, request_code::heart_beat, {}, consumer_heartbeat));
+  const auto other = connect("a-2");
+  std::string other_heartbeat = consumer_heartbeat;
+  other_heartbeat.replace(other_heartbeat.find("c1"), 2, "c2");
+  success(other, ask(other, request_code::heart_beat, {}, other_heartbeat));
+  CHECK_FALSE(gets_lock(other, "c2"));
+  success(next, send(next, "first"));
+  for (const auto& at : {former, next}) {
+    CHECK(success(at, pull(at, 0)).find("first") != std::string::npos);
+    CHECK(gets_lock(at, "c1"));
+  }
+}
+
 TEST_CASE_FIXTURE(replicated_cluster, "new master: a pull that overtakes its connection's first "
                                       "heartbeat finds nothing, and fails only if none comes") {
   const auto client_at = connect("a");

@@ -116,6 +116,7 @@ void release_process(pointer self, group_membership::process ticket) {
   if (process == state.processes.end()) return;
   auto address = process->second.address();
   state.processes.erase(process);
+  state.forwarded.erase(ticket);
   state.tickets.erase(address);
   self->demonitor(address);
 }
@@ -143,8 +144,11 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
 /// other owner, so that the two are never at work in one queue. A frozen one is not waited for.
 void replace(pointer self, const group_member& former) {
   auto& state = self->state;
-  log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
-            " again from another process, which replaces the first");
+  if (const auto next = direct_member(state, former); next != former)
+    state.owners.transfer_claims(former, next);
+  else
+    log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
+              " again from another process, which replaces the first");
   state.owners.expect_by(former, self->clock().now() + std::chrono::milliseconds{500});
   schedule_rebalance(self); // first, since a release counts only once its queue is asked back
   self->send(state.processes.at(former.process), member_replaced{state.parts.group, state.broker});
@@ -206,6 +210,7 @@ void bury(pointer self, const caf::actor_addr& address) {
   if (known == state.tickets.end()) return;
   const auto process = known->second;
   state.processes.erase(process);
+  state.forwarded.erase(process);
   state.tickets.erase(known);
   std::vector<group_member> gone;
   for (const auto& client : state.membership.replaced_of(process)) {
@@ -382,9 +387,11 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       return offsets_in(self, query.queues);
     },
     [=](const lock_queues& request) -> caf::result<locked_queues> {
-      return lock(self, hear(self, request.client), request);
+      return lock(self, direct_member(self->state, hear(self, request.client)), request);
     },
-    [=](const unlock_queues& notice) { unlock(self, hear(self, notice.client), notice); },
+    [=](const unlock_queues& notice) {
+      unlock(self, direct_member(self->state, hear(self, notice.client)), notice);
+    },
     [=](const topic_queues_changed& news) {
       if (!self->state.membership.subscriptions().contains(news.topic)) return;
       auto& queues = self->state.queues;
@@ -419,6 +426,9 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     },
     [=](const look_at_popped& reminder) { look_at_pops(self, reminder); },
     [=](const claim_queue& wanted) { return take_claim(self, wanted); },
+    [=](member_forwarded) {
+      if (const auto process = hear(self, {}).process) self->state.forwarded.insert(process);
+    },
     [=](const choose_queues& wanted) { return choose(self, wanted); },
     [=](look_at_lite) { lite::serve(self); },
     [=](const sync_lite_topics& request) { return lite::take_sync(self, request); },

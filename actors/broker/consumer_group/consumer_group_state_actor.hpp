@@ -64,7 +64,7 @@ using inbox =
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
                   void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
                   void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
-                  unfinished_messages(get_unfinished), void(prepare_lane)>;
+                  unfinished_messages(get_unfinished), void(prepare_lane), void(member_forwarded)>;
 
 /// An operator waits until the group has been moved in these queues.
 struct group_reset {
@@ -166,6 +166,7 @@ struct consumer_group_state {
   /// Who joined members, monitored while one of them is in, or was replaced and still lives.
   std::map<caf::actor_addr, group_membership::process> tickets;
   std::map<group_membership::process, group_member_handle> processes;
+  std::set<group_membership::process> forwarded; ///< have sent `member_forwarded`
   group_membership::process next_ticket = 1;
   bool is_rebalance_due = false; ///< a reminder is under way; likewise the next two
   bool is_save_due = false;

@@ -15,6 +15,15 @@ void watch_deadline(pointer self) {
   self->delayed_send(self, *next - self->clock().now(), take_overdue{});
 }
 
+group_member direct_member(const consumer_group_state& state, const group_member& who) {
+  const auto& members = state.membership.members();
+  const auto member = members.find(who.client);
+  if (member == members.end() || !state.forwarded.contains(who.process)
+      || !state.membership.was_replaced(who.client, who.process) || !is_choosing(state, who.client))
+    return who;
+  return {who.client, member->second.sender};
+}
+
 /// For a member that chooses its queues itself; false when it has to ask again.
 bool claim(pointer self, const group_member& who, const local_queue& queue) {
   if (self->state.resets.contains(queue) || is_on_standby(self->state, who)) return false;

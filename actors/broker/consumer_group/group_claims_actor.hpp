@@ -11,5 +11,7 @@ bool claim(pointer self, const group_member& who, const local_queue& queue);
 void release_claims(pointer self, const group_member& who, std::vector<local_queue> queues);
 locked_queues lock(pointer self, const group_member& who, const lock_queues& request);
 void unlock(pointer self, const group_member& who, const unlock_queues& notice);
+/// For a forwarded session: the one that has replaced it, if any. Otherwise `who`.
+group_member direct_member(const consumer_group_state& state, const group_member& who);
 
 } // namespace cafmq::consumers

@@ -211,6 +211,14 @@ void ownership_table::expect_by(const group_member& who, time_point deadline) {
     known->second.expected_by = deadline;
 }
 
+void ownership_table::transfer_claims(const group_member& from, const group_member& to) {
+  for (auto& [queue, what] : queues_) {
+    if (what.is == state::claimed && what.owner == from) what.owner = to;
+    if (what.claimant == from) what.claimant = to;
+    if (what.claimant == what.owner) what.claimant = {};
+  }
+}
+
 void ownership_table::remove(const group_member& who, farewell how) {
   told_members none; // a claim is not told
   for (auto& [queue, what] : queues_) {

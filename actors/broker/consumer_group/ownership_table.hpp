@@ -102,6 +102,9 @@ public:
   /// Unless it is heard by then, it has no more time to release queues that it has not locked.
   void expect_by(const group_member& who, time_point deadline);
 
+  /// The same client continues in another session. Its claims stay locked, and expire as before.
+  void transfer_claims(const group_member& from, const group_member& to);
+
   /// `who` is no member any more. Its queues are free until `want` gives them away.
   void remove(const group_member& who, farewell how);
 

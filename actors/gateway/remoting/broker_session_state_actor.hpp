@@ -81,7 +81,8 @@ using broker_session_inbox =
                   client_reply(client_question), void(end_forwarding)>;
 
 /// The group's actor, as a member addresses it that chooses its queues.
-using choosing_group = typed_handle<queue_claimed(claim_queue), chosen_queues(choose_queues)>;
+using choosing_group =
+  typed_handle<queue_claimed(claim_queue), chosen_queues(choose_queues), void(member_forwarded)>;
 
 using remoting::answer_slip;
 using remoting::command;
@@ -156,6 +157,7 @@ struct broker_session_state {
   forwarder_handle forwarder;                                ///< null: nothing was forwarded lately
   forwarding_state::time_point last_forwarded{};
   caf::actor_id direct_session = 0; ///< that this tunnel's session passes its input to
+  bool is_forwarded = false;        ///< its own input comes from a former master
 };
 
 /// Before its first heartbeat any client may.

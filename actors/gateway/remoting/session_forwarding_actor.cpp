@@ -98,6 +98,7 @@ bool pass_between_sessions(session_pointer self, const client_input& input) {
   if (!input.tunnel || input.tunnel->client.value.empty()) return false;
   const auto& from = *input.tunnel;
   if (from.connection->id() == parts.client.id()) {
+    session.is_forwarded = true;
     const auto direct = caf::actor_cast<client_session>(parts.clients->session_of(from.client));
     if (!direct || direct.id() == self->id()) return false;
     // Its end closes this tunnel, so that its open requests are repeated.

@@ -186,6 +186,7 @@ void choose_anew(session_pointer self, const members_changed& news) {
   auto& session = self->state;
   const auto& group = news.group;
   session.groups[group] = caf::actor_cast<choosing_group>(self->current_sender());
+  if (session.is_forwarded) self->send(session.groups[group], member_forwarded{});
   session.queues.doubt(group);
   if (news.is_for_client
       && session.output.ask(remoting::request_code::members_changed,
