@@ -12,6 +12,7 @@
 #include "runtime/cli/commands/backup_commands.hpp"
 #include "runtime/cli/commands/key_commands.hpp"
 #include "runtime/cli/next_word.hpp"
+#include "runtime/system/resource_limits.hpp"
 
 namespace {
 
@@ -109,6 +110,7 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   // A closed pipe is an error of the write, which says what could not be written.
   std::signal(SIGPIPE, SIG_IGN);
+  cafmq::fit_allocator_to_data_limit();
   try {
     return run(argc, argv);
   } catch (const command_failed& problem) {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <fstream>
+#include <malloc.h>
 #include <sched.h>
+#include <sys/resource.h>
 #include <thread>
 #include <unistd.h>
 
@@ -68,6 +70,13 @@ cgroup_limits read_cgroup_limits(const std::string& root) {
 const cgroup_limits& own_cgroup_limits() {
   static const auto limits = read_cgroup_limits();
   return limits;
+}
+
+void fit_allocator_to_data_limit() {
+#ifdef __GLIBC__
+  if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0 && data.rlim_cur <= rlim_t{1} << 30)
+    ::mallopt(M_ARENA_MAX, 1);
+#endif
 }
 
 std::int64_t usable_memory_bytes() {

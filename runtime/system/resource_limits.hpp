@@ -22,6 +22,11 @@ const cgroup_limits& own_cgroup_limits();
 /// The memory of the machine, or the limit of the cgroup if that is lower.
 std::int64_t usable_memory_bytes();
 
+/// A limit on the data segment counts the peak of each of glibc's arenas, even after its memory is
+/// freed. Under a limit of 1 GiB or less, all threads therefore share one. Call it before they
+/// start.
+void fit_allocator_to_data_limit();
+
 /// The cores that this process may run on, or its CPU quota if that is lower. At least 1.
 unsigned usable_cores();
 
