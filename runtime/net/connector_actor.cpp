@@ -66,7 +66,7 @@ caf::expected<caf::io::scribe_ptr> open_link(caf::io::network::multiplexer& back
                                              const std::shared_ptr<std::string>& refusal) {
   if (terms.tls) {
     const auto verified = dial_node(target, terms.limit, *terms.tls);
-    if (verified) return make_tls_scribe(backend, **verified);
+    if (verified) return make_native_scribe(backend, **verified);
     // A peer that has TLS and fails verification is never spoken to in clear text.
     const auto code = code_of(verified.error());
     if (code != errc::not_supported || !terms.tls->allows_clear_text) {
@@ -79,7 +79,7 @@ caf::expected<caf::io::scribe_ptr> open_link(caf::io::network::multiplexer& back
   if (!socket) return socket.error();
   // A socket that has just been opened takes a byte; if not, the handshake fails.
   static_cast<void>(::send(*socket, &native_link_mark, 1, MSG_NOSIGNAL));
-  return make_dialed_scribe(backend, *socket, refusal);
+  return make_native_scribe(backend, *socket, refusal);
 }
 
 struct dial_job {

@@ -122,7 +122,7 @@ bool link_doorman::new_connection() {
 bool link_doorman::admit_clear_text(int socket) {
   const auto peer = peer_of(socket);
   const auto refusal = guests_.link.policy.refusal_without_certificate(peer);
-  if (refusal.empty()) return join(make_link_scribe(acceptor_.backend(), socket));
+  if (refusal.empty()) return join(make_native_scribe(acceptor_.backend(), socket));
   refusals_.native_refused(peer, refusal);
   refuse_link(socket, refusal);
   return true;
@@ -136,7 +136,7 @@ void link_doorman::verify(int socket) {
     socket, [&backend, port = std::weak_ptr{self_}](std::shared_ptr<tls_socket> verified) {
       backend.post([&backend, port, connection = std::move(verified)] {
         if (const auto self = port.lock(); self && !(*self)->detached())
-          (*self)->join(make_tls_scribe(backend, *connection));
+          (*self)->join(make_native_scribe(backend, *connection));
       });
     });
 }

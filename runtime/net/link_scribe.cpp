@@ -1,25 +1,20 @@
 #include "runtime/net/link_scribe.hpp"
 
-#include <algorithm>
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/io/network/stream_impl.hpp>
 #include <caf/make_counted.hpp>
 #include <caf/policy/tcp.hpp>
 #include <chrono>
 #include <cstddef>
-#include <cstring>
 #include <memory>
 #include <string>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 #include <utility>
 #include <vector>
 
-#include "actors/support/log.hpp"
-#include "runtime/net/peer_policy.hpp"
-#include "runtime/net/shared_port.hpp"
+#include "runtime/net/link_transport.hpp"
+#include "runtime/net/offloaded_scribe.hpp"
 #include "runtime/net/tls_socket.hpp"
-#include "runtime/net/tls_transport.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -28,97 +23,6 @@ namespace {
 
 namespace network = caf::io::network;
 using network::rw_state;
-
-/// What a connection may read before the others of its loop have their turn. CAF would read fifty
-/// times, and a light client's request would wait for all that work. Native messages are batches.
-constexpr std::size_t client_turn_bytes = std::size_t{64} * 1024;
-constexpr std::size_t native_turn_bytes = std::size_t{256} * 1024;
-
-/// Reads ahead, because CAF asks for a header, then for what follows it, then whether there is
-/// more.
-class read_ahead : public caf::policy::tcp {
-public:
-  /// The loop has found the socket readable.
-  void begin_turn() {
-    turn_bytes_ = 0;
-    is_drained_ = false;
-  }
-
-  /// Reads nothing when the turn is over. The loop reports the socket again in its next poll.
-  rw_state read_some(std::size_t& result, network::native_socket socket, void* to,
-                     std::size_t size) {
-    result = 0;
-    const auto turn_max = is_direct ? client_turn_bytes : native_turn_bytes;
-    if (turn_bytes_ >= turn_max && !must_read_more(socket, size)) return rw_state::success;
-    const auto state = read_next(result, socket, to, size);
-    turn_bytes_ += result;
-    return state;
-  }
-
-  /// What was read ahead must be consumed before the loop waits for the socket again.
-  bool must_read_more(network::native_socket, std::size_t) const {
-    return tls ? tls->has_unread() : begin_ != end_;
-  }
-
-  bool is_direct = false;               ///< whoever reads takes all that there is
-  bool is_early = false;                ///< a failure now is told by the next regular write
-  std::unique_ptr<tls_transport> tls;   ///< null: clear text
-  std::shared_ptr<std::string> refusal; ///< null after the first read
-  std::size_t largest_write = 0;
-  std::size_t unwritten = 0; ///< of the buffer that is being written
-
-  rw_state write_some(std::size_t& result, network::native_socket socket, const void* from,
-                      std::size_t size) {
-    largest_write = std::max(largest_write, size);
-    const auto state = tls ? tls->write_some(result, socket, from, size)
-                           : tcp::write_some(result, socket, from, size);
-    unwritten = state == rw_state::success ? size - result : size;
-    if (state != rw_state::failure || !is_early) return state;
-    result = 0;
-    return rw_state::success;
-  }
-
-private:
-  rw_state read_next(std::size_t& result, network::native_socket socket, void* to,
-                     std::size_t size) {
-    if (tls) return tls->read_some(result, socket, to, size);
-    if (begin_ == end_) {
-      if (std::exchange(is_drained_, false)) return rw_state::success;
-      if (size >= ahead_bytes || is_direct) {
-        const auto state = tcp::read_some(result, socket, to, size);
-        is_drained_ = state == rw_state::success && result < size;
-        return state;
-      }
-      if (!bytes_) bytes_.reset(new char[ahead_bytes]);
-      std::size_t read = 0;
-      if (const auto state = tcp::read_some(read, socket, bytes_.get(), ahead_bytes);
-          state != rw_state::success || read == 0)
-        return state;
-      if (refusal && is_refusal({bytes_.get(), read})) return rw_state::failure;
-      begin_ = 0;
-      end_ = read;
-      is_drained_ = read < ahead_bytes;
-    }
-    result = std::min(size, end_ - begin_);
-    std::memcpy(to, bytes_.get() + begin_, result);
-    begin_ += result;
-    return rw_state::success;
-  }
-
-  bool is_refusal(std::string_view first) {
-    const auto to = std::exchange(refusal, nullptr);
-    if (first.starts_with(link_refusal_prefix)) *to = first;
-    return !to->empty();
-  }
-
-  static constexpr std::size_t ahead_bytes = 4'096;
-
-  std::unique_ptr<char[]> bytes_;
-  std::size_t begin_ = 0;
-  std::size_t end_ = 0;
-  bool is_drained_ = false;
-  std::size_t turn_bytes_ = 0;
-};
 
 struct discarding_policy : caf::policy::tcp {
   static rw_state write_some(std::size_t& result, network::native_socket, const void*,
@@ -131,12 +35,9 @@ struct discarding_policy : caf::policy::tcp {
 class link_stream : public network::stream {
 public:
   link_stream(network::default_multiplexer& backend, network::native_socket socket, writing when)
-      : stream(backend, socket), when_(when) {
+      : stream(backend, socket),
+        backlog_(when == writing::in_pauses ? backlog_of(backend) : nullptr), when_(when) {
     policy_.is_direct = when == writing::at_once;
-    if (when == writing::in_pauses) backlog_ = backlog_of(backend);
-  }
-  ~link_stream() override {
-    if (is_in_backlog_) backlog_->update(this, 0, false, {});
   }
 
   void handle_event(network::operation what) override {
@@ -165,7 +66,7 @@ public:
       removed_from_loop(network::operation::read);
   }
 
-  read_ahead& policy() { return policy_; }
+  link_transport& policy() { return policy_; }
 
   std::size_t bytes_being_written() const { return state_.writing ? flushed_bytes_ : 0; }
 
@@ -207,19 +108,7 @@ private:
   }
 
   void report_backlog(bool has_sent) {
-    if (!backlog_) return;
-    const auto bytes = policy_.unwritten + wr_buf().size();
-    const bool was_in_backlog =
-      std::exchange(is_in_backlog_, bytes >= link_backlog::counted_bytes_min);
-    if ((!was_in_backlog && !is_in_backlog_)
-        || backlog_->update(this, bytes, has_sent, std::chrono::steady_clock::now()))
-      return;
-    const auto peer = peer_of(fd());
-    log::warn("client-disconnected", "the proxy or native client at ", peer.host, ":", peer.port,
-              " is disconnected, because it is not reading: ", bytes,
-              " bytes are waiting for it (node.clientMemoryBytes)");
-    ::shutdown(fd(), SHUT_RDWR);
-    backlog_->update(this, bytes, true, std::chrono::steady_clock::now()); // reads wait for its end
+    backlog_.report(fd(), policy_.unwritten + wr_buf().size(), has_sent);
   }
 
   bool is_pause() {
@@ -234,9 +123,8 @@ private:
 
   static constexpr std::chrono::microseconds pause{50};
 
-  read_ahead policy_;
-  std::shared_ptr<link_backlog> backlog_; // null: it is not counted there
-  bool is_in_backlog_ = false;
+  link_transport policy_;
+  backlog_entry backlog_;
   network::stream_manager* owner_ = nullptr;
   std::size_t flushed_bytes_ = 0;
   writing when_;
@@ -250,7 +138,7 @@ public:
   link_scribe(network::default_multiplexer& backend, network::native_socket socket, writing when)
       : scribe(network::conn_hdl_from_socket(socket)), stream_(backend, socket, when) {}
 
-  read_ahead& policy() { return stream_.policy(); }
+  link_transport& policy() { return stream_.policy(); }
   std::size_t bytes_being_written() { return stream_.bytes_being_written(); }
 
   void configure_read(caf::io::receive_policy::config config) override {
@@ -295,6 +183,16 @@ caf::intrusive_ptr<link_scribe> new_link_scribe(network::multiplexer& backend,
                                         socket, when);
 }
 
+caf::io::scribe_ptr new_native_scribe(network::multiplexer& backend, network::native_socket socket,
+                                      link_transport transport) {
+  if (const auto loops = client_loops(backend.system()); !loops.empty())
+    return make_offloaded_scribe(backend, *loops[static_cast<std::size_t>(socket) % loops.size()],
+                                 socket, std::move(transport));
+  auto scribe = new_link_scribe(backend, socket, writing::in_pauses);
+  scribe->policy() = std::move(transport);
+  return scribe;
+}
+
 } // namespace
 
 caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::native_socket socket,
@@ -306,11 +204,17 @@ std::size_t bytes_being_written(caf::io::scribe& link) {
   return static_cast<link_scribe&>(link).bytes_being_written();
 }
 
-caf::io::scribe_ptr make_dialed_scribe(network::multiplexer& backend, network::native_socket socket,
+caf::io::scribe_ptr make_native_scribe(network::multiplexer& backend, network::native_socket socket,
                                        std::shared_ptr<std::string> refusal) {
-  auto scribe = new_link_scribe(backend, socket, writing::in_pauses);
-  scribe->policy().refusal = std::move(refusal);
-  return scribe;
+  link_transport transport;
+  transport.refusal = std::move(refusal);
+  return new_native_scribe(backend, socket, std::move(transport));
+}
+
+caf::io::scribe_ptr make_native_scribe(network::multiplexer& backend, tls_socket& verified) {
+  link_transport transport;
+  transport.tls = std::make_unique<tls_transport>(verified.release_session());
+  return new_native_scribe(backend, verified.release_socket(), std::move(transport));
 }
 
 caf::io::scribe_ptr make_tls_scribe(network::multiplexer& backend, tls_socket& verified) {

@@ -16,18 +16,12 @@ enum class writing : std::uint8_t {
   at_once,   ///< the caller has gathered it
 };
 
-/// A connection of the native link that owns `socket`. It does what CAF's own does with a third of
+/// A connection that owns `socket`. It does what CAF's own does with a third of
 /// the system calls: it reads ahead, and what follows a pause is written at once, without asking
 /// the loop first.
 caf::io::scribe_ptr make_link_scribe(caf::io::network::multiplexer& backend,
                                      caf::io::network::native_socket socket,
                                      writing when = writing::in_pauses);
-
-/// The same for a connection that this process has dialed in clear text. If the node answers with a
-/// refusal, the I/O thread stores it in `refusal` before the connection fails.
-caf::io::scribe_ptr make_dialed_scribe(caf::io::network::multiplexer& backend,
-                                       caf::io::network::native_socket socket,
-                                       std::shared_ptr<std::string> refusal);
 
 /// The same for a verified connection, whose socket and session it takes.
 caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_socket& verified);
@@ -35,5 +29,14 @@ caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_
 /// What `flush` has taken from the buffer and could not finish at once; 0: nothing.
 /// Pre: one of the functions above has made `link`.
 std::size_t bytes_being_written(caf::io::scribe& link);
+
+/// A connection for CAF's node protocol. With several I/O threads, one of them serves its socket.
+/// If a dialed node answers with a refusal, that is stored in `refusal` before the connection
+/// fails.
+caf::io::scribe_ptr make_native_scribe(caf::io::network::multiplexer& backend,
+                                       caf::io::network::native_socket socket,
+                                       std::shared_ptr<std::string> refusal = nullptr);
+caf::io::scribe_ptr make_native_scribe(caf::io::network::multiplexer& backend,
+                                       tls_socket& verified);
 
 } // namespace cafmq

@@ -96,6 +96,19 @@ auto resident_reads(const std::shared_ptr<const store_view>& view,
   };
 }
 
+/// One for each I/O thread. They have their own threads, so that no socket waits for the disk.
+std::vector<caf::actor> cold_workers(caf::actor_system& system, const broker_ports& ports,
+                                     std::vector<caf::actor_addr>& owned) {
+  std::vector<caf::actor> result;
+  while (ports.where == placement::own_thread && result.size() < ports.readers.size())
+    owned.push_back(result.emplace_back(spawn_cold_worker(system)).address());
+  return result;
+}
+
+caf::execution_unit* replication_home(const broker_ports& ports) {
+  return ports.readers.empty() ? ports.disk_home : ports.readers.back().reader;
+}
+
 auto queue_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const broker_parts& of, caf::execution_unit* home,
                  const std::shared_ptr<const pull_readers>& readers, const read_budget& responses) {
@@ -336,16 +349,16 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   metadata_store_ = spawn_metadata_store(system, ports.where, loaded);
   caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
                  use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
-  cold_reader_ =
-    spawn_cold_reader(system, ports.where, view, counters, config.slow_request,
-                      ports.reads.responses, {ports.tier, config.store.tiered_store_cache_bytes});
+  cold_reader_ = spawn_cold_reader(
+    system, ports.where, view, counters, config.slow_request, ports.reads.responses,
+    {ports.tier, config.store.tiered_store_cache_bytes}, cold_workers(system, ports, *owned_));
   if (!ports.readers.empty())
     readers_ = std::make_shared<const pull_readers>(
       system, ports.readers,
       pull_reader_parts{resident_reads(view, ports.reads.responses), cold_reader_, counters});
   log_source_ = spawn_log_source(system, config,
                                  {view, commit_log_, cold_reader_, metadata_store_,
-                                  loaded.identity.members, ports.disk_home, live});
+                                  loaded.identity.members, replication_home(ports), live});
   broker_parts parts;
   parts.commit_log = commit_log_;
   parts.metadata_store = metadata_store_;
@@ -402,7 +415,7 @@ bool broker_assembly::stop(const end_one& end) {
   finish(healer_, "log repair actor");
   finish(broker_, "broker");
   for (const auto& address : std::exchange(*owned_, {}))
-    finish(caf::actor_cast<caf::actor>(address), "group or delay actor");
+    finish(caf::actor_cast<caf::actor>(address), "group, delay or read actor");
   if (const auto readers = std::exchange(readers_, nullptr))
     for (const auto& reader : readers->all())
       finish(reader, "pull reader");

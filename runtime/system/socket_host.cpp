@@ -50,10 +50,10 @@ public:
   }
 
   void stop() override {
+    middleman::stop(); // it closes the native links, whose sockets are on the other loops
     supervisors_.clear();
     for (auto& thread : threads_)
       thread.join();
-    middleman::stop();
     watch_.stop();
   }
 

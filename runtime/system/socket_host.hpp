@@ -12,8 +12,8 @@
 #include "runtime/system/link_backlog.hpp"
 
 // The event loops of a node. The main loop has the ports, the native protocol and the broker. With
-// several I/O threads, the connections of RocketMQ clients have loops of their own. A system that
-// is not a node's has CAF's loop as its only one.
+// several I/O threads, the connections of RocketMQ clients and the sockets of native links are on
+// other loops. A system that is not a node's has CAF's loop as its only one.
 
 namespace cafmq {
 

@@ -39,7 +39,7 @@ pull_readers::pull_readers(caf::actor_system& system, const std::vector<reader_p
 }
 
 pull_reader_handle pull_readers::reader_for(const caf::strong_actor_ptr& client) const {
-  if (!client || readers_.empty() || client->node() != readers_.front().node()) return {};
+  if (!client || readers_.empty()) return {};
   const auto own = std::ranges::find(places_, home_of(*client->get()), &reader_place::sessions);
   if (own == places_.end()) return readers_[client->id() % readers_.size()];
   return readers_[static_cast<std::size_t>(own - places_.begin())];

@@ -38,9 +38,8 @@ public:
   pull_readers(caf::actor_system& system, const std::vector<reader_place>& places,
                const pull_reader_parts& parts);
 
-  /// A session gets the reader of its own loop, so the response needs no other thread. Other local
-  /// actors are spread over all readers. Null for another node, whose connection is on the queue's
-  /// own thread.
+  /// A session gets the reader of its own loop, so the response needs no other thread. Other
+  /// actors are spread over all readers.
   pull_reader_handle reader_for(const caf::strong_actor_ptr& client) const;
 
   /// Their owner ends them with an exit message.

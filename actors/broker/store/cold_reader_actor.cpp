@@ -57,7 +57,13 @@ struct cold_reader_state {
   read_budget responses;
   std::unique_ptr<task_mailbox> tasks;
   std::unique_ptr<tier_cache> tier;
-  fair_queue<caf::actor_id, std::function<void()>> waiting; ///< for `responses`, by sender
+  fair_queue<caf::actor_id, std::function<void()>> waiting; ///< until `may_read`, by sender
+  bool is_resume_due = false;
+  std::vector<caf::actor> idle_workers;
+  std::size_t busy_workers = 0;
+
+  bool lacks_worker() const { return busy_workers > 0 && idle_workers.empty(); }
+  bool may_read() const { return !lacks_worker() && !responses.is_exhausted(); }
 };
 
 using cold_reader_pointer = cold_reader_inbox::stateful_pointer<cold_reader_state>;
@@ -111,7 +117,13 @@ void read_or_refuse(Promise& promise, Read& read) {
   }
 }
 
-/// Calls `read(promise)` when the budget has room.
+void resume_soon(cold_reader_pointer self) {
+  auto& state = self->state;
+  if (!state.waiting.empty() && !std::exchange(state.is_resume_due, true))
+    self->send(self, resume_reads{});
+}
+
+/// Calls `read(promise)` when the budget has room, and a worker is free.
 template <class T, class Read>
 caf::result<T> when_admitted(cold_reader_pointer self, Read read) {
   constexpr std::size_t waiting_max = 32'768;
@@ -123,13 +135,13 @@ caf::result<T> when_admitted(cold_reader_pointer self, Read read) {
       std::to_string(waiting_max)
         + " reads wait for memory (node.clientMemoryBytes), which is the limit; try again");
   caf::typed_response_promise<T> promise = self->make_response_promise<T>();
-  if (waiting.empty() && !self->state.responses.is_exhausted()) {
+  if (waiting.empty() && self->state.may_read()) {
     read_or_refuse(promise, read);
     return promise;
   }
-  if (waiting.empty()) self->send(self, resume_reads{});
   waiting.push(sender,
                [promise, later = std::move(read)]() mutable { read_or_refuse(promise, later); });
+  resume_soon(self);
   return promise;
 }
 
@@ -139,8 +151,10 @@ void resume_waiting(cold_reader_pointer self) {
   auto& state = self->state;
   if (state.responses.is_exhausted())
     return self->delayed_send(self, std::chrono::milliseconds{1}, resume_reads{});
+  state.is_resume_due = false;
+  if (state.lacks_worker()) return; // until one has finished
   state.waiting.pop()();
-  if (!state.waiting.empty()) self->send(self, resume_reads{});
+  resume_soon(self);
 }
 
 /// Null: the pull wants messages whatever their properties are.
@@ -169,15 +183,11 @@ void deliver_sound(cold_reader_pointer self, const store_view& view, pull_messag
   deliver_read(self, promise, view.read(pull, filter.get()));
 }
 
-/// Reads, and tells when the disk was slow.
-caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& view,
-                                    const pull_messages& pull, const filter_ptr& filter,
-                                    tier_access& tier) {
-  const auto begun = self->clock().now();
-  auto found = view.read(pull, filter.get(), &tier);
+void report_if_slow(cold_reader_pointer self, const pull_messages& pull,
+                    caf::actor_clock::time_point begun) {
   const auto now = self->clock().now();
   auto& slow = self->state.slow_pulls;
-  if (!slow.is_slow(now - begun)) return found;
+  if (!slow.is_slow(now - begun)) return;
   if (const auto left_out = slow.next_line(now))
     log::warn(
       "pull-slow", "a pull of ", pull.client, " in group ", pull.group, " from queue ", pull.queue,
@@ -186,7 +196,6 @@ caf::expected<pulled_messages> read(cold_reader_pointer self, const store_view& 
       " ms for the disk",
       *left_out == 0 ? "" : "; " + std::to_string(*left_out) + " more since the last report",
       log::about(pull.from));
-  return found;
 }
 
 /// Another member may have sound copies of what the disk has damaged here.
@@ -213,15 +222,50 @@ void finish_pull(cold_reader_pointer self, const std::shared_ptr<const store_vie
       });
 }
 
+/// Calls `done` with an error if the messages are in the tier, or the worker has failed.
+void read_in_worker(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
+                    const pull_messages& pull, const filter_ptr& filter,
+                    const object_store::callback<pulled_messages>& done) {
+  auto& state = self->state;
+  const auto worker = state.idle_workers.back();
+  state.idle_workers.pop_back();
+  ++state.busy_workers;
+  const auto found = std::make_shared<caf::expected<pulled_messages>>(caf::sec::runtime_error);
+  const auto finish = [=, begun = self->clock().now()] {
+    --self->state.busy_workers;
+    report_if_slow(self, pull, begun);
+    done(std::move(*found));
+    resume_soon(self);
+  };
+  self
+    ->request(worker, caf::infinite, posted_task{[=] { *found = view->read(pull, filter.get()); }})
+    .then(
+      [=] {
+        self->state.idle_workers.push_back(worker);
+        finish();
+      },
+      [=](const caf::error&) { finish(); });
+}
+
 void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
                const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise) {
   const auto parsed = filter_of(self, pull);
   if (!parsed) return deliver_read<pulled_messages>(self, promise, parsed.error());
-  read_across_tier<pulled_messages>(
-    self, [=](tier_access& tier) { return read(self, *view, pull, *parsed, tier); },
-    [=](caf::expected<pulled_messages> found) {
-      finish_pull(self, view, pull, promise, *parsed, std::move(found));
-    });
+  const auto finish = [=](caf::expected<pulled_messages> found) {
+    finish_pull(self, view, pull, promise, *parsed, std::move(found));
+  };
+  const auto read = [=](tier_access& tier) {
+    const auto begun = self->clock().now();
+    auto found = view->read(pull, parsed->get(), &tier);
+    report_if_slow(self, pull, begun);
+    return found;
+  };
+  if (self->state.idle_workers.empty())
+    return read_across_tier<pulled_messages>(self, read, finish);
+  read_in_worker(self, view, pull, *parsed, [=](caf::expected<pulled_messages> found) {
+    if (found) return finish(std::move(found));
+    read_across_tier<pulled_messages>(self, read, finish);
+  });
 }
 
 caf::result<found_offset> search_by_time(cold_reader_pointer self,
@@ -259,12 +303,12 @@ caf::result<store_times> find_store_times(cold_reader_pointer self,
   return promise;
 }
 
-cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
-                                                   const std::shared_ptr<const store_view>& view,
-                                                   std::shared_ptr<broker_counters> counters,
-                                                   std::chrono::milliseconds slow_request,
-                                                   read_budget responses, cold_tier tier) {
+cold_reader_inbox::behavior_type
+cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
+                  std::shared_ptr<broker_counters> counters, std::chrono::milliseconds slow_request,
+                  read_budget responses, cold_tier tier, std::vector<caf::actor> workers) {
   make_safe(self);
+  self->state.idle_workers = std::move(workers);
   self->state.tasks = std::make_unique<task_mailbox>(self->address());
   self->state.tier = std::make_unique<tier_cache>(std::move(tier.objects), view->tier(),
                                                   tier.cache_bytes, self->state.tasks->poster());
@@ -316,19 +360,37 @@ cold_reader_inbox::behavior_type cold_reader_actor(cold_reader_pointer self,
   };
 }
 
+using cold_worker_inbox = typed_handle<void(posted_task)>;
+
+cold_worker_inbox::behavior_type cold_worker_actor(cold_worker_inbox::pointer self) {
+  make_safe(self);
+  return {[](const posted_task& task) {
+    try {
+      task.run();
+    } catch (const std::bad_alloc&) {
+      return; // the cold reader tries again, or refuses the pull
+    }
+  }};
+}
+
 } // namespace
+
+caf::actor spawn_cold_worker(caf::actor_system& system) {
+  return caf::actor_cast<caf::actor>(system.spawn<caf::detached>(cold_worker_actor));
+}
 
 cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
                                      std::shared_ptr<const store_view> view,
                                      std::shared_ptr<broker_counters> counters,
                                      std::chrono::milliseconds slow_request, read_budget responses,
-                                     cold_tier tier) {
+                                     cold_tier tier, std::vector<caf::actor> workers) {
   return caf::actor_cast<cold_reader_handle>(
     where == placement::own_thread
       ? system.spawn<caf::detached>(cold_reader_actor, std::move(view), std::move(counters),
-                                    slow_request, std::move(responses), std::move(tier))
+                                    slow_request, std::move(responses), std::move(tier),
+                                    std::move(workers))
       : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request,
-                     std::move(responses), std::move(tier)));
+                     std::move(responses), std::move(tier), std::move(workers)));
 }
 
 } // namespace cafmq

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <caf/actor.hpp>
 #include <chrono>
 #include <memory>
+#include <vector>
 
 #include "actors/broker/load.hpp"
 #include "actors/broker/read_budget.hpp"
@@ -29,6 +31,10 @@ cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
                                      std::shared_ptr<const store_view> view,
                                      std::shared_ptr<broker_counters> counters = nullptr,
                                      std::chrono::milliseconds slow_request = {},
-                                     read_budget responses = {}, cold_tier tier = {});
+                                     read_budget responses = {}, cold_tier tier = {},
+                                     std::vector<caf::actor> workers = {});
+
+/// A thread that reads local pulls for a cold reader. Its owner ends it with an exit message.
+caf::actor spawn_cold_worker(caf::actor_system& system);
 
 } // namespace cafmq

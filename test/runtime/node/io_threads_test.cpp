@@ -124,6 +124,46 @@ TEST_CASE("node: with several I/O threads, each TLS client gets its messages in 
   CHECK(running.stop());
 }
 
+TEST_CASE("node: with several I/O threads, native clients replay a cold log at the same time") {
+  const temporary_directory directory;
+  auto config = embedded_node_config(directory / "store");
+  config.io_threads = 2;
+  texts bodies(100);
+  for (std::size_t i = 0; i < bodies.size(); ++i)
+    bodies[i] = std::to_string(i);
+  {
+    node first{config};
+    REQUIRE(send_and_consume(first.name_server_address(), "orders", bodies) == bodies);
+    REQUIRE(first.stop());
+  }
+  node running{config};
+  const auto replay = [&](std::size_t number) {
+    client_config settings;
+    settings.namesrv_addr = {running.name_server_address()};
+    const client connection{settings};
+    consumer_config group;
+    group.consumer_group = "replay" + std::to_string(number);
+    group.from = consume_from::first_offset;
+    group.pull_batch_size = 1;
+    pull_consumer reader{connection, group};
+    texts received;
+    if (!reader.subscribe("orders")) return received;
+    while (received.size() < bodies.size()) {
+      const auto messages = reader.poll(60s);
+      if (!messages || messages->empty()) break;
+      for (const auto& one : *messages)
+        received.emplace_back(one.body());
+    }
+    return received;
+  };
+  std::vector<std::future<texts>> clients(6);
+  for (std::size_t i = 0; i < clients.size(); ++i)
+    clients[i] = std::async(std::launch::async, replay, i);
+  for (auto& one : clients)
+    CHECK(one.get() == bodies);
+  CHECK(running.stop());
+}
+
 TEST_CASE("node: a stalled disk holds up a send, but not routes, heartbeats or recent messages") {
   constexpr std::size_t segment_bytes = 65'536;
   for (const std::uint32_t io_threads : {1U, 3U}) {

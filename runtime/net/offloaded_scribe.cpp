@@ -1,0 +1,256 @@
+#include "runtime/net/offloaded_scribe.hpp"
+
+#include <array>
+#include <caf/io/network/default_multiplexer.hpp>
+#include <caf/io/network/event_handler.hpp>
+#include <caf/make_counted.hpp>
+#include <functional>
+#include <mutex>
+#include <vector>
+
+#include "runtime/system/socket_host.hpp"
+
+namespace cafmq {
+
+namespace {
+
+namespace network = caf::io::network;
+using network::operation;
+
+/// The socket's side. Public functions are called on the main loop, private ones on the I/O loop.
+class offloaded_socket : public network::event_handler,
+                         public std::enable_shared_from_this<offloaded_socket> {
+public:
+  offloaded_socket(network::multiplexer& main, network::multiplexer& io, int socket,
+                   link_transport transport)
+      : event_handler(dynamic_cast<network::default_multiplexer&>(io), socket), main_(main),
+        transport_(std::move(transport)), backlog_(backlog_of(main)) {}
+
+  /// `on_input` is called on the main loop when `take` has news, until `graceful_shutdown`.
+  void start(std::function<void()> on_input) {
+    on_input_ = std::move(on_input);
+    post(&offloaded_socket::resume_reading);
+  }
+
+  /// Replaces `bytes` with what has arrived. False: nothing will follow.
+  bool take(std::vector<char>& bytes) {
+    bytes.clear();
+    const std::lock_guard lock{mutex_};
+    bytes.swap(inbound_);
+    if (bytes.size() >= inbound_bytes_max) post(&offloaded_socket::resume_reading);
+    return !has_ended_;
+  }
+
+  /// Leaves `bytes` empty.
+  void send(std::vector<char>& bytes) {
+    {
+      const std::lock_guard lock{mutex_};
+      if (outbound_.empty())
+        outbound_.swap(bytes);
+      else
+        outbound_.insert(outbound_.end(), bytes.begin(), bytes.end());
+      bytes.clear();
+      backlog_.report(fd(), unwritten_ + outbound_.size(), false);
+      if (std::exchange(is_writing_, true)) return;
+    }
+    post(&offloaded_socket::write);
+  }
+
+  /// What was sent is still written.
+  void graceful_shutdown() override {
+    on_input_ = nullptr;
+    post(&offloaded_socket::drain);
+  }
+
+private:
+  /// Beyond it, the socket is not read until the main loop has caught up.
+  static constexpr std::size_t inbound_bytes_max = std::size_t{1024} * 1024;
+
+  void post(void (offloaded_socket::*step)()) {
+    backend().post([self = shared_from_this(), step] {
+      if (self->has_ended_) return;
+      self->self_ = self;
+      (*self.*step)();
+    });
+  }
+
+  void notify() {
+    main_.post([self = shared_from_this()] {
+      if (const auto on_input = self->on_input_) on_input();
+    });
+  }
+
+  void handle_event(operation what) override {
+    if (has_ended_) return;
+    if (what == operation::read) return read();
+    if (what == operation::write) return write();
+    end();
+  }
+  void removed_from_loop(operation) override {}
+
+  void resume_reading() {
+    if (!is_draining_) activate();
+  }
+
+  void read() {
+    std::array<char, std::size_t{64} * 1024> piece;
+    bool is_news = false;
+    transport_.begin_turn();
+    for (;;) {
+      std::size_t size = 0;
+      if (transport_.read_some(size, fd(), piece.data(), piece.size())
+          == network::rw_state::failure)
+        return end();
+      if (size == 0) break;
+      const std::lock_guard lock{mutex_};
+      is_news = is_news || inbound_.empty();
+      inbound_.insert(inbound_.end(), piece.data(), piece.data() + size);
+      if (inbound_.size() >= inbound_bytes_max) passivate();
+    }
+    if (is_news) notify();
+  }
+
+  void write() {
+    std::unique_lock lock{mutex_};
+    if (unwritten_ == 0) {
+      current_.clear();
+      current_.swap(outbound_);
+      unwritten_ = current_.size();
+    }
+    lock.unlock();
+    std::size_t size = 0;
+    if (unwritten_ > 0
+        && transport_.write_some(size, fd(), &current_[current_.size() - unwritten_], unwritten_)
+             == network::rw_state::failure)
+      return end();
+    lock.lock();
+    unwritten_ -= size;
+    backlog_.report(fd(), unwritten_ + outbound_.size(), true);
+    const bool has_more = is_writing_ = unwritten_ > 0 || !outbound_.empty();
+    lock.unlock();
+    if (has_more) return backend().add(operation::write, fd(), this);
+    backend().del(operation::write, fd(), this);
+    if (is_draining_) end();
+  }
+
+  void drain() {
+    is_draining_ = true;
+    passivate();
+    write();
+  }
+
+  void end() {
+    {
+      const std::lock_guard lock{mutex_};
+      has_ended_ = true;
+    }
+    ::shutdown(fd(), SHUT_WR);
+    passivate();
+    backend().del(operation::write, fd(), this);
+    notify();
+    // The loop refers to this object until it has applied the two removals.
+    backend().post([self = std::move(self_)] { self->backend().handle_internal_events(); });
+  }
+
+  network::multiplexer& main_;
+  std::function<void()> on_input_; // of the main loop
+
+  link_transport transport_; // of the I/O loop, like the next three
+  std::shared_ptr<offloaded_socket> self_;
+  std::vector<char> current_;
+  bool is_draining_ = false;
+
+  std::mutex mutex_; // guards what follows; only the I/O loop changes the last two
+  backlog_entry backlog_;
+  std::vector<char> inbound_;
+  std::vector<char> outbound_;
+  bool is_writing_ = false;
+  std::size_t unwritten_ = 0; // at the end of `current_`
+  bool has_ended_ = false;
+};
+
+class offloaded_scribe : public caf::io::scribe {
+public:
+  offloaded_scribe(network::multiplexer& main, std::shared_ptr<offloaded_socket> socket)
+      : scribe(network::conn_hdl_from_socket(socket->fd())), main_(main),
+        socket_(std::move(socket)) {}
+
+  void configure_read(caf::io::receive_policy::config config) override {
+    wanted_ = config;
+    if (!std::exchange(is_launched_, true)) socket_->start(delivery());
+  }
+  void ack_writes(bool) override {}
+  std::vector<char>& wr_buf() override { return unflushed_; }
+  std::vector<char>& rd_buf() override { return message_; }
+  void flush() override {
+    if (!unflushed_.empty()) socket_->send(unflushed_);
+  }
+  void graceful_shutdown() override { close(false); }
+  std::string addr() const override {
+    const auto found = network::remote_addr_of_fd(socket_->fd());
+    return found ? *found : std::string{};
+  }
+  std::uint16_t port() const override {
+    const auto found = network::remote_port_of_fd(socket_->fd());
+    return found ? *found : std::uint16_t{0};
+  }
+  void add_to_loop() override {
+    if (std::exchange(is_paused_, false)) main_.post(delivery());
+  }
+  void remove_from_loop() override { is_paused_ = true; }
+
+private:
+  std::function<void()> delivery() {
+    return [self = caf::intrusive_ptr<offloaded_scribe>{this}] { self->deliver(); };
+  }
+
+  void deliver() {
+    if (!pass_on()) return;
+    const bool is_open = socket_->take(input_);
+    position_ = 0;
+    if (pass_on() && !is_open) close(true);
+  }
+
+  /// False: the broker actor takes no more.
+  bool pass_on() {
+    while (!is_paused_ && position_ < input_.size()) {
+      const auto size = std::min(wanted_.second - message_.size(), input_.size() - position_);
+      message_.insert(message_.end(), input_.data() + position_, input_.data() + position_ + size);
+      position_ += size;
+      if (message_.size() < wanted_.second
+          && wanted_.first != caf::io::receive_policy_flag::at_most)
+        break;
+      if (!consume(&main_, message_.data(), message_.size())) is_paused_ = true;
+      message_.clear();
+    }
+    return !is_paused_;
+  }
+
+  void close(bool has_failed) {
+    const caf::intrusive_ptr<offloaded_scribe> guard{this};
+    flush();
+    socket_->graceful_shutdown();
+    detach(&main_, has_failed);
+  }
+
+  network::multiplexer& main_;
+  std::shared_ptr<offloaded_socket> socket_;
+  caf::io::receive_policy::config wanted_;
+  std::vector<char> input_;
+  std::size_t position_ = 0; // in `input_`
+  std::vector<char> message_;
+  std::vector<char> unflushed_;
+  bool is_launched_ = false;
+  bool is_paused_ = false;
+};
+
+} // namespace
+
+caf::io::scribe_ptr make_offloaded_scribe(network::multiplexer& main, network::multiplexer& io,
+                                          int socket, link_transport transport) {
+  network::keepalive(socket, true);
+  return caf::make_counted<offloaded_scribe>(
+    main, std::make_shared<offloaded_socket>(main, io, socket, std::move(transport)));
+}
+
+} // namespace cafmq

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <caf/io/network/multiplexer.hpp>
+#include <caf/io/scribe.hpp>
+
+#include "runtime/net/link_transport.hpp"
+
+namespace cafmq {
+
+/// A connection for a broker actor on `main`, whose system calls and TLS run on `io`. It owns
+/// `socket`, and does not acknowledge writes. `io` must run for as long as `main` does.
+caf::io::scribe_ptr make_offloaded_scribe(caf::io::network::multiplexer& main,
+                                          caf::io::network::multiplexer& io, int socket,
+                                          link_transport transport);
+
+} // namespace cafmq
