@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 #include <malloc.h>
+#include <pthread.h>
 #include <sched.h>
 #include <sys/resource.h>
 #include <thread>
@@ -74,8 +75,15 @@ const cgroup_limits& own_cgroup_limits() {
 
 void fit_allocator_to_data_limit() {
 #ifdef __GLIBC__
-  if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0 && data.rlim_cur <= rlim_t{1} << 30)
-    ::mallopt(M_ARENA_MAX, 1);
+  if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) != 0 || data.rlim_cur > rlim_t{1} << 30)
+    return;
+  ::mallopt(M_ARENA_MAX, 1);
+  // The limit also counts each thread's whole stack. This is glibc's size without a stack limit.
+  pthread_attr_t threads;
+  ::pthread_attr_init(&threads);
+  ::pthread_attr_setstacksize(&threads, std::size_t{2} << 20);
+  ::pthread_setattr_default_np(&threads);
+  ::pthread_attr_destroy(&threads);
 #endif
 }
 
