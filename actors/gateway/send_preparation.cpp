@@ -130,7 +130,8 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
   result.sent.born_timestamp = request.born_timestamp;
   result.sent.topic_hash = std::hash<std::string_view>{}(request.topic);
   result.is_plain = true;
-  result.drafts.reserve(request.message.body.size() + properties.size() + 256);
+  result.drafts.reserve(request.message.body.size() + properties.size()
+                        + (request.topic.size() + 160) * (request.batch.size() + 2));
   const bool is_batch = !request.batch.empty();
   for (const auto& one : is_batch ? std::span{request.batch} : std::span{&request.message, 1})
     if (auto refused = add_message(all, one, result)) return refused;

@@ -75,7 +75,7 @@ std::string encode_native(const detail::message_functions& with, const void* mes
   std::vector<char> bytes;
   caf::binary_serializer sink{no_context, bytes};
   static_cast<void>(with.save(sink, const_cast<void*>(message))); // memory takes everything
-  return {bytes.begin(), bytes.end()};
+  return {bytes.data(), bytes.size()}; // from iterators, it would be copied byte by byte
 }
 
 caf::error decode_native(const detail::message_functions& with, std::string_view body,

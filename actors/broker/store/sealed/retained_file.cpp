@@ -190,7 +190,8 @@ std::string retained_file_writer::text(log_position begin, log_position end) con
   const std::span index{reinterpret_cast<std::uint8_t*>(out.data()), out.size()};
   store_big_endian(&index[4],
                    static_cast<std::int32_t>(crc32(index.subspan(retained_checked_from))));
-  return out += records_;
+  out += records_;
+  return out;
 }
 
 } // namespace cafmq
