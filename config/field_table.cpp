@@ -12,10 +12,10 @@ void add_node_fields(std::vector<config_field>& table) {
   field_builder<node_config> f{table, "node", [](settings& s) -> node_config& { return s.node; }};
   f.number("schedulerThreads", &node_config::scheduler_threads, "", 0, 1'024,
            "Threads that run actors; 0 means one per core.");
-  f.number(
-    "ioThreads", &node_config::io_threads, "", 0, 64,
-    "Threads that serve the connections of RocketMQ clients. With 1, the broker and its commit log "
-    "share that thread. 0 is one per core, at most 64, and 1 with up to two cores.");
+  f.number("ioThreads", &node_config::io_threads, "", 0, 64,
+           "Threads that serve the connections of clients and nodes. With 1, the broker and its "
+           "commit log "
+           "share that thread. 0 is one per core, at most 64, and 1 with up to two cores.");
   f.number("busyPollMicros", &node_config::busy_poll_micros, "", 0, 10'000,
            "How many microseconds a master and its slaves poll for each other before they sleep, "
            "while a single send is replicated. 0 is off. It is always off under a CPU quota of "
