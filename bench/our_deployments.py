@@ -1,4 +1,4 @@
-"""CafMQ's side of bench/deployed, with its native client. Each measurement has a new cluster."""
+"""The cost of a replica and of delays in bench/deployed, with the native client. Each measurement has a new cluster."""
 
 # The older modules of bench/ have no type annotations.
 # mypy: allow-untyped-calls
@@ -12,8 +12,7 @@ import stories
 from lib import machine
 from lib.processes import BenchError, run_to_end
 from our_cluster import TOPIC, OurCluster
-from ours import CommandLines
-from peers.replicated_peer import RATES, RUN_SECONDS, SIZE, figure_of, message_count
+from peers.replicated_peer import RUN_SECONDS, SIZE
 
 DELAYS = {"plain": (), "timer": ("--delay", "1d"), "level": ("--delay-level", "18")}
 DELAYED_SIZE = 20
@@ -31,7 +30,6 @@ def parse_produce_rate(lines: list[str]) -> int:
 class OurDeployments(OurCluster):
     name = "CafMQ (native client)"
     slow_to_warm = False
-    controlled_nodes = ("a", "b", "c")
 
     def __init__(self, work: str | None, program: str, fetches: int | None) -> None:
         super().__init__(work, program)
@@ -39,8 +37,6 @@ class OurDeployments(OurCluster):
 
     def measurements(self) -> dict[str, Callable[[bool], dict[str, Any]]]:
         found: dict[str, Callable[[bool], dict[str, Any]]] = {}
-        for name, rate in RATES.items():
-            found[name] = functools.partial(self._three_replicas, rate)
         for name, options in DELAYS.items():
             found[name] = functools.partial(self._produce, options)
         for senders in SENDERS:
@@ -56,19 +52,7 @@ class OurDeployments(OurCluster):
             self.stop()
 
     def _start_broker(self, node: str, settings: dict[str, Any]) -> None:
-        minimum = {"minInSyncReplicas": 2} if "controllerAddr" in settings else {}
-        super()._start_broker(node, settings | minimum | self._settings)
-
-    def _three_replicas(self, rate: int, quick: bool) -> dict[str, Any]:
-        self.start(stories.CONTROLLED)
-        how = ("latency", TOPIC, "--rate", str(rate)) if rate else ("send", TOPIC, "--mode", "pipelined")
-        command = self._command("bench", *how, "--size", str(SIZE), "--count", str(message_count(rate, quick)), "--json")
-        run_to_end(command, timeout_seconds=RUN_SECONDS)  # the warm-up
-        result = CommandLines.result(run_to_end(command, timeout_seconds=RUN_SECONDS))
-        if not any(self._has_all_in_sync(line) for line in self._show()):
-            raise BenchError("a replica fell out of sync during the run")
-        figure: dict[str, Any] = figure_of(result, rate)
-        return figure
+        super()._start_broker(node, settings | self._settings)
 
     def _send(self, layout: str, senders: int, quick: bool) -> dict[str, Any]:
         self.start(layout)

@@ -1,4 +1,4 @@
-"""The recommended deployment for the failover scenarios. Its producers and consumers have a user and TLS."""
+"""The recommended deployment. Its producers and consumers have a user and TLS."""
 
 # The modules of bench/ have no type annotations, and are found only at run time.
 # mypy: disable-error-code="import-not-found,no-untyped-call,arg-type"
@@ -22,7 +22,7 @@ class SecuredCluster(OurCluster):
         security = pathlib.Path(self._directory) / "security"
         password = security / "admin-password"  # any secret will do
         for words in (("user", "create", USER, "--password-file", str(password)),
-                      ("acl", "allow", USER, f"Topic:{TOPIC}", "Pub,Sub"), ("acl", "allow", USER, "Group:readers_*", "Sub")):
+                      ("acl", "allow", USER, f"Topic:{TOPIC}*", "Pub,Sub"), ("acl", "allow", USER, "Group:readers_*", "Sub")):
             run_to_end(self._command(*words), timeout_seconds=START_SECONDS)
         settings = json.loads((security / "admin.json").read_text())
         settings["client"]["accessKey"] = USER

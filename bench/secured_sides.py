@@ -1,71 +1,194 @@
-"""A master and a synchronous slave with users, loaded by Apache's programs over TLS. Both sides get the same files."""
+"""The sides of bench/deployed that Apache's Java clients load, with TLS and a user: CafMQ, and Apache with three replicas."""
 
 # The older modules of bench/ have no type annotations.
 # mypy: allow-untyped-calls
 
+import functools
 import json
+import os
+import pathlib
 import time
-from collections.abc import Callable, Iterator
 from typing import Any
 
+import stories
 from lib import ports
-from lib.processes import BenchError, Child, CpuHistory, wait_until
-from peers import remoting_request
+from lib.packages import cache_directory, compiled_java
+from lib.processes import BenchError, Child, memory_bytes, wait_until
+from peers import remoting_request, rocketmq
 from peers.remoting_load import SEND_MESSAGE_V2
-from peers.rocketmq import BROKER_NAME, EXAMPLES, GROUP, HEAP, QUEUES, TOPIC, RateLines, warm_seconds
-from protocol_sides import CafMq, Served
+from peers.replicated_peer import REPLICAS, SIZE, START_SECONDS, USER, Figure, Side, cpu_of
+from peers.rocketmq import BROKER_NAME, HEAP, QUEUES, TOPIC
+from peers.rocketmq_proxy import PROXY, SDK, Proxy, jars
+from recommended_side import SENDERS, RecommendedCluster
 
-MEASUREMENT = "secured-pair"
+PROGRAMS = pathlib.Path(__file__).resolve().parent / "peers"
+JARS = cache_directory(f"rocketmq-{rocketmq.VERSION}") / "lib"
+WORKLOADS = ("remoting", "grpc", "pop")  # each has its own topic and group
 ADMIN = ("admin", "secret-of-admin")
-USER = ("shop", "secret-of-shop")
 CREATE_USER, CREATE_ACL = 3001, 3006
-SIZE = 1024
-START_SECONDS = 180
 AUTH = "org.apache.rocketmq.auth"
 BROKER_SETTINGS = {
     "brokerClusterName": "DefaultCluster", "brokerName": BROKER_NAME, "brokerIP1": ports.LOOPBACK, "brokerIP2": ports.LOOPBACK,
-    "bindAddress": ports.LOOPBACK, "inSyncReplicas": 2, "totalReplicas": 2,
+    "bindAddress": ports.LOOPBACK, "inSyncReplicas": 2, "totalReplicas": REPLICAS,
     "authenticationEnabled": "true", "authorizationEnabled": "true",
     "authenticationMetadataProvider": f"{AUTH}.authentication.provider.LocalAuthenticationMetadataProvider",
     "authorizationMetadataProvider": f"{AUTH}.authorization.provider.LocalAuthorizationMetadataProvider",
     "initAuthenticationUser": json.dumps({"username": ADMIN[0], "password": ADMIN[1]}),
     "innerClientAuthenticationCredentials": json.dumps({"accessKey": ADMIN[0], "secretKey": ADMIN[1]})}
+PROXY_SETTINGS = {
+    "authenticationEnabled": True, "authorizationEnabled": True, "enableAclRpcHookForClusterMode": True,
+    "authenticationMetadataProvider": "org.apache.rocketmq.proxy.auth.ProxyAuthenticationMetadataProvider",
+    "authorizationMetadataProvider": "org.apache.rocketmq.proxy.auth.ProxyAuthorizationMetadataProvider",
+    "innerClientAuthenticationCredentials": BROKER_SETTINGS["innerClientAuthenticationCredentials"]}
 
 
-class SummedCpu:
-    """Stands in for the CpuHistory of one broker."""
+class JavaSide(Side):
+    """One JVM sends and consumes. Its senders wait between the rounds."""
 
-    def __init__(self, *histories: CpuHistory) -> None:
-        self._histories = histories
+    slow_to_warm = True
+    warm_seconds = 45
+    resume_seconds = 3
+    user = USER
+    client: Child | None = None
 
-    def between(self, begin: float, end: float) -> float:
-        return float(sum(history.between(begin, end) for history in self._histories))
+    def endpoint(self, workload: str) -> str:
+        raise NotImplementedError
+
+    def prepare(self) -> None:
+        rocketmq.RocketMq().prepare()
+        self._grpc = compiled_java(PROGRAMS / "RocketMqGrpcLoad.java", jars(*SDK))
+        self._remoting = compiled_java(PROGRAMS / "RocketMqRemotingLoad.java", JARS)
+
+    def warm_up(self, workload: str, quick: bool) -> None:
+        if self.client:
+            self.client.kill()
+        self._totals: list[dict[str, float]] = []
+        program = self._grpc if workload == "grpc" else ["-Dtls.enable=true", f"-Dpop={workload == 'pop'}", *self._remoting]
+        self.client = self.spawn(["java", *HEAP, f"-Duser.home={self.folder}", *program, self.endpoint(workload), f"{TOPIC}-{workload}",
+                                  str(SIZE), str(SENDERS), f"readers_{workload}", *self.user], on_line=self._note)
+        wait_until(lambda: self._totals and self._totals[-1]["consumed"], timeout_seconds=START_SECONDS, child=self.client,
+                   what="the first consumed message", poll_seconds=0.2)
+        self._totals_after(0 if quick else self.warm_seconds)
+
+    def _note(self, seconds: float, text: str) -> None:
+        if text.startswith("totals "):
+            counts = {key: float(value) for key, value in rocketmq.numbers_of(text).items()}
+            self._totals.append({"seconds": seconds, "cpu": cpu_of(self.servers), **counts})
+
+    def _totals_after(self, seconds: int) -> dict[str, float]:
+        moment = time.monotonic() + seconds
+        wait_until(lambda: self._totals and self._totals[-1]["seconds"] >= moment, timeout_seconds=seconds + START_SECONDS,
+                   child=self.client, what="the Java client", poll_seconds=0.2)
+        return self._totals[-1]
+
+    def run(self, workload: str, quick: bool) -> Figure:
+        """The rate is the mean of sends and receipts, since the backlog changes within a round."""
+        paused = self.folder / f"{TOPIC}-{workload}.paused"
+        paused.unlink(missing_ok=True)
+        before = self._totals_after(self.resume_seconds)
+        used = {key: value - before[key] for key, value in self._totals_after(rocketmq.WINDOW_SECONDS).items()}
+        paused.touch()
+        self._totals_after(1)
+        if not used["consumed"] or used["failed"] > used["sent"] / 20:
+            raise BenchError(f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed")
+        messages = (used["sent"] + used["consumed"]) / 2
+        return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages,
+                "anonBytes": sum(memory_bytes(one.pid)["anon"] for one in self.servers)}
 
 
-class SecuredApache(Served):
-    def measurements(self) -> dict[str, Callable[[bool], Iterator[dict[str, Any]]]]:
-        return {MEASUREMENT: self._produce_and_consume}
+class SecuredCafMq(JavaSide):
+    def __init__(self, work: str, program: str, name: str = "CafMQ") -> None:
+        super().__init__(work)
+        self.name = name
+        self._cluster = RecommendedCluster(work, program)
 
-    def _java(self, main_class: str, arguments: list[str], heap: tuple[str, ...], on_line: Any = None, processors: Any = None) -> Any:
-        if main_class.startswith(EXAMPLES):
-            arguments = [*arguments, "-a", "true", "-ak", USER[0], "-sk", USER[1]]
-            heap = (*heap, "-Dtls.enable=true")
-        return super()._java(main_class, arguments, heap, on_line, processors)
+    def launch(self) -> None:
+        self._cleanup.enter_context(self._cluster).start(stories.CONTROLLED)
+        self.servers, self.user = list(self._cluster.nodes().values()), self._cluster.user()
+        for workload in WORKLOADS:
+            self._cluster.create_topic(f"{TOPIC}-{workload}")
 
-    def _start_replica(self, number: int, role: str) -> tuple[Child, int]:
-        port = ports.free_port(neighbours=(-2, 1))
-        self._write_config(f"{role}.conf", BROKER_SETTINGS | {
-            "brokerId": number, "brokerRole": role, "listenPort": port, "haListenPort": port + 1,
-            "namesrvAddr": f"{ports.LOOPBACK}:{self._name_server_port}", "storePathRootDir": f"{self._home}/{role}"})
-        child = self._serve("org.apache.rocketmq.broker.BrokerStartup", f"{role}.conf", HEAP)
-        wait_until(lambda: ports.accepts(port) and remoting_request.has_broker(self._name_server_port, BROKER_NAME),
-                   timeout_seconds=START_SECONDS, child=child, what=role, poll_seconds=0.2)
-        return child, port
+    def endpoint(self, workload: str) -> str:
+        return str(self._cluster.name_servers())
+
+    def run(self, workload: str, quick: bool) -> Figure:
+        figure = super().run(workload, quick)
+        self._cluster.check_replicas()
+        return figure
+
+
+class SecuredApache(JavaSide):
+    """Its processes are stopped between the rounds, because they use the CPU when idle. Each makes its own certificate."""
+
+    name = f"Apache RocketMQ {rocketmq.VERSION}"
+    warm_seconds = 90
+    resume_seconds = rocketmq.RESUME_SECONDS
+
+    def prepare(self) -> None:
+        super().prepare()
+        jars(*PROXY)
+
+    def _serve(self, main_class: str, port: int, settings: dict[str, Any]) -> None:
+        home = self.folder / str(port)
+        home.mkdir()
+        (home / "node.conf").write_text("".join(f"{key}={value}\n" for key, value in (settings | {"listenPort": port}).items()))
+        self.servers.append(self.spawn(["java", *HEAP, f"-Duser.home={home}", "-cp", f"{JARS}/*", f"org.apache.rocketmq.{main_class}",
+                                        "-c", str(home / "node.conf")], env=dict(os.environ, ROCKETMQ_HOME=str(home))))
+        wait_until(functools.partial(ports.accepts, port), timeout_seconds=START_SECONDS, child=self.servers[-1], what=main_class,
+                   poll_seconds=0.2)
+
+    def _start_replica(self, number: int) -> int:
+        """Only the master needs the timer wheel, for pops."""
+        port: int = ports.free_port(neighbours=(-2, 1))
+        self._serve("broker.BrokerStartup", port, BROKER_SETTINGS | {
+            "brokerId": number, "brokerRole": "SLAVE" if number else "SYNC_MASTER", "timerWheelEnable": number == 0,
+            "haListenPort": port + 1, "namesrvAddr": self._name_server, "transactionMetricFlushInterval": 1000})
+        return port
+
+    def launch(self) -> None:
+        port = ports.free_port()
+        self._name_server = f"{ports.LOOPBACK}:{port}"
+        self._serve("namesrv.NamesrvStartup", port, {"bindAddress": ports.LOOPBACK})
+        self._broker_port = self._start_replica(0)
+        wait_until(lambda: remoting_request.has_broker(port, BROKER_NAME), timeout_seconds=START_SECONDS, what="the master")
+        for topic in (TOPIC, *(f"{TOPIC}-{workload}" for workload in WORKLOADS)):
+            remoting_request.create_topic(self._broker_port, topic, QUEUES, ADMIN)
+        self._create_user()
+        for number in range(1, REPLICAS):
+            self._start_replica(number)
+        self._await_slave()
+        if self._is_acknowledged(None):
+            raise BenchError("the broker accepts sends without a user")
+        for server in self.servers:
+            server.pause()
+
+    def _await_slave(self) -> None:
+        wait_until(lambda: self._is_acknowledged(USER), timeout_seconds=START_SECONDS, what="a replicated send", poll_seconds=1)
+
+    def endpoint(self, workload: str) -> str:
+        if workload != "grpc":
+            return self._name_server
+        proxy = Proxy(self.folder / "proxy", self._name_server, HEAP, **PROXY_SETTINGS)
+        self._cleanup.callback(proxy.child.kill)
+        self.servers.append(proxy.child)
+        proxy.await_ready()
+        return f"{ports.LOOPBACK}:{proxy.grpc_port}"
+
+    def measure(self, workload: str, quick: bool, again: bool = False) -> Figure:
+        try:
+            for child in filter(None, [*self.servers, self.client]):
+                child.resume()
+            self._await_slave()
+            return super().measure(workload, quick)
+        finally:
+            for child in filter(None, [self.client, *self.servers]):
+                child.pause()
 
     def _create_user(self) -> None:
-        entries = [{"resource": one, "actions": ["Pub", "Sub"], "decision": "Allow"} for one in (f"Topic:{TOPIC}", f"Group:{GROUP}*")]
+        entries = [{"resource": one, "actions": ["Pub", "Sub"], "decision": "Allow"} for one in (f"Topic:{TOPIC}*", "Group:readers_*")]
         subject = f"User:{USER[0]}"
         requests: list[tuple[int, dict[str, str], dict[str, Any]]] = [
+            (remoting_request.UPDATE_AND_CREATE_SUBSCRIPTION_GROUP, {}, {"groupName": "readers_grpc"}),
             (CREATE_USER, {"username": USER[0]}, {"username": USER[0], "password": USER[1], "userType": "Normal"}),
             (CREATE_ACL, {"subject": subject}, {"subject": subject, "policies": [{"policyType": "Custom", "entries": entries}]})]
         for request, fields, body in requests:
@@ -75,40 +198,8 @@ class SecuredApache(Served):
                 raise BenchError(f"request {request} for the user was refused with {code}: {remark}")
 
     def _is_acknowledged(self, user: tuple[str, str] | None) -> bool:
-        """Whether a send gets SEND_OK. Apache's producer also counts sends that no slave has confirmed."""
+        """Whether a send gets SEND_OK."""
         fields = {"a": "probe", "b": TOPIC, "c": "TBW102", "d": str(QUEUES), "e": "0", "f": "0", "g": str(int(time.time() * 1000)),
                   "h": "0", "i": "WAIT\x01true\x02", "j": "0", "k": "false", "m": "false"}
         code, _, _ = remoting_request.ask(self._broker_port, SEND_MESSAGE_V2, fields, b"probe", user=user, timeout_seconds=30)
         return bool(code == remoting_request.SUCCESS)
-
-    def _launch_pair(self) -> tuple[Child, Child]:
-        """Returns master and slave. The name server and both brokers use a certificate that they make at their start."""
-        self._launch_name_server()
-        master, self._broker_port = self._start_replica(0, "SYNC_MASTER")
-        self._broker = master
-        remoting_request.create_topic(self._broker_port, TOPIC, QUEUES, ADMIN)
-        self._create_user()
-        slave, _ = self._start_replica(1, "SLAVE")
-        wait_until(lambda: remoting_request.has_route(self._name_server_port, TOPIC) and self._is_acknowledged(USER),
-                   timeout_seconds=START_SECONDS, child=slave, what="a replicated send", poll_seconds=1)
-        if self._is_acknowledged(None):
-            raise BenchError("the broker accepts sends without a user")
-        return master, slave
-
-    def _produce_and_consume(self, quick: bool) -> Iterator[dict[str, Any]]:
-        """The rate is what the consumer got."""
-        master, slave = self._launch_pair()
-        with CpuHistory(master.pid) as master_cpu, CpuHistory(slave.pid) as slave_cpu:
-            reader = self._follow()
-            writer = self._produce(SIZE, ("Producer", "-w", "64"))
-            for sent in self._windows(writer, warm_seconds(quick)):
-                got = self._line_after(reader, sent[0])
-                if RateLines.rate(got[1]) == 0:
-                    raise BenchError(f"the consumer got nothing: {reader.child.tail()}")
-                if not self._is_acknowledged(USER):
-                    raise BenchError("the slave stopped confirming sends during the run")
-                yield self._figure(got, SummedCpu(master_cpu, slave_cpu), sendRate=RateLines.rate(sent[1]))
-
-
-class SecuredCafMq(SecuredApache, CafMq):
-    """The same, with `cafmq node` as each server."""

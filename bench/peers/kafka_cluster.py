@@ -8,28 +8,37 @@ import pathlib
 import secrets
 
 from lib import ports
-from lib.packages import cache_directory, require_jars
-from lib.processes import Child, run_to_end, wait_until
-from peers.replicated_peer import REPLICAS, START_SECONDS, ReplicatedPeer
+from lib.packages import cache_directory, compiled_java, require_jars
+from lib.processes import run_to_end, wait_until
+from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer
 
 VERSION = "4.4.0"
 HEAP = ("-Xms512m", "-Xmx512m")
 PROGRAM = pathlib.Path(__file__).with_name("KafkaLoad.java")
+SECURITY = {
+    "listener.security.protocol.map": "CLIENT:SASL_SSL,NODE:SSL,CONTROLLER:SSL", "inter.broker.listener.name": "NODE",
+    "ssl.keystore.type": "PEM", "ssl.keystore.location": "both.pem", "ssl.truststore.type": "PEM", "ssl.truststore.location": "cert.pem",
+    "ssl.client.auth": "required", "sasl.enabled.mechanisms": "PLAIN",
+    "listener.name.client.plain.sasl.jaas.config":
+        f'org.apache.kafka.common.security.plain.PlainLoginModule required user_{USER[0]}="{USER[1]}";',
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": f"User:CN=node;User:{USER[0]}"}
 
 
 class KafkaCluster(ReplicatedPeer):
-    name = f"Kafka {VERSION} (Java producer)"
+    name = f"Kafka {VERSION} (Java client)"
     slow_to_warm = True
 
-    def __init__(self, work_directory: str | None = None) -> None:
-        super().__init__(work_directory)
+    def __init__(self, work: str) -> None:
+        super().__init__(work)
         self._jars = cache_directory(f"kafka-{VERSION}")
 
     def prepare(self) -> None:
         require_jars(self._jars, "org.apache.kafka", ("kafka_2.13",), VERSION)
 
-    def launch(self) -> list[str]:
-        directory = pathlib.Path(self.new_directory("kafka"))
+    def launch(self) -> None:
+        directory = self.folder
+        self.make_certificate()
+        (directory / "both.pem").write_text((directory / "key.pem").read_text() + (directory / "cert.pem").read_text())
         java = ["java", *HEAP, "-cp", f"{self._jars}/lib/*"]
         clients = [ports.free_port() for _ in range(REPLICAS)]
         controllers = [ports.free_port() for _ in range(REPLICAS)]
@@ -38,15 +47,18 @@ class KafkaCluster(ReplicatedPeer):
         configs = []
         for number, (client, controller) in enumerate(zip(clients, controllers, strict=True)):
             settings = {"process.roles": "broker,controller", "node.id": number, "controller.quorum.voters": voters,
-                        "listeners": f"PLAINTEXT://{ports.LOOPBACK}:{client},CONTROLLER://{ports.LOOPBACK}:{controller}",
+                        "listeners": f"CLIENT://{ports.LOOPBACK}:{client},NODE://{ports.LOOPBACK}:{ports.free_port()},"
+                                     f"CONTROLLER://{ports.LOOPBACK}:{controller}",
+                        "offsets.topic.num.partitions": 1, **SECURITY,
                         "controller.listener.names": "CONTROLLER", "log.dirs": directory / str(number), "min.insync.replicas": 2}
             config = directory / f"{number}.properties"
             config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
             run_to_end([*java, "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", str(config)], timeout_seconds=START_SECONDS)
             configs.append(config)
         for config in configs:
-            self._servers.append(Child([*java, "kafka.Kafka", str(config)], cwd=directory))
-        for server, client in zip(self._servers, clients, strict=True):
+            self.servers.append(self.spawn([*java, "kafka.Kafka", str(config)]))
+        for server, client in zip(self.servers, clients, strict=True):
             wait_until(functools.partial(ports.accepts, client), timeout_seconds=START_SECONDS, child=server, what="Kafka",
                        poll_seconds=0.2)
-        return [*java, str(PROGRAM), ",".join(f"{ports.LOOPBACK}:{port}" for port in clients)]
+        servers = ",".join(f"{ports.LOOPBACK}:{port}" for port in clients)
+        self.start_load(["java", *HEAP, *compiled_java(PROGRAM, self._jars / "lib"), servers])

@@ -10,8 +10,8 @@ import pathlib
 
 from lib import ports
 from lib.packages import cache_directory, require_programs
-from lib.processes import Child, run_to_end, wait_until
-from peers.replicated_peer import REPLICAS, START_SECONDS, ReplicatedPeer
+from lib.processes import run_to_end, wait_until
+from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer
 
 SERVER_VERSION = "v2.15.3"
 CLIENT_VERSION = "v1.56.0"
@@ -20,10 +20,10 @@ SOURCE = pathlib.Path(__file__).with_name("nats_load.go")
 
 
 class NatsCluster(ReplicatedPeer):
-    name = f"NATS JetStream {SERVER_VERSION} (nats.go)"
+    name = f"NATS JetStream {SERVER_VERSION[1:]} (nats.go)"
 
-    def __init__(self, work_directory: str | None = None) -> None:
-        super().__init__(work_directory)
+    def __init__(self, work: str) -> None:
+        super().__init__(work)
         self._server = cache_directory(f"nats-server-{SERVER_VERSION}") / "nats-server"
         digest = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
         self._load = cache_directory(f"nats-load-{CLIENT_VERSION}-{digest}") / "load"
@@ -42,16 +42,19 @@ class NatsCluster(ReplicatedPeer):
             for words in (("mod", "tidy"), ("build", "-o", str(self._load), ".")):
                 run_to_end(["go", *words], timeout_seconds=BUILD_SECONDS, cwd=folder)
 
-    def launch(self) -> list[str]:
-        directory = pathlib.Path(self.new_directory("nats"))
+    def launch(self) -> None:
+        self.make_certificate()
         clients = [ports.free_port() for _ in range(REPLICAS)]
         routes = [ports.free_port() for _ in range(REPLICAS)]
         listed = ", ".join(f'"nats://{ports.LOOPBACK}:{port}"' for port in routes)
+        tls = 'tls { cert_file: "cert.pem", key_file: "key.pem", ca_file: "cert.pem" }'
+        permissions = '{ publish: ["orders", "$JS.>"], subscribe: "_INBOX.>" }'
         for number, (client, route) in enumerate(zip(clients, routes, strict=True)):
-            config = directory / f"{number}.conf"
-            config.write_text(f'server_name: "n{number}"\nlisten: "{ports.LOOPBACK}:{client}"\n'
-                              f'jetstream {{ store_dir: "{directory}/{number}" }}\n'
-                              f'cluster {{ name: "bench", listen: "{ports.LOOPBACK}:{route}", routes: [{listed}] }}\n')
-            self._servers.append(Child([str(self._server), "-c", str(config)]))
-            wait_until(functools.partial(ports.accepts, client), timeout_seconds=START_SECONDS, child=self._servers[-1], what="NATS")
-        return [str(self._load), ",".join(f"nats://{ports.LOOPBACK}:{port}" for port in clients)]
+            config = self.folder / f"{number}.conf"
+            config.write_text(f'server_name: "n{number}"\nlisten: "{ports.LOOPBACK}:{client}"\n{tls}\n'
+                              f'authorization {{ users: [{{ user: "{USER[0]}", password: "{USER[1]}", permissions: {permissions} }}] }}\n'
+                              f'jetstream {{ store_dir: "{self.folder}/{number}" }}\n'
+                              f'cluster {{ name: "bench", listen: "{ports.LOOPBACK}:{route}", routes: [{listed}], {tls} }}\n')
+            self.servers.append(self.spawn([str(self._server), "-c", str(config)]))
+            wait_until(functools.partial(ports.accepts, client), timeout_seconds=START_SECONDS, child=self.servers[-1], what="NATS")
+        self.start_load([str(self._load), ",".join(f"tls://{ports.LOOPBACK}:{port}" for port in clients)])

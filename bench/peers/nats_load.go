@@ -1,11 +1,11 @@
-// Publishes to a JetStream stream with three replicas: a warm-up, then the same again, measured.
+// Loads a JetStream stream with three replicas, as replicated_peer.py describes.
 //
-// Arguments: the URLs of the servers n0, n1, ... joined by commas, body bytes, messages, messages per second (0: as many as
-// possible). At a rate, latency counts from when a message was due. Prints one JSON object.
+// Arguments: the URLs of the servers n0, n1, ... joined by commas, a user and a password.
 package main
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"log"
 	"os"
@@ -21,10 +21,7 @@ import (
 const subject = "orders"
 const inFlightMax = 4000 // the client's default
 
-type send struct {
-	due time.Time
-	ack jetstream.PubAckFuture
-}
+const ackInterval = 1000 // messages; the other sides commit offsets now and then, too
 
 func must[T any](value T, err error) T {
 	if err != nil {
@@ -34,7 +31,8 @@ func must[T any](value T, err error) T {
 }
 
 func connect(url string) jetstream.JetStream {
-	return must(jetstream.New(must(nats.Connect(url)), jetstream.WithPublishAsyncMaxPending(2*inFlightMax)))
+	connection := must(nats.Connect(url, nats.RootCAs("cert.pem"), nats.UserInfo(os.Args[2], os.Args[3])))
+	return must(jetstream.New(connection, jetstream.WithPublishAsyncMaxPending(2*inFlightMax)))
 }
 
 // Returns the number of the server that leads the stream. The cluster refuses until it has formed.
@@ -51,42 +49,68 @@ func createStream(js jetstream.JetStream) int {
 	}
 }
 
-func run(js jetstream.JetStream, body []byte, count, rate int) string {
-	open := make(chan send, inFlightMax)
+// Returns a function that waits for `count` new messages, and returns the p99 of their latencies in milliseconds.
+func consume(js jetstream.JetStream, count int) func() float64 {
+	config := jetstream.ConsumerConfig{Durable: fmt.Sprint("readers", time.Now().UnixNano()),
+		DeliverPolicy: jetstream.DeliverNewPolicy, AckPolicy: jetstream.AckAllPolicy, MaxAckPending: -1}
+	latencies := make([]float64, 0, count)
+	done := make(chan bool)
+	reader := must(must(js.CreateConsumer(context.Background(), subject, config)).Consume(func(message jetstream.Msg) {
+		latencies = append(latencies, float64(time.Now().UnixNano()-int64(binary.BigEndian.Uint64(message.Data())))/1e6)
+		if len(latencies)%ackInterval == 0 {
+			must(0, message.Ack())
+		}
+		if len(latencies) == count {
+			close(done)
+		}
+	}, jetstream.PullMaxMessages(inFlightMax)))
+	return func() float64 {
+		<-done
+		reader.Stop()
+		go js.DeleteConsumer(context.Background(), subject, config.Durable)
+		sort.Float64s(latencies)
+		return latencies[count*99/100]
+	}
+}
+
+func run(js jetstream.JetStream, size, count, rate int, consumes bool) string {
+	awaitConsumer := func() float64 { return 0 }
+	if consumes {
+		awaitConsumer = consume(js, count)
+	}
+	open := make(chan jetstream.PubAckFuture, inFlightMax)
 	begin := time.Now()
 	go func() {
 		for i := 0; i < count; i++ {
-			due := time.Now()
+			due := begin
 			if rate > 0 {
 				due = begin.Add(time.Duration(i) * time.Second / time.Duration(rate))
 				time.Sleep(time.Until(due))
 			}
-			open <- send{due, must(js.PublishAsync(subject, body))}
+			body := make([]byte, size)
+			binary.BigEndian.PutUint64(body, uint64(due.UnixNano()))
+			open <- must(js.PublishAsync(subject, body))
 		}
 		close(open)
 	}()
-	latencies := make([]float64, 0, count)
-	failed := 0
-	for one := range open {
+	for ack := range open {
 		select {
-		case <-one.ack.Ok():
-		case <-one.ack.Err():
-			failed++
+		case <-ack.Ok():
+		case err := <-ack.Err():
+			log.Fatal(err)
 		}
-		latencies = append(latencies, time.Since(one.due).Seconds()*1e3)
 	}
-	seconds := time.Since(begin).Seconds()
-	sort.Float64s(latencies)
-	return fmt.Sprintf(`{"messagesPerSecond": %.0f, "sendP99Ms": %.3f, "failed": %d}`,
-		float64(count)/seconds, latencies[count*99/100], failed)
+	p99 := awaitConsumer()
+	return fmt.Sprintf(`{"messagesPerSecond": %.0f, "p99Ms": %.3f, "failed": 0}`, float64(count)/time.Since(begin).Seconds(), p99)
 }
 
 func main() {
 	urls := strings.Split(os.Args[1], ",")
-	body := make([]byte, must(strconv.Atoi(os.Args[2])))
-	count, rate := must(strconv.Atoi(os.Args[3])), must(strconv.Atoi(os.Args[4]))
 	// Through another server, each message would take one more hop than on the other sides.
 	js := connect(urls[createStream(connect(urls[0]))])
-	run(js, body, count, rate)
-	fmt.Println(run(js, body, count, rate))
+	for commands := must(os.Open("commands")); ; {
+		var size, count, rate, consumes int
+		must(fmt.Fscanln(commands, &size, &count, &rate, &consumes))
+		fmt.Println(run(js, size, count, rate, consumes == 1))
+	}
 }

@@ -96,9 +96,14 @@ def _receive(connection):
 def introduce(connection, client):
     """Sends the heartbeat of a producer over an open connection."""
     body = json.dumps({"clientID": client, "producerDataSet": [{"groupName": "writers"}], "consumerDataSet": []})
-    answer, _ = _exchange_over(connection, HEART_BEAT, {}, body.encode())
+    require(connection, HEART_BEAT, {}, body.encode())
+
+
+def require(connection: socket.socket, code: int, fields: dict[str, str], body: bytes = b"") -> None:
+    """Sends a request over an open connection. It must succeed."""
+    answer, _ = _exchange_over(connection, code, fields, body)
     if answer["code"] != SUCCESS:
-        raise RemotingError(f"a heartbeat was refused with {answer['code']}: {answer.get('remark')}")
+        raise RemotingError(f"request {code} was refused with {answer['code']}: {answer.get('remark')}")
 
 
 def topic_creation(topic, queues):
