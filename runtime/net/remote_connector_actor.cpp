@@ -1,5 +1,6 @@
 #include "runtime/net/remote_connector_actor.hpp"
 
+#include <algorithm>
 #include <caf/actor_addr.hpp>
 #include <caf/actor_cast.hpp>
 #include <caf/detail/socket_guard.hpp>
@@ -43,7 +44,8 @@ using remote::frames_to_send;
 /// Makes the scribe of a dialed connection, and closes its socket if it is never called.
 using scribe_maker = std::function<io::scribe_ptr(io::network::multiplexer&)>;
 
-constexpr std::size_t line_read_bytes = 256 * 1024;
+constexpr std::size_t line_read_bytes_min = 16 * 1024;
+constexpr std::size_t line_read_bytes_max = 64 * 1024;
 
 /// A connection to a server.
 struct line_state {
@@ -73,6 +75,9 @@ void read(line_pointer self, const std::vector<char>& received) {
   auto frames = state.cutter.take(received);
   if (!frames) return self->quit();
   if (!frames->empty()) self->send(state.owner, frames_received{std::move(*frames)});
+  // CAF zeroes the whole buffer before each read.
+  const auto next = std::clamp(2 * received.size(), line_read_bytes_min, line_read_bytes_max);
+  self->configure_read(*state.socket, io::receive_policy::at_most(next));
 }
 
 void open(line_pointer self, const scribe_maker& make) {
@@ -80,7 +85,7 @@ void open(line_pointer self, const scribe_maker& make) {
   auto scribe = make(self->system().middleman().backend());
   state.socket = scribe->hdl();
   self->add_scribe(std::move(scribe));
-  self->configure_read(*state.socket, io::receive_policy::at_most(line_read_bytes));
+  self->configure_read(*state.socket, io::receive_policy::at_most(line_read_bytes_min));
   write(self, std::exchange(state.waiting, {}));
 }
 

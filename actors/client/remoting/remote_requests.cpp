@@ -176,7 +176,9 @@ caf::expected<pulled_messages> pulled_in(const command& answer) {
   result.max.value = fields.number("maxOffset");
   if (fields.problem()) return fields.problem();
   if (result.status != pull_status::found) return result;
-  result.records = byte_block{{answer.body.begin(), answer.body.end()}};
+  // From characters, the vector would be filled byte by byte.
+  const auto* records = reinterpret_cast<const std::uint8_t*>(answer.body.data());
+  result.records = byte_block{{records, records + answer.body.size()}};
   for_each_record(result.records.span(), [&](const record_view&) { ++result.count; });
   return result;
 }
