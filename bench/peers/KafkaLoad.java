@@ -39,8 +39,8 @@ public class KafkaLoad {
                 + "\" password=\"" + arguments[2] + "\";"));
         createTopic(settings);
         // Each workload gets the batching that favours it.
-        var forRate = producer(settings, 5, 256 * 1024);
-        var forLatency = producer(settings, 0, 16 * 1024);
+        var forRate = producer(settings, 5);
+        var forLatency = producer(settings, 0);
         var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         consumer.assign(IntStream.range(0, PARTITIONS).mapToObj(i -> new TopicPartition(TOPIC, i)).toList());
         for (Scanner commands = new Scanner(new FileInputStream("commands")); commands.hasNextInt();) {
@@ -52,9 +52,9 @@ public class KafkaLoad {
         }
     }
 
-    static KafkaProducer<byte[], byte[]> producer(Map<String, Object> common, int lingerMs, int batchBytes) {
+    static KafkaProducer<byte[], byte[]> producer(Map<String, Object> common, int lingerMs) {
         Map<String, Object> settings = new HashMap<>(common);
-        settings.putAll(Map.of("acks", "all", "linger.ms", lingerMs, "batch.size", batchBytes,
+        settings.putAll(Map.of("acks", "all", "linger.ms", lingerMs, "batch.size", 256 * 1024,
             "buffer.memory", 64L * 1024 * 1024));
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }

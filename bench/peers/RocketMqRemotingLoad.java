@@ -22,6 +22,7 @@ public class RocketMqRemotingLoad {
     DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(arguments[4], user);
     consumer.setNamesrvAddr(arguments[0]);
     consumer.setClientRebalance(!Boolean.getBoolean("pop"));
+    consumer.setMqClientApiTimeout(60_000); // a cold JVM is slow in its first TLS handshake
     consumer.subscribe(topic, "*");
     consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
       boolean isPopped = messages.get(0).getProperty("POP_CK") != null;

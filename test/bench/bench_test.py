@@ -13,6 +13,7 @@ BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
 sys.path.insert(0, str(BENCH))
 
 import cases
+import performance_page
 import stories
 from comparison import Comparison
 from lib import figures
@@ -354,6 +355,15 @@ class DeployedTest(unittest.TestCase):
         for wrong in ({"failed": 1}, {"messagesPerSecond": 5_000}):
             with self.assertRaises(BenchError):
                 figure_of(result | wrong, 10_000)
+
+    def test_the_manual_gets_a_new_table_and_keeps_its_text(self):
+        row = {"name": "a < b", "unit": "msg/s", "ours": 12_345, "peerName": "Peer", "peer": 6_172.5, "ratio": 2.0}
+        page = f"before\n{performance_page.BEGIN}old\n{performance_page.END}after\n"
+        written = performance_page.with_table(page, [row], "Method.")
+        self.assertRegex(written, r"(?s)^before\n.*\| a < b \| msg/s \| 12,300 \| Peer \| 6,170 \| 2 \|\n.*after\n$")
+        self.assertNotIn("old", written)
+        self.assertEqual(performance_page.with_table(written, [row], "Method."), written)
+        self.assertRegex(performance_page.chart([row]), r'(?s)a &lt; b.*width="380".*width="190"')
 
     def test_a_signature_covers_the_values_in_the_order_of_their_keys_and_the_body(self):
         # RFC 2202, test case 2 of HMAC-SHA1.
