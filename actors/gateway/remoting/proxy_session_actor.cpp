@@ -35,6 +35,8 @@ namespace {
 
 /// For each of the two steps that open a tunnel.
 constexpr std::chrono::seconds opening_limit{2};
+/// Of the route subscription, unless a poll of the directory has renewed it.
+constexpr std::chrono::seconds renewal_period{35};
 
 struct state {
   static inline const char* name = "proxy_session";
@@ -51,6 +53,7 @@ struct state {
   client_session routes;                                   ///< null until it is needed
   bool is_asking_directory = false;
   bool asks_directory_again = false;
+  proxy_table::time_point renewal = proxy_table::time_point::max();
   proxy_table::time_point reminder = proxy_table::time_point::max();
 };
 
@@ -70,15 +73,21 @@ cluster_info visible_part(cluster_info cluster, const state& session) {
 }
 
 /// Each broker has a topic of its own name, whose route changes with its master.
+void subscribe(pointer self) {
+  auto& session = self->state;
+  subscribe_routes wanted;
+  for (const auto& broker : session.table.brokers())
+    wanted.topics.push_back({broker});
+  self->send(session.parts.directory, std::move(wanted));
+  session.renewal = self->clock().now() + renewal_period;
+}
+
 void ask_directory(pointer self) {
   auto& session = self->state;
   session.asks_directory_again = std::exchange(session.is_asking_directory, true);
   if (session.asks_directory_again) return;
-  subscribe_routes wanted;
   const auto subscribed = session.table.brokers();
-  for (const auto& broker : subscribed)
-    wanted.topics.push_back({broker});
-  self->send(session.parts.directory, std::move(wanted)); // first, so that no change is missed
+  subscribe(self); // first, so that no change is missed
   make_request(self, session.parts.directory, caf::infinite, get_cluster_info{})
     .then(
       [=](const cluster_info& cluster) {
@@ -177,8 +186,9 @@ void act(pointer self, std::shared_ptr<void> charge) {
   if (!effects.output.frames.empty() || effects.output.settled_bytes > 0)
     self->send(session.parts.client, std::move(effects.output));
   if (effects.wants_directory) ask_directory(self);
+  if (now >= session.renewal) subscribe(self);
   // Reminders cannot be taken back, so one is only added where it is the earliest.
-  if (const auto due = session.table.due(); due < session.reminder) {
+  if (const auto due = std::min(session.table.due(), session.renewal); due < session.reminder) {
     session.reminder = std::max(due, now);
     self->delayed_send(self, session.reminder - now, proxy_due{});
   }

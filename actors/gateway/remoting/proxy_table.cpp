@@ -18,8 +18,10 @@ namespace {
 /// After this many, only a request makes it try again.
 constexpr int tunnel_failures_max = 20;
 constexpr std::chrono::seconds overdue_time{5};
-/// It also renews the route subscription.
+/// Changes are pushed, so this poll is a fallback. A client that uses a small part of a large
+/// cluster polls less often, so that its cost does not grow with the cluster.
 constexpr std::chrono::seconds directory_period{30};
+constexpr std::size_t polled_per_used_broker = 4;
 constexpr std::chrono::milliseconds directory_period_while_holding{100};
 constexpr std::size_t open_questions_max = 64;
 
@@ -235,7 +237,9 @@ void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
     }
   }
   dispatch_unrouted();
-  directory_due_ = now + directory_period;
+  const auto periods =
+    listed_ == 0 ? 0 : cluster.brokers.size() / (polled_per_used_broker * listed_);
+  directory_due_ = now + directory_period * std::max(1, static_cast<int>(periods));
 }
 
 proxy_table::broker_tunnel& proxy_table::link_to(const std::string& broker) {

@@ -258,4 +258,17 @@ TEST_CASE_FIXTURE(proxied_client, "proxy_table: a client joins only the brokers 
   }
 }
 
+TEST_CASE(
+  "proxy_table: an idle client's polls of the directory do not cost more in a large cluster") {
+  for (const int brokers : {4, 40, 400}) {
+    std::map<std::string, std::string> masters;
+    for (int i = 0; i < brokers; ++i)
+      masters[std::to_string(i)] = "master:" + std::to_string(i);
+    proxied_client client;
+    client.poll_route("0");
+    client.set_masters(masters);
+    CHECK((client.table.due() - client.now) / 30s == brokers / 4);
+  }
+}
+
 } // namespace proxy_table_test
