@@ -33,7 +33,7 @@ key_table::slot& key_table::shard::place_of(const key_digest& key) {
 }
 
 void key_table::shard::grow() {
-  for (const auto& one : std::exchange(slots, std::vector<slot>(slots.size() * 3 / 2 + 8)))
+  for (const auto& one : std::exchange(slots, std::vector<slot>(slots.size() * 9 / 8 + 8)))
     if (std::bit_cast<std::int64_t>(one.value) != 0) place_of(one.key) = one;
 }
 
