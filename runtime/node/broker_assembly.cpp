@@ -338,20 +338,21 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   const auto past = past_of(view);
   const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
   const auto lease = std::make_shared<write_lease>();
-  commit_log_ = spawn_commit_log(
-    system, ports.where, config.store,
-    {store, counters, ports.clock, ports.local_hour, ports.log, lease, config.slave_timeout,
-     config.slow_request, config.min_in_sync_replicas, live, ports.tier,
-     loaded.identity.id + ports.new_store_id, [view] { return metadata_snapshot(view); }});
+  cold_reader_ = spawn_cold_reader(
+    system, ports.where, view, counters, config.slow_request, ports.reads.responses,
+    {ports.tier, config.store.tiered_store_cache_bytes}, cold_workers(system, ports, *owned_));
+  commit_log_ =
+    spawn_commit_log(system, ports.where, config.store,
+                     {store, counters, ports.clock, ports.local_hour, ports.log, lease,
+                      config.slave_timeout, config.slow_request, config.min_in_sync_replicas, live,
+                      ports.tier, loaded.identity.id + ports.new_store_id,
+                      [view] { return metadata_snapshot(view); }, cold_reader_});
   loaded.files = ports.metadata;
   loaded.clock = ports.clock;
   loaded.commit_log = commit_log_;
   metadata_store_ = spawn_metadata_store(system, ports.where, loaded);
   caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
                  use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
-  cold_reader_ = spawn_cold_reader(
-    system, ports.where, view, counters, config.slow_request, ports.reads.responses,
-    {ports.tier, config.store.tiered_store_cache_bytes}, cold_workers(system, ports, *owned_));
   if (!ports.readers.empty())
     readers_ = std::make_shared<const pull_readers>(
       system, ports.readers,

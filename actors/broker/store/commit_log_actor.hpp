@@ -40,6 +40,7 @@ struct commit_log_parts {
   std::string store_id{};
   /// For any thread: the metadata as the log has it, encoded; nullopt: it has no snapshot.
   std::function<std::optional<std::string>()> metadata_snapshot{};
+  cold_reader_handle cold_reader{}; ///< needed with a tier
 };
 
 /// Starts the only writer of a store, with a flusher that ends before it. An exit message is the

@@ -66,7 +66,11 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
           tier_facts = std::make_shared<tier_policy>(
             tier_policy{consumers, config, store().jumps(), time, end, facts.log_id});
         then({});
-        if (parts.tier) advance_tier();
+        if (!parts.tier) return;
+        advance_tier();
+        if (!ending)
+          self->send(running_sealer(), copy_popped{consumers, parts.cold_reader,
+                                                   config.disk_space_warning_level_ratio});
       },
       then);
 }

@@ -155,9 +155,10 @@ public:
   std::shared_ptr<sealing_job> begin_clean(wall_time_ms now, int hour,
                                            const consumer_positions& consumers,
                                            std::optional<log_expiry> limit);
-  /// Whether the job makes room that the next sends need.
+  /// Whether sends are refused for lack of the room that the job makes.
   bool is_clean_urgent() const {
-    return cleaning_.decision.unexpired > 0 || !contents_->directory.keeps_messages();
+    return cleaning_.decision.refuse_sends
+           && (cleaning_.decision.unexpired > 0 || !contents_->directory.keeps_messages());
   }
   /// The segments that `finish_clean` may delete. Closing a deleted file frees its pages and
   /// blocks, which is slow, so another thread can hold these. Empty if the store depends on that

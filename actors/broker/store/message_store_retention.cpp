@@ -158,7 +158,7 @@ void message_store::run_clean() {
 
 std::vector<store_file_ptr> message_store::files_to_close_later() const {
   const auto& config = contents_->config;
-  if (cleaning_.decision.segments_to_remove == 0 || is_clean_urgent() || refusal()
+  if (cleaning_.decision.segments_to_remove == 0 || refusal()
       || contents_->directory.used_percent() >= std::min(config.disk_space_clean_forcibly_ratio,
                                                          config.disk_space_warning_level_ratio))
     return {};

@@ -203,23 +203,27 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
     return caf::unit; // else it has just expired, and the next pull goes on
   }
   byte_block::bytes records;
-  tier_reader reader{*catalog, tier};
-  auto read = reader.read(
-    *entry, request.from, [&](queue_offset offset, std::span<const std::uint8_t> record) {
-      if (is_pull_full(request, reply.count, std::ssize(records) + std::ssize(record)))
-        return false;
-      reply.next = offset + 1;
-      const bool has_tag =
-        request.filter.codes.empty()
-        || request.filter.accepts(tags_code(check_record(record).record.properties));
-      if (!has_tag || !wanted.accepts(offset, record)) return true;
-      if (reply.count++ == 0)
-        records.reserve(static_cast<std::size_t>(
-          std::min<std::int64_t>(std::ssize(record) * request.count_max, request.bytes_max)));
-      records.insert(records.end(), record.begin(), record.end());
-      return true;
-    });
-  if (read && request.count_max > 1) reader.read_ahead(*entry, request.from);
+  const auto take = [&](queue_offset offset, std::span<const std::uint8_t> record) {
+    if (is_pull_full(request, reply.count, std::ssize(records) + std::ssize(record))) return false;
+    reply.next = offset + 1;
+    const bool has_tag =
+      request.filter.codes.empty()
+      || request.filter.accepts(tags_code(check_record(record).record.properties));
+    if (!has_tag || !wanted.accepts(offset, record)) return true;
+    if (reply.count++ == 0)
+      records.reserve(static_cast<std::size_t>(
+        std::min<std::int64_t>(std::ssize(record) * request.count_max, request.bytes_max)));
+    records.insert(records.end(), record.begin(), record.end());
+    return true;
+  };
+  while (const auto copy = contents.sealed.popped.find(*catalog, {queue, reply.next}))
+    if (!take(reply.next, copy->record.bytes)) break;
+  caf::expected<void> read = caf::unit;
+  if (reply.next == request.from) {
+    tier_reader reader{*catalog, tier};
+    read = reader.read(*entry, request.from, take);
+    if (read && request.count_max > 1) reader.read_ahead(*entry, request.from);
+  }
   reply.records = byte_block{std::move(records)};
   return read;
 }

@@ -18,7 +18,15 @@ struct close_files {
   std::vector<store_file_ptr> files;
 };
 
-using sealer_handle = typed_handle<run_sealing(run_sealing), void(tier_round), void(close_files)>;
+/// Updates the `popped_copies`. It is ignored while the previous one is in progress.
+struct copy_popped {
+  consumer_positions consumers;
+  cold_reader_handle reader; ///< its cache has what was just popped, also during an outage
+  int disk_percent_max = 0;
+};
+
+using sealer_handle =
+  typed_handle<run_sealing(run_sealing), void(tier_round), void(close_files), void(copy_popped)>;
 /// The sender of a `tier_round`. Errors: is_slave, service_not_available.
 using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
 
@@ -33,3 +41,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::run_sealing)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::catalog_change)
 CAFMQ_LOCAL_MESSAGE(cafmq::close_files)
+CAFMQ_LOCAL_MESSAGE(cafmq::copy_popped)

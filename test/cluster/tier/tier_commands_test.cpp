@@ -105,6 +105,26 @@ TEST_CASE_FIXTURE(expiring_broker, "tier: old messages outlive an outage, a rest
   CHECK(says(checked, "-0 is corrupt"));
 }
 
+TEST_CASE_FIXTURE(expiring_broker, "tier: a popped message is redelivered during an outage") {
+  settings.push_back("tieredStoreFilePath=" + path("tier"));
+  start_broker("broker-a", settings);
+  ask({"topic", "create", "orders", "--queues", "1"});
+  fill();
+  await_expiry();
+  const auto copies = store_of("broker-a") + "/popped";
+  const auto has_copies = [&] { return fs::exists(copies) && !fs::is_empty(copies); };
+  command({"consume", "orders", "--group", "billing", "--pop", "--invisible", "4", "--count", "1",
+           "--idle-exit", "20", "--exec", "test $CAFMQ_OFFSET != 0"});
+  fs::rename(path("tier"), path("away"));
+  await(has_copies);
+  REQUIRE(stop("broker-a") == 0);
+  start_broker("broker-a", settings);
+  const auto again =
+    ask({"consume", "orders", "--group", "billing", "--pop", "--count", "1", "--idle-exit", "20"});
+  CHECK(again.at(0).at("queueOffset") == 0);
+  await([&] { return !has_copies(); });
+}
+
 TEST_CASE_FIXTURE(expiring_broker,
                   "key: the newest value outlives the retention, and holds up a drain") {
   settings.insert(settings.end(),

@@ -14,7 +14,7 @@ namespace cafmq {
 using key_digest = std::array<std::uint32_t, 3>;
 key_digest digest_of_key(std::string_view key, std::int64_t salt);
 
-/// The newest offset of each key, in 24 to 36 bytes per key. Its shards grow one at a time, so it
+/// The newest offset of each key, as a hash table. Its shards grow one at a time, so it
 /// never needs a second copy of itself.
 class key_table {
 public:

@@ -128,6 +128,20 @@ consumer_positions::maybe_popped(const store_contents& contents, const local_que
   return result;
 }
 
+tier_pops consumer_positions::popped_from_tier(const store_contents& contents) const {
+  tier_pops result{contents.sealed.tier.catalog()};
+  for (const auto& [queue, offsets] : popped_) {
+    const auto stored = contents.queues.find(queue.topic.value, queue.id);
+    if (!stored) continue;
+    const auto uploaded = contents.sealed.uploaded(*stored);
+    for (const auto offset : offsets)
+      if (uploaded.has(offset) && offset < stored->units.min()
+          && !read_record(contents, queue, offset))
+        result.open.emplace(queue, offset);
+  }
+  return result;
+}
+
 const pending_rule* pending_rules::of(const local_queue& queue) {
   if (planted(bug::expire_what_is_owed)) return nullptr;
   const auto [known, is_new] = rules_.try_emplace(queue);

@@ -61,6 +61,9 @@ public:
   std::vector<offset_range> maybe_popped(const store_contents& contents,
                                          const local_queue& queue) const;
 
+  /// Those of `popped` that only the tier has.
+  tier_pops popped_from_tier(const store_contents& contents) const;
+
 private:
   bool is_known_ = false;
   std::vector<group_progress> groups_; ///< sorted by name

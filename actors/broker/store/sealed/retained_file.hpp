@@ -25,7 +25,7 @@ namespace cafmq {
 //   4 order    the numbers of the entries by log position, 4 each keys     by hash: key hash 4,
 //   entry number 4 queues   queue id 4, entry count 4, topic length 2, topic records  in log order
 
-/// A file is closed when its records reach this size. Sends wait while one is written.
+/// A file is closed when its records reach this size.
 inline constexpr std::int64_t retained_file_bytes = 8LL * 1024 * 1024;
 
 struct retained_record {

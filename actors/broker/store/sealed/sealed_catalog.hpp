@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/broker/store/sealed/retained_log.hpp"
+#include "actors/broker/store/tier/popped_copies.hpp"
 #include "actors/broker/store/tier/tier_catalog.hpp"
 
 namespace cafmq {
@@ -19,7 +20,7 @@ struct uploaded_queue {
 /// objects that all replicas share, or nowhere. The writer changes it, and any thread looks up.
 /// `log_min` is always the queue's first offset in the log.
 struct sealed_catalog {
-  explicit sealed_catalog(store_directory& directory) : retained(directory) {}
+  explicit sealed_catalog(store_directory& directory) : retained(directory), popped(directory) {}
 
   uploaded_queue uploaded(const stored_queue& queue) const;
   /// Whether the tier may have messages of the queue that this replica does not know of yet.
@@ -33,6 +34,7 @@ struct sealed_catalog {
 
   retained_log retained;
   mutable tier_state tier;
+  mutable popped_copies popped; ///< changed by the sealer
 };
 
 } // namespace cafmq

@@ -18,7 +18,7 @@ void request_review(tier_catalog& catalog, log_position first, log_position last
     range->needs_review = true;
 }
 
-/// D23: a message that was popped from the tier has no other copy.
+/// D23: a message that was popped from the tier may have no other copy on some replica.
 bool has_open_pop(const store_contents& contents, const consumer_positions& consumers,
                   const tier_queue& queue, queue_offset before) {
   const auto needs_tier = [&](queue_offset offset) {

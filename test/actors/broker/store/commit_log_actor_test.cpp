@@ -460,3 +460,25 @@ TEST_CASE("commit_log: reports how it is without being asked") {
 }
 
 } // namespace commit_log_actor_test
+
+TEST_CASE("commit_log: a send does not wait for a forced cleanup") {
+  log_stage s{flush_disk_type::async_flush};
+  s.config.clean_file_forcibly_enable = true;
+  s.cut_power();
+  for (const auto& body : numbered(0, 200))
+    REQUIRE(s.send(batch_of("orders", 0, {body})));
+  s.system.advance(2min); // for a checkpoint
+  s.directory.now.used_percent = 87;
+  std::optional<queue_offset> first_at_send;
+  s.directory.clock = [&] { // each write asks for the time
+    if (!first_at_send) first_at_send = s.view->bounds({{"orders"}, {0}}).min;
+    return wall_time_ms{1000};
+  };
+  caf::anon_send(caf::actor_cast<caf::actor>(s.log), clean_store{});
+  caf::anon_send(caf::actor_cast<caf::actor>(s.log), batch_of("orders", 0, {"meanwhile"}));
+  s.system.settle();
+  s.directory.clock = nullptr;
+  CHECK(s.stored() == 201);
+  CHECK(first_at_send == queue_offset{0});
+  CHECK(s.view->bounds({{"orders"}, {0}}).min > queue_offset{0});
+}
