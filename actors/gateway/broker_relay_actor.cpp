@@ -335,8 +335,11 @@ void broker_relay::fetch_rules(const std::shared_ptr<relay_link>& link) {
   const auto known = link->users.rules ? link->users : *parts_.last_rules;
   const auto go_on = [this, link,
                       waiting = std::exchange(link->awaiting_users, {})](const caf::error& why) {
+    link->acks.emplace();
     for (const auto& one : waiting)
       one(why);
+    link->flush_acks();
+    link->acks.reset();
     link->sends.flush();
     link->is_fetching_users = false;
     fetch_rules(link);

@@ -48,6 +48,8 @@ public:
   /// Sends that arrive together are stored as one batch, and a repeated one is not stored twice.
   void send(translated_send prepared,
             std::function<void(const send_receipt&, const sent_messages&)> done) const;
+  /// Pre: it has receipts, all of one topic.
+  void settle(const settle_popped& request, on_reply<popped_settled> done) const;
   void end_transaction(const topic_name& topic, const group_name& group,
                        const transaction_decision& decision,
                        const on_reply<transactions_ended>& done) const;

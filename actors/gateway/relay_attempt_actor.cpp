@@ -53,6 +53,36 @@ void relay_attempt::send(
   state_->link->sends.submit(who(), std::move(prepared), {*this, std::move(done)});
 }
 
+void relay_attempt::settle(const settle_popped& request, on_reply<popped_settled> done) const {
+  auto& link = *state_->link;
+  if (link.acks && request.outcome == pop_outcome::done && port().permits(who(), request))
+    return link.acks->add(request, {*this, std::move(done)});
+  link.flush_acks(); // earlier ones stay ahead
+  port().request(who(), request, std::move(done), *this);
+}
+
+/// An invalid receipt must not fail the other calls of its run.
+void relay_link::flush_acks() {
+  using run = gathered_acks<ack_ticket>::run;
+  if (!acks) return;
+  for (auto& some : acks->take()) {
+    const auto sent = std::make_shared<const run>(std::move(some));
+    const auto share = [sent](const popped_settled& result) {
+      for (const auto& one : sent->members)
+        one.to.done(run::result_of(one, result));
+    };
+    const auto split = [this, sent](const caf::error& why) {
+      for (const auto& one : sent->members)
+        if (const auto& [attempt, done] = one.to;
+            sent->members.size() == 1 || has_unknown_outcome(why))
+          attempt(why);
+        else
+          port.request(attempt.who(), sent->request_of(one), done, attempt);
+    };
+    port.request(principal::unrestricted(), sent->request, share, split);
+  }
+}
+
 /// For a broker that looks the key up in all topics: each waiting message with it must be of
 /// `topic`.
 void relay_attempt::confirm_topic(std::string_view waiting_topic, const std::string& unique_key,

@@ -7,6 +7,7 @@
 
 #include "actors/gateway/broker_relay_actor.hpp"
 #include "actors/gateway/broker_terms.hpp"
+#include "actors/gateway/gathered_acks.hpp"
 #include "actors/gateway/send_pipeline_actor.hpp"
 
 namespace cafmq::gateway {
@@ -19,6 +20,11 @@ struct relay_ticket {
   void refused(const caf::error& why) const { attempt(why); }
 };
 
+struct ack_ticket {
+  relay_attempt attempt;
+  on_reply<popped_settled> done;
+};
+
 /// What a `broker_relay` knows of one run of one broker. Unanswered tries keep it alive.
 struct relay_link {
   relay_link(caf::scheduled_actor* session, std::string at, const broker_handle& handle,
@@ -26,12 +32,16 @@ struct relay_link {
       : address(std::move(at)), broker(handle), facts(std::move(known)),
         is_local(handle.node() == session->node()), port(session, handle, facts) {}
 
+  void flush_acks();
+
   std::string address;
   broker_handle broker;
   session_facts facts;
   bool is_local;
   broker_port port;
   send_pipeline<relay_ticket> sends{port};
+  /// Set while the requests that waited for the users run.
+  std::optional<gathered_acks<ack_ticket>> acks;
   std::size_t unanswered_bytes = 0;
   std::optional<broker_terms> terms; ///< nothing: requests wait until they are read
 

@@ -29,6 +29,10 @@ std::string sha256_hex(std::string_view bytes) {
   return text;
 }
 
-std::array<std::uint8_t, 16> md5(std::string_view text) { return digest<16>(EVP_md5(), text); }
+std::array<std::uint8_t, 16> md5(std::string_view text) {
+  // EVP_md5() would be looked up for each digest.
+  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "MD5", nullptr);
+  return digest<16>(algorithm, text);
+}
 
 } // namespace cafmq

@@ -1,5 +1,6 @@
 #include "messages/remoting/frame.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -36,7 +37,15 @@ caf::expected<std::size_t> frame_size(const char* bytes, std::size_t count) {
 
 } // namespace
 
+/// A frame that announces much and sends little gets at most four times what has arrived.
+std::vector<char>& frame_cutter::input(std::size_t expected_bytes) {
+  if (const auto needed = rest_.size() + expected_bytes; needed > rest_.capacity())
+    rest_.reserve(std::min(4 * needed, needed + missing_));
+  return rest_;
+}
+
 caf::expected<std::vector<char>> frame_cutter::take(const std::vector<char>& received) {
+  input(received.size());
   rest_.insert(rest_.end(), received.begin(), received.end());
   std::size_t whole = 0;
   count_ = 0;

@@ -25,6 +25,8 @@ public:
   /// The frames that are whole now, one behind another. Error: invalid_parameter, when the next
   /// bytes begin no frame; nothing that follows them can be understood.
   caf::expected<std::vector<char>> take(const std::vector<char>& received);
+  /// Saves a copy: append new bytes to this, and call `take` without any.
+  std::vector<char>& input(std::size_t expected_bytes);
 
   /// How many those were.
   std::size_t count() const { return count_; }

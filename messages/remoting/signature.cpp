@@ -18,7 +18,7 @@ using named_value = std::pair<std::string_view, std::string_view>;
 
 /// Looking up the algorithms takes longer than signing a small request, so each thread does it
 /// once.
-EVP_MAC_CTX* hmac_sha1() {
+EVP_MAC_CTX* hmac_context() {
   thread_local const auto context = [] {
     const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> hmac{
       EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free};
@@ -35,23 +35,11 @@ EVP_MAC_CTX* hmac_sha1() {
 
 /// Empty if OpenSSL fails.
 std::string sign(std::vector<named_value> fields, std::string_view body, std::string_view secret) {
-  // A null key would mean the previous one.
-  const auto bytes = [](std::string_view text) {
-    return reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data());
-  };
   std::ranges::sort(fields);
   std::string values;
   for (const auto& [name, value] : fields)
     values += value;
-  auto* const context = hmac_sha1();
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  std::size_t size = 0;
-  if (context == nullptr || EVP_MAC_init(context, bytes(secret), secret.size(), nullptr) != 1
-      || EVP_MAC_update(context, bytes(values), values.size()) != 1
-      || EVP_MAC_update(context, bytes(body), body.size()) != 1
-      || EVP_MAC_final(context, digest.data(), &size, digest.size()) != 1)
-    return {};
-  return base64({reinterpret_cast<const char*>(digest.data()), size});
+  return base64(hmac_sha1(secret, values, body));
 }
 
 bool is_equal(std::string_view one, std::string_view other) {
@@ -59,6 +47,22 @@ bool is_equal(std::string_view one, std::string_view other) {
 }
 
 } // namespace
+
+std::string hmac_sha1(std::string_view secret, std::string_view text, std::string_view more) {
+  // A null key would mean the previous one.
+  const auto bytes = [](std::string_view some) {
+    return reinterpret_cast<const unsigned char*>(some.empty() ? "" : some.data());
+  };
+  auto* const context = hmac_context();
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  std::size_t size = 0;
+  if (context == nullptr || EVP_MAC_init(context, bytes(secret), secret.size(), nullptr) != 1
+      || EVP_MAC_update(context, bytes(text), text.size()) != 1
+      || EVP_MAC_update(context, bytes(more), more.size()) != 1
+      || EVP_MAC_final(context, digest.data(), &size, digest.size()) != 1)
+    return {};
+  return {reinterpret_cast<const char*>(digest.data()), size};
+}
 
 std::string signature_of(const command_fields& fields, std::string_view body,
                          std::string_view secret) {

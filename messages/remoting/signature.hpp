@@ -13,6 +13,9 @@ namespace cafmq::remoting {
 inline constexpr std::string_view access_key_field = "AccessKey";
 inline constexpr std::string_view signature_field = "Signature";
 
+/// The raw digest of `text` followed by `more`; empty if OpenSSL fails.
+std::string hmac_sha1(std::string_view secret, std::string_view text, std::string_view more = {});
+
 /// The signature of a request with these fields.
 std::string signature_of(const command_fields& fields, std::string_view body,
                          std::string_view secret);

@@ -25,6 +25,7 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/link_scribe.hpp"
+#include "runtime/net/link_transport.hpp"
 #include "runtime/net/tls_session.hpp"
 
 namespace cafmq {
@@ -211,10 +212,9 @@ bool understand(connection_pointer self, const std::vector<char>& received,
     }
   }
   if (!state.tls) {
-    said = received;
+    said.insert(said.end(), received.begin(), received.end());
     return true;
   }
-  said.reserve(received.size());
   const bool is_well =
     state.tls->receive({received.data(), received.size()}, said, self->wr_buf(state.socket));
   if (!is_well && !state.tls->problem().empty())
@@ -346,17 +346,17 @@ void size_next_read(connection_pointer self, std::size_t received, std::size_t m
 void take_bytes(connection_pointer self, const std::vector<char>& received) {
   auto& state = self->state;
   state.is_heard = true;
-  std::vector<char> said;
+  auto& said = state.cutter.input(received.size());
   if (!understand(self, received, said)) return hang_up(self);
   if (!state.is_grpc && !said.empty()) state.is_grpc = said.front() == gateway::grpc::first_byte;
   if (state.is_grpc.value_or(false)) {
     size_next_read(self, received.size(), large_read_bytes);
-    return take_grpc_bytes(self, std::move(said));
+    return take_grpc_bytes(self, std::exchange(said, {}));
   }
-  auto frames = state.cutter.take(said);
+  auto frames = state.cutter.take({});
   if (!frames) return disconnect_unreadable(self, frames.error());
   const bool is_large = state.cutter.missing() > read_bytes_max;
-  size_next_read(self, received.size(), is_large ? large_read_bytes : read_bytes_max);
+  size_next_read(self, received.size(), is_large ? large_read_bytes : client_turn_bytes);
   if (frames->empty()) return adjust_reading(self);
   take_frames(self, std::move(*frames));
 }

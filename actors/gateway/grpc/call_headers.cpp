@@ -5,7 +5,8 @@
 #include <charconv>
 #include <cstdint>
 #include <openssl/crypto.h>
-#include <openssl/hmac.h>
+
+#include "messages/remoting/signature.hpp"
 
 namespace cafmq::gateway::grpc {
 
@@ -69,15 +70,16 @@ std::string hex_digits(std::string_view bytes) {
   return result;
 }
 
+/// A client signs the same text for a whole second, so each thread keeps its last result.
 std::string signature_of(std::string_view date_time, std::string_view secret) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  if (HMAC(EVP_sha1(), secret.data(), static_cast<int>(secret.size()),
-           reinterpret_cast<const unsigned char*>(date_time.data()), date_time.size(),
-           digest.data(), &size)
-      == nullptr)
-    return {};
-  return hex_digits({reinterpret_cast<const char*>(digest.data()), size});
+  struct signed_text {
+    std::string date_time, secret, signature;
+  };
+  thread_local signed_text last;
+  if (last.signature.empty() || last.date_time != date_time || last.secret != secret)
+    last = {std::string{date_time}, std::string{secret},
+            hex_digits(remoting::hmac_sha1(secret, date_time))};
+  return last.signature;
 }
 
 /// Go's SDK appends "//Rocketmq" to the user. Go and Python write lower-case digits.

@@ -48,7 +48,7 @@ void settle(pointer self, const call& to, const broker_name& broker, settle_popp
     const auto settled = [=](const popped_settled& result) {
       if (attempt.succeed()) done(result);
     };
-    attempt.port().request(attempt.who(), *request, settled, attempt);
+    attempt.settle(*request, settled);
   };
   self->state.relay->submit(std::move(wanted));
 }
