@@ -37,10 +37,10 @@ caf::expected<std::size_t> frame_size(const char* bytes, std::size_t count) {
 
 } // namespace
 
-/// A frame that announces much and sends little gets at most four times what has arrived.
+/// A frame that announces much and sends little gets at most twice what has arrived.
 std::vector<char>& frame_cutter::input(std::size_t expected_bytes) {
   if (const auto needed = rest_.size() + expected_bytes; needed > rest_.capacity())
-    rest_.reserve(std::min(4 * needed, needed + missing_));
+    rest_.reserve(std::min(2 * needed, needed + missing_));
   return rest_;
 }
 

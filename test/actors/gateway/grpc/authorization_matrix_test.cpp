@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/gateway/grpc/call_headers.hpp"
+#include "actors/gateway/grpc/client_handles.hpp"
 #include "actors/gateway/grpc/grpc_stage.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "messages/broker_lookup.hpp"
@@ -159,6 +160,40 @@ TEST_CASE("authorization: a change of a user applies to the next gRPC call") {
   stage.rules.users.erase("permitted");
   CHECK(stage.client.code_of("SendMessage", send_of("y")) == pb::UNAUTHORIZED);
   CHECK(stage.stored("orders") == 1);
+}
+
+TEST_CASE("authorization: gRPC acknowledgements that arrive together each get their own result") {
+  cluster_with_users stage{{}};
+  auto& client = stage.client;
+  stage.sign_as("super");
+  std::vector<pb::Message> got;
+  for (const auto* body : {"0", "1", "2", "3", "4", "5"}) {
+    client.send(send_of(body));
+    got.push_back(client.receive().at(0));
+  }
+  auto& handle = *got[3].mutable_system_properties()->mutable_receipt_handle();
+  auto forged = *gateway::grpc::decode_delivery(handle, {"orders"});
+  SUBCASE("another delivery") { forged.receipt.since += 1; }
+  SUBCASE("no such queue") { forged.receipt.queue.id = {999}; }
+  handle = encode_delivery(forged);
+  std::vector<std::int32_t> calls;
+  for (const auto& one : got) {
+    stage.sign_as(one.body() == "5" ? "unprivileged" : "super");
+    calls.push_back(client.http.start("AckMessage",
+                                      framed(about<pb::AckMessageRequest>(one).SerializeAsString()),
+                                      client.headers, false));
+  }
+  const std::array expected{pb::OK, pb::OK,          pb::OK, pb::INVALID_RECEIPT_HANDLE,
+                            pb::OK, pb::UNAUTHORIZED};
+  for (std::size_t i = 0; i < calls.size(); ++i)
+    CHECK(client.await<pb::StatusResponse>(calls[i]).at(0).status().code() == expected.at(i));
+  stage.system.advance(std::chrono::minutes{2});
+  stage.sign_as("super");
+  std::set<std::string> again;
+  for (auto some = client.receive(); !some.empty(); some = client.receive())
+    for (const auto& one : some)
+      again.insert(one.body());
+  CHECK(again == std::set<std::string>{"3", "5"});
 }
 
 TEST_CASE("authorization: a gRPC producer is asked only about transactions of its own topics") {
