@@ -11,7 +11,7 @@ from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
 FLAGS = ["-std=c++20", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", "-w"]
-BATCH_FILES_MAX = 40
+BATCH_FILES_MAX = 130
 NOT_CODE = re.compile(r'//[^\n]*|"(?:[^"\\\n]|\\.)*"')  # comments and strings
 NAME_COLLISION = re.compile(r"(redefinition|redeclar|ambiguous|overloaded \[|conflicts).*clang-diagnostic-error")
 
@@ -61,7 +61,8 @@ def batches(files: list[str]) -> list[list[str]]:
     groups: dict[str, list[str]] = {}
     for path in files:
         groups.setdefault(path if needs_own_unit(path) else Path(path).parts[0], []).append(path)
-    return [group[at:at + BATCH_FILES_MAX] for group in groups.values() for at in range(0, len(group), BATCH_FILES_MAX)]
+    cut = [group[at:at + BATCH_FILES_MAX] for group in groups.values() for at in range(0, len(group), BATCH_FILES_MAX)]
+    return sorted(cut, key=len, reverse=True)  # so that no long one runs alone at the end
 
 
 def check(files: list[str]) -> bool:
