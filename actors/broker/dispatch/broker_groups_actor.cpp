@@ -82,6 +82,15 @@ void await_group(pointer self, const group_name& group,
   save_and_load(self, group);
 }
 
+/// Requests wait while their group's actor is being made.
+caf::error check_waiting_limit(const state& broker, const group_name& group) {
+  const auto entry = broker.groups->entries.find(group);
+  if (entry == broker.groups->entries.end()
+      || std::ssize(entry->second.waiting) < broker.config.group_members_max)
+    return {};
+  return too_many(broker, "requests waiting for group " + group.value);
+}
+
 /// Gives the request to the group's actor, which is made first where there is none.
 template <class Reply, class Request>
 caf::result<Reply> to_group(pointer self, const Request& request) {
@@ -94,8 +103,7 @@ caf::result<Reply> to_group(pointer self, const Request& request) {
   if (entry.is_closed) return being_deleted(broker, request.group);
   if (entry.consumers)
     return self->delegate(caf::actor_cast<whole_group>(entry.consumers), request);
-  if (entry.waiting.size() >= static_cast<std::size_t>(broker.config.group_members_max))
-    return too_many(broker, "requests waiting for group " + request.group.value);
+  if (auto full = check_waiting_limit(broker, request.group)) return full;
   auto promise = self->make_response_promise<Reply>();
   await_group(self, request.group,
               [promise, request](const caf::expected<consumer_group_handle>& group) mutable {
@@ -278,6 +286,7 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
     request.takes_retries_last =
       percentile >= broker.config.pop_from_retry_probability_for_priority;
   }
+  if (auto full = check_waiting_limit(broker, request.group)) return full;
   if (request.purpose == pop_purpose::take && !request.is_handover
       && is_in_lane_family(broker, request.group))
     return pop_and_count(self, request);
