@@ -59,14 +59,17 @@ struct line_state {
 
 using line_pointer = caf::stateful_actor<line_state, io::broker>*;
 
-void write(line_pointer self, const std::vector<char>& frames) {
+void write(line_pointer self, std::vector<char> frames) {
   auto& state = self->state;
   if (!state.socket) {
     state.waiting.insert(state.waiting.end(), frames.begin(), frames.end());
     return;
   }
   auto& buffer = self->wr_buf(*state.socket);
-  buffer.insert(buffer.end(), frames.begin(), frames.end());
+  if (buffer.empty() && frames.size() > line_read_bytes_min)
+    buffer = std::move(frames);
+  else
+    buffer.insert(buffer.end(), frames.begin(), frames.end());
   self->flush(*state.socket);
 }
 
@@ -98,7 +101,7 @@ caf::behavior remote_line(line_pointer self, const scribe_maker& make,
   self->send(self, open_line{});
   return {
     [=](open_line) { open(self, make); },
-    [=](const frames_to_send& news) { write(self, news.frames); },
+    [=](frames_to_send& news) { write(self, std::move(news.frames)); },
     [=](const io::new_data_msg& news) { read(self, news.buf); },
     [=](const io::connection_closed_msg&) {
       self->quit(caf::exit_reason::remote_link_unreachable);

@@ -164,6 +164,8 @@ void send_batcher::show(const topic_view& view, time_point now) {
   for (auto& held : std::exchange(topic.unrouted, {})) {
     if (says_topic_not_exist(topic.view))
       finish(held.send, make_error(errc::topic_not_exist, view.problem_sentence));
+    else if (view.brokers.empty() && !held.send.choice) // `place` would only copy it
+      topic.unrouted.push_back(std::move(held));
     else
       place(topic, std::move(held.send), held.records);
   }

@@ -100,6 +100,7 @@ call call_of(const send_batch& batch) {
   if (batch.repeated) result.fields.emplace_back(remoting::repeated_field, "true");
   if (batch.layout != 0)
     result.fields.emplace_back(remoting::layout_field, std::to_string(batch.layout));
+  if (is_batch) result.body.reserve(batch.drafts.size());
   if (is_batch)
     for_each_record(batch.drafts.span(), [&](const record_view& message) {
       is_mixed ? append_uncompressed_part(result.body, message) : append_part(result.body, message);
