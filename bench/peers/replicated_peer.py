@@ -26,7 +26,7 @@ Figure = dict[str, Any]
 
 def message_count(rate: int, quick: bool) -> int:
     """Of one round. A count, not a time, bounds what three replicas write."""
-    return (6 * rate if rate else 250_000) // (10 if quick else 1)
+    return (6 * rate if rate else 150_000) // (10 if quick else 1)
 
 
 def figure_of(result: dict[str, Any], rate: int) -> Figure:
