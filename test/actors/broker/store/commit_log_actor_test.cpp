@@ -459,8 +459,6 @@ TEST_CASE("commit_log: reports how it is without being asked") {
   CHECK(report.next_due <= s.system.now() + s.config.flush_interval_commit_log);
 }
 
-} // namespace commit_log_actor_test
-
 TEST_CASE("commit_log: a send does not wait for a forced cleanup") {
   log_stage s{flush_disk_type::async_flush};
   s.config.clean_file_forcibly_enable = true;
@@ -471,7 +469,7 @@ TEST_CASE("commit_log: a send does not wait for a forced cleanup") {
   s.directory.now.used_percent = 87;
   std::optional<queue_offset> first_at_send;
   s.directory.clock = [&] { // each write asks for the time
-    if (!first_at_send) first_at_send = s.view->bounds({{"orders"}, {0}}).min;
+    if (s.stored() == 200) first_at_send = s.view->bounds({{"orders"}, {0}}).min;
     return wall_time_ms{1000};
   };
   caf::anon_send(caf::actor_cast<caf::actor>(s.log), clean_store{});
@@ -482,3 +480,5 @@ TEST_CASE("commit_log: a send does not wait for a forced cleanup") {
   CHECK(first_at_send == queue_offset{0});
   CHECK(s.view->bounds({{"orders"}, {0}}).min > queue_offset{0});
 }
+
+} // namespace commit_log_actor_test

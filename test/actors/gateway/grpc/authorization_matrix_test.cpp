@@ -173,7 +173,7 @@ TEST_CASE("authorization: gRPC acknowledgements that arrive together each get th
   }
   auto& handle = *got[3].mutable_system_properties()->mutable_receipt_handle();
   auto forged = *gateway::grpc::decode_delivery(handle, {"orders"});
-  SUBCASE("another delivery") { forged.receipt.since += 1; }
+  SUBCASE("another delivery") { forged.receipt.delivery += 1; }
   SUBCASE("no such queue") { forged.receipt.queue.id = {999}; }
   handle = encode_delivery(forged);
   std::vector<std::int32_t> calls;
