@@ -25,7 +25,6 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/link_scribe.hpp"
-#include "runtime/net/link_transport.hpp"
 #include "runtime/net/tls_session.hpp"
 
 namespace cafmq {
@@ -356,7 +355,7 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   auto frames = state.cutter.take({});
   if (!frames) return disconnect_unreadable(self, frames.error());
   const bool is_large = state.cutter.missing() > read_bytes_max;
-  size_next_read(self, received.size(), is_large ? large_read_bytes : client_turn_bytes);
+  size_next_read(self, received.size(), is_large ? large_read_bytes : read_bytes_max);
   if (frames->empty()) return adjust_reading(self);
   take_frames(self, std::move(*frames));
 }
