@@ -250,10 +250,13 @@ caf::expected<void> read_pull(const store_contents& contents, const stored_queue
         > far)
       reply.suggested_member = contents.old_reads_member;
   const property_check wanted{condition, request.selects.get()};
-  if (request.from >= log_min || examined->end > request.from)
-    collect(contents, queue, request, wanted, *examined, reply);
-  else if (auto read = collect_from_tier(contents, queue.name, request, wanted, tier, reply); !read)
-    return read;
+  const bool is_local = request.from >= log_min || examined->end > request.from;
+  if (is_local) collect(contents, queue, request, wanted, *examined, reply);
+  // The segment may have been deleted during this read.
+  if (!is_local
+      || (reply.next == request.from && contents.sealed.uploaded(queue).has(request.from)))
+    if (auto read = collect_from_tier(contents, queue.name, request, wanted, tier, reply); !read)
+      return read;
   // Damage is news to a consumer, too: it must not wait for the next message.
   reply.status = reply.count > 0 || !reply.damaged.empty() ? pull_status::found
                                                            : pull_status::no_matched_message;

@@ -62,8 +62,10 @@ caf::expected<queue_offset> search_queue(const store_contents& contents,
   if (!queue) return queue_offset{};
   const auto min = first_kept(*queue), max = queue->units.shown_max();
   auto found = search_locally(contents, request, min, max);
+  // Segments are deleted before their units expire.
+  const auto in_log = queue->units.first_at_or_behind(contents.log.read_begin());
   // Else a message in the log is older, and so is all of the tier before it.
-  if (const auto log_min = queue->units.min();
+  if (const auto log_min = std::max(queue->units.min(), in_log ? *in_log : queue_offset{});
       tier != nullptr && found <= log_min && log_min.value > 0) {
     if (contents.sealed.may_have_unlisted(*queue)) return catalog_incomplete();
     if (const auto [catalog, uploaded] = contents.sealed.uploaded(*queue);

@@ -90,6 +90,20 @@ TEST_CASE_FIXTURE(tier_stage, "tier: retained messages move there when it is tur
   CHECK_FALSE(store->tier().problem.empty());
 }
 
+TEST_CASE_FIXTURE(tier_stage, "tier: reads find their messages while the segment is deleted") {
+  put_numbered(0, 2);
+  const search_offset third{{"orders"}, {0}, now += 1'000};
+  put_numbered(2, 50);
+  fill();
+  upload();
+  // The queue's index follows a moment later.
+  REQUIRE(std::const_pointer_cast<store_contents>(store->contents())->log.remove_oldest(1));
+  CHECK(pull("orders", 0)->status == pull_status::found);
+  const auto search = [&](tier_access& tier) { return store->view()->search(third, tier); };
+  CHECK(*across_tier<queue_offset>(search) == queue_offset{2});
+  CHECK(replay() == numbered(0, 50));
+}
+
 TEST_CASE_FIXTURE(tier_stage, "tier: messages expire with their objects, but not an open pop") {
   put_numbered(0, 50);
   age_out(200 * day_ms);
