@@ -24,6 +24,7 @@
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
+#include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/tls_session.hpp"
 
@@ -109,7 +110,7 @@ private:
 
 /// Also wakes a peer that waits.
 void hang_up(connection_pointer self) {
-  ::shutdown(static_cast<int>(self->state.socket.id()), SHUT_RDWR);
+  ::shutdown(basp_scribe::socket_of(self->state.socket), SHUT_RDWR);
   self->quit();
 }
 
@@ -420,7 +421,7 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
   auto& state = self->state;
   state.terms = std::move(terms);
   state.socket = socket;
-  state.peer = peer_of(static_cast<int>(socket.id()));
+  state.peer = peer_of(basp_scribe::socket_of(socket));
   state.account = std::make_shared<gateway::memory_account>(state.terms->memory,
                                                             notifier<connection_evicted>(self));
   state.account->count_connection(state.peer.host, notifier<connection_displaced>(self));

@@ -16,6 +16,7 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/net/advertised_requests.hpp"
+#include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/refusal_log.hpp"
@@ -149,7 +150,7 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
   const auto refusal = std::make_shared<std::string>();
   auto link = open_link(middleman.backend(), *target, *terms, refusal);
   if (!link) return finish(link.error()), promise;
-  const auto fd = static_cast<int>((*link)->hdl().id());
+  const auto fd = basp_scribe::socket_of((*link)->hdl());
   auto basp = middleman.template named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   self->request(basp, terms->limit, caf::connect_atom_v, std::move(*link), target->port)
     .then(

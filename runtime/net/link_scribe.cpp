@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/link_transport.hpp"
 #include "runtime/net/offloaded_scribe.hpp"
 #include "runtime/net/tls_socket.hpp"
@@ -133,17 +134,19 @@ private:
   std::chrono::steady_clock::time_point last_early_;
 };
 
-class link_scribe : public caf::io::scribe {
+class link_scribe : public basp_scribe {
 public:
   link_scribe(network::default_multiplexer& backend, network::native_socket socket, writing when)
-      : scribe(network::conn_hdl_from_socket(socket)), stream_(backend, socket, when) {}
+      : basp_scribe(socket), stream_(backend, socket, when) {}
 
   link_transport& policy() { return stream_.policy(); }
   std::size_t bytes_being_written() { return stream_.bytes_being_written(); }
 
   void configure_read(caf::io::receive_policy::config config) override {
     stream_.configure_read(config);
-    if (!std::exchange(is_launched_, true)) stream_.start(this);
+    if (std::exchange(is_launched_, true)) return;
+    start_silence_timeout();
+    stream_.start(this);
   }
   void ack_writes(bool enable) override { stream_.ack_writes(enable); }
   std::vector<char>& wr_buf() override { return stream_.wr_buf(); }

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <vector>
 
+#include "runtime/net/basp_scribe.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -169,15 +170,16 @@ private:
   bool has_ended_ = false;
 };
 
-class offloaded_scribe : public caf::io::scribe {
+class offloaded_scribe : public basp_scribe {
 public:
   offloaded_scribe(network::multiplexer& main, std::shared_ptr<offloaded_socket> socket)
-      : scribe(network::conn_hdl_from_socket(socket->fd())), main_(main),
-        socket_(std::move(socket)) {}
+      : basp_scribe(socket->fd()), main_(main), socket_(std::move(socket)) {}
 
   void configure_read(caf::io::receive_policy::config config) override {
     wanted_ = config;
-    if (!std::exchange(is_launched_, true)) socket_->start(delivery());
+    if (std::exchange(is_launched_, true)) return;
+    start_silence_timeout();
+    socket_->start(delivery());
   }
   void ack_writes(bool) override {}
   std::vector<char>& wr_buf() override { return unflushed_; }
