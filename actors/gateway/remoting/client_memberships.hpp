@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -26,8 +28,8 @@ public:
 
   void note_farewell(std::span<const char> frame) {
     if (frames_.empty()) return;
-    frames_.insert(frames_.end(), frame.begin(), frame.end());
-    if (frames_.size() > bytes_max) frames_.clear(); // until the next heartbeat
+    if (frames_.size() + frame.size() > bytes_max) return frames_.clear(); // until a heartbeat
+    std::ranges::copy(frame, std::back_inserter(frames_));
   }
 
   const std::vector<char>& frames() const { return frames_; }
