@@ -5,6 +5,7 @@
 #include <map>
 
 #include "actors/broker/store/log/log_epochs.hpp"
+#include "actors/broker/store/recovery/trailing_zeros.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq::scenario {
@@ -47,11 +48,6 @@ bytes written(const disk_log& log, std::int64_t position) {
   return file->second->view().first(static_cast<std::size_t>(file->second->written_end()));
 }
 
-bytes without_zeros_behind(bytes all) {
-  const auto last = std::find_if(all.rbegin(), all.rend(), [](auto byte) { return byte != 0; });
-  return all.first(static_cast<std::size_t>(all.rend() - last));
-}
-
 /// A message that the disk has damaged, and nobody has read since.
 bool is_damaged(bytes record) {
   const auto found = check_record(record, body_check::crc);
@@ -87,7 +83,7 @@ std::int64_t first_difference(bytes one, bytes other, bool is_closed) {
     const bool is_lost_in_both = found.kind == record_kind::valid && is_damaged(one)
                                  && is_damaged(other) && record_size(other) != found.size;
     if (found.kind == record_kind::invalid || is_lost_in_both) {
-      if (std::ranges::equal(without_zeros_behind(one), without_zeros_behind(other))) return -1;
+      if (std::ranges::equal(without_trailing_zeros(one), without_trailing_zeros(other))) return -1;
       const auto damaged = damaged_in_both(one, other);
       if (damaged == 0) return at;
       at += static_cast<std::int64_t>(damaged);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/recovery/trailing_zeros.hpp"
 
 namespace cafmq {
 
@@ -81,8 +82,7 @@ caf::error check_log_end(const store_contents& contents, store_checkpoint_conten
 /// Whether a full segment ends in zeros where a queue has a record, as an older copy of it does.
 bool lacks_records(const store_contents& contents, log_position segment) {
   const auto bytes = contents.log.written(segment);
-  const auto last = std::find_if(bytes.rbegin(), bytes.rend(), [](auto byte) { return byte != 0; });
-  const auto used = bytes.rend() - last;
+  const auto used = std::ssize(without_trailing_zeros(bytes));
   const auto blank = segment + std::max<std::int64_t>(0, used - blank_bytes);
   if (check_record(contents.log.read(blank).bytes).kind == record_kind::blank) return false;
   return std::ranges::any_of(contents.queues.all(), [&](const auto& queue) {

@@ -8,6 +8,7 @@
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
 #include "actors/broker/store/recovery/store_inventory.hpp"
+#include "actors/broker/store/recovery/trailing_zeros.hpp"
 #include "config/planted_bug.hpp"
 
 namespace cafmq {
@@ -327,8 +328,7 @@ std::int64_t bytes_behind(const segmented_log& log, log_position end) {
   constexpr std::size_t looked_at_max = 16 * 1024 * 1024;
   auto rest = log.written(end);
   rest = rest.first(std::min(rest.size(), looked_at_max));
-  auto last = std::find_if(rest.rbegin(), rest.rend(), [](std::uint8_t byte) { return byte != 0; });
-  return rest.rend() - last;
+  return std::ssize(without_trailing_zeros(rest));
 }
 
 } // namespace

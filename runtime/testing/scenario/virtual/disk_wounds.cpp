@@ -4,6 +4,7 @@
 #include <array>
 #include <vector>
 
+#include "actors/broker/store/recovery/trailing_zeros.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq::scenario {
@@ -69,9 +70,7 @@ caf::error tear_log(store_directory& disk, std::int64_t bytes, const random_sour
   auto segments = segments_of(disk);
   if (!segments) return segments.error();
   for (auto i = segments->rbegin(); i != segments->rend(); ++i) {
-    const auto last =
-      std::find_if(i->bytes.rbegin(), i->bytes.rend(), [](std::uint8_t byte) { return byte != 0; });
-    const auto end = i->bytes.rend() - last;
+    const auto end = std::ssize(without_trailing_zeros(i->bytes));
     if (end == 0) continue; // a segment that was only begun
     if (bytes == 0) {
       const auto size = std::max<std::int64_t>(1, last_record_size(*i));
