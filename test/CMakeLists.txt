@@ -19,7 +19,7 @@ set_source_files_properties(support/places.cpp PROPERTIES SKIP_UNITY_BUILD_INCLU
 
 set(longest_test_seconds 600)
 if(CAFMQ_SANITIZE OR CAFMQ_SANITIZE_THREADS)
-  set(longest_test_seconds 1800) # all of them are about five times as slow then
+  set(longest_test_seconds 1800) # suites are 5 to 16 times as slow then
 endif()
 
 # Suites run in parallel. Those with real sockets and real time run one at a time, so they cannot take each other's ports. The
@@ -57,7 +57,7 @@ function(cafmq_test name)
   target_link_libraries(tests_${name} PUBLIC cafmq_test_support)
   add_executable(test_${name})
   target_link_libraries(test_${name} PRIVATE tests_${name})
-  cafmq_add_suite(${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged)
+  cafmq_add_suite(${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged,regressions)
 endfunction()
 
 cafmq_test(messages messages/*.cpp)
@@ -75,6 +75,9 @@ cafmq_test(web runtime/console/*.cpp runtime/cli/*.cpp runtime/metrics/metrics_t
 target_sources(tests_web PRIVATE ../runtime/cli/terminal/latency_recorder.cpp ../runtime/cli/terminal/message_source.cpp)
 target_link_libraries(tests_web PUBLIC cafmq_web PkgConfig::httplib)
 cafmq_test(simulation simulation/*.cpp)
+# The scenarios that the explorer has found take as long as the rest of the simulation, so they run beside it.
+cafmq_add_suite(simulation_regressions $<TARGET_FILE:test_simulation> --test-suite=regressions)
+set_tests_properties(simulation_regressions PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 cafmq_test(cluster cluster/*.cpp)
 
 # These need root, and are reported as skipped without it.

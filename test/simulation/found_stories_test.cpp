@@ -13,7 +13,8 @@
 using namespace cafmq::scenario;
 
 /// Each file is named after its story and the seed that has found the fault: NAME-SEED.json.
-TEST_CASE("found stories: faults that exploring has found do not come back") {
+TEST_CASE("found stories: faults that exploring has found do not come back"
+          * doctest::test_suite("regressions")) {
   int played = 0;
   const auto folder = std::filesystem::path{cafmq::test::folder} / "simulation/found";
   for (const auto& entry : std::filesystem::directory_iterator{folder}) {
