@@ -123,6 +123,18 @@ std::uint8_t& byte_at(disk_image& image, log_position position) {
     segment_path(position.value))[static_cast<std::size_t>(position.value % segment_bytes)];
 }
 
+constexpr auto zero_byte = [] { return std::uint8_t{0}; };
+
+/// Replaces every byte from this position to the end of the last segment.
+template <class NextByte>
+void overwrite_tail(disk_image& image, log_position from, NextByte next_byte) {
+  for (auto at = from.value; image.contains(segment_path(at));) {
+    const auto count = segment_bytes - at % segment_bytes;
+    std::generate_n(&byte_at(image, {at}), count, next_byte);
+    at += count;
+  }
+}
+
 std::vector<placed_record> records_of(const disk_image& image) {
   std::vector<placed_record> records;
   log_position at{0};
@@ -267,8 +279,7 @@ TEST_CASE("L5: cut at any byte of the last records, what was whole is kept, and 
     const auto records = records_of(image);
     for_each_last_byte(records, 6, [&](log_position cut) {
       auto damaged = image;
-      for (auto at = cut; damaged.contains(segment_path(at.value)); at = at + 1)
-        byte_at(damaged, at) = 0;
+      overwrite_tail(damaged, cut, zero_byte);
       memory_directory disk;
       put_image(damaged, disk);
       check_shows_first(disk, records, whole_before(records, cut));
@@ -297,9 +308,9 @@ TEST_CASE("L5: a torn tail of foreign bytes is no message, whatever it looks lik
     // Properties have no CRC: foreign bytes in their place are not told from properties.
     if (before < records.size() && cut >= records[before].properties) return;
     auto damaged = image;
-    for (auto at = cut; damaged.contains(segment_path(at.value)); at = at + 1)
-      byte_at(damaged, at) =
-        static_cast<std::uint8_t>((noise = noise * 1664525 + 1013904223) >> 24);
+    overwrite_tail(damaged, cut, [&] {
+      return static_cast<std::uint8_t>((noise = noise * 1664525 + 1013904223) >> 24);
+    });
     memory_directory disk;
     put_image(damaged, disk);
     check_shows_first(disk, records, before);
@@ -317,8 +328,7 @@ TEST_CASE("L5: a log whose tail is an older life of the same bytes goes on at th
       if (damaged.contains(segment_path(target.value)))
         byte_at(damaged, target) =
           image.at(segment_path(at.value))[static_cast<std::size_t>(at.value % segment_bytes)];
-    for (; damaged.contains(segment_path(target.value)); target = target + 1)
-      byte_at(damaged, target) = 0;
+    overwrite_tail(damaged, target, zero_byte);
     memory_directory disk;
     put_image(damaged, disk);
     check_shows_first(disk, records, from);
