@@ -9,6 +9,8 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+# Older versions also match the declarations of system headers, which takes twice as long.
+PROGRAM, PREPROCESSOR = "clang-tidy-22", "clang++-22"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
 FLAGS = ["-std=c++20", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", "-w"]
 BATCH_FILES_MAX = 130
@@ -22,8 +24,8 @@ def run(*command: str) -> subprocess.CompletedProcess[str]:
 
 def fingerprint(unit: str, files: list[str], flags: list[str]) -> str:
     """Covers everything that the result depends on, including all headers with their comments."""
-    source = run("clang++", *flags, "-E", "-frewrite-includes", unit).stdout.replace(unit, "")
-    settings = [run("clang-tidy", "--version").stdout, Path(".clang-tidy").read_text(), Path(__file__).read_text()]
+    source = run(PREPROCESSOR, *flags, "-E", "-frewrite-includes", unit).stdout.replace(unit, "")
+    settings = [run(PROGRAM, "--version").stdout, Path(".clang-tidy").read_text(), Path(__file__).read_text()]
     return hashlib.sha256(json.dumps([source, settings, files, flags]).encode()).hexdigest()
 
 
@@ -37,7 +39,7 @@ def findings(files: list[str], flags: list[str]) -> str:
         if clean_marker.exists():
             return ""
         names = "|".join(map(re.escape, files))
-        done = run("clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({names})$", unit, "--", *flags)
+        done = run(PROGRAM, "--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({names})$", unit, "--", *flags)
     if done.returncode == 0:
         clean_marker.touch()
         return ""

@@ -35,12 +35,12 @@ void with_link(Self self, const connector_handle& connector, std::map<std::strin
     return then(Link{known->second});
   make_request(self, connector, dial_limit, to)
     .then(
-      [=, &links](const Link& link) {
+      [=, &links, then = std::move(then)](const Link& link) {
         links[to.address] = link;
         self->monitor(link.handle);
         then(link);
       },
-      fail);
+      std::move(fail));
 }
 
 struct cluster_lookup {

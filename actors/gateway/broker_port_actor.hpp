@@ -85,6 +85,7 @@ public:
   }
 
   template <class Request, class OnReply, class OnError>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): most branches move them
   void request(const principal& who, Request message, OnReply done, OnError failed) const {
     if (auto refused = authorize(who, message)) return failed(refused);
     if constexpr (std::is_same_v<Request, end_transactions>) restrict_to_own_topics(who, message);

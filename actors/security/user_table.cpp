@@ -62,6 +62,7 @@ std::vector<std::string> oldest_of(std::vector<std::pair<change_stamp, std::stri
   if (tombstones.size() <= kept) return {};
   std::sort(tombstones.begin(), tombstones.end());
   std::vector<std::string> result;
+  result.reserve(tombstones.size() - kept);
   for (std::size_t i = 0; i < tombstones.size() - kept; ++i)
     result.push_back(std::move(tombstones[i].second));
   return result;

@@ -27,7 +27,7 @@ constexpr wall_time_ms start_time = 1'700'000'000'000;
 constexpr std::int64_t mib = std::int64_t{1024} * 1024;
 
 template <class T>
-T must(caf::expected<T> result) {
+T must(caf::expected<T>&& result) {
   if (!result) throw std::runtime_error{sentence(result.error())};
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }

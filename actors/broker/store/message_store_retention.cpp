@@ -46,6 +46,7 @@ message_store::observe_clock(wall_time_ms wall, std::chrono::steady_clock::time_
 retention_decision message_store::due_segments(wall_time_ms now, int hour) const {
   const auto& log = contents_->log;
   std::vector<wall_time_ms> modified;
+  modified.reserve(log.segment_count());
   for (std::size_t i = 0; i < log.segment_count(); ++i)
     modified.push_back(now - jumps_.age(log.modified_at(i), now));
   const bool keeps_messages = contents_->directory.keeps_messages();

@@ -55,7 +55,7 @@ template <class Write>
 void respond_with_route(pointer self, const call& to, const topic_name& topic, Write response_of) {
   self->state.relay->find_route(
     topic,
-    [=](const topic_route& route) {
+    [=, response_of = std::move(response_of)](const topic_route& route) {
       if (unsent_bytes(self, to.stream) > unsent_bytes_max / 4)
         return respond(self, to, {pb::TOO_MANY_REQUESTS, "earlier responses are still unread"});
       respond(self, to, response_of(route));

@@ -147,7 +147,9 @@ void settle_one(pointer self, const call& to, const Request& request, pop_outcom
   if (!what) return respond(self, to, void_handle());
   settle(
     self, to, what->broker, {group, {what->receipt}, outcome, after},
-    [=](const popped_settled& result) { done(*what, !result.late.empty()); },
+    [=, done = std::move(done)](const popped_settled& result) {
+      done(*what, !result.late.empty());
+    },
     [=](const caf::error& why) { respond(self, to, verdict_of_settling(why)); });
 }
 

@@ -25,7 +25,7 @@ struct rebuild_options : tier_options {
 };
 
 template <class T>
-T tier_result(caf::expected<T> outcome) {
+T tier_result(caf::expected<T>&& outcome) {
   if (!outcome)
     throw command_failed(code_of(outcome.error()) == errc::config_invalid ? exit_code::wrong_use
                                                                           : exit_code::failed,

@@ -66,7 +66,7 @@ private:
       std::make_shared<caf::expected<T>>(make_error(errc::io_error, "the bucket does not respond"));
     if (!fails || below(3) > 0) {
       const auto arrival = fails && below(2) == 0 ? milliseconds{1 + below(60'000)} : response / 2;
-      system.later(arrival, [=, all = bucket_.objects] {
+      system.later(arrival, [=, effect = std::move(effect), all = bucket_.objects] {
         caf::expected<T> result = effect(*all);
         if (!fails) *outcome = std::move(result);
       });

@@ -156,7 +156,8 @@ caf::expected<byte_block> light_queues::number(const send_batch& batch) {
     if (!properties) return properties.error();
     encode_copy(drafts, record, record.topic, *properties);
   }
-  return is_delivery ? byte_block{std::move(drafts)} : batch.drafts;
+  if (!is_delivery) return batch.drafts;
+  return byte_block{std::move(drafts)};
 }
 
 // -- bursts ---------------------------------------------------------------------------------------

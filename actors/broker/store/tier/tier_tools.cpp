@@ -22,7 +22,8 @@ caf::expected<T> await_objects(Request request) {
 
 caf::expected<byte_block> get_object(object_store& objects, const std::string& name,
                                      std::int64_t bytes) {
-  return await_objects<byte_block>([&](auto done) { objects.get(name, 0, bytes, done); });
+  return await_objects<byte_block>(
+    [&](auto done) { objects.get(name, 0, bytes, std::move(done)); });
 }
 
 class tier_verifier {
@@ -125,7 +126,7 @@ void confine_to_tier(metadata_change& snapshot, const tier_catalog& catalog) {
 
 caf::expected<std::vector<saved_catalog>> list_catalogs(object_store& objects) {
   const auto listed = await_objects<std::vector<object_store::listed_object>>(
-    [&](auto done) { objects.list(catalog_folder, done); });
+    [&](auto done) { objects.list(catalog_folder, std::move(done)); });
   if (!listed) return listed.error();
   std::vector<saved_catalog> result;
   for (const auto& one : newest_catalogs(*listed)) {

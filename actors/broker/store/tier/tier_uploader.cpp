@@ -55,18 +55,18 @@ tier_uploader::tier_uploader(tier_uploader_parts parts)
 /// Goes on in this thread, unless the request has failed or this broker is no longer that master.
 template <class T, class Then>
 object_store::callback<T> tier_uploader::then(Then next) {
-  return
-    [this, next, post = parts_.post, writer = session_.writer](const caf::expected<T>& result) {
-      post([this, next, writer, result] {
-        if (writer != session_.writer) return;
-        if (parts_.contents->is_copy) return session_.builder.reset();
-        if (!result) return end_step(result.error());
-        if constexpr (std::is_void_v<T>)
-          next();
-        else
-          next(*result);
-      });
-    };
+  return [this, next = std::move(next), post = parts_.post,
+          writer = session_.writer](const caf::expected<T>& result) {
+    post([this, next, writer, result] {
+      if (writer != session_.writer) return;
+      if (parts_.contents->is_copy) return session_.builder.reset();
+      if (!result) return end_step(result.error());
+      if constexpr (std::is_void_v<T>)
+        next();
+      else
+        next(*result);
+    });
+  };
 }
 
 void tier_uploader::advance(tier_round round) {
