@@ -166,7 +166,7 @@ caf::result<layout_report> report_layout(pointer self, const get_layout& request
   if (open_topic(self->state, request.topic) == nullptr) return make_error(errc::topic_not_exist);
   const auto topic = find_ordered(self->state, request.topic);
   if (!topic)
-    return make_error(errc::not_supported, "topic " + request.topic.value + " is no FIFO topic");
+    return make_error(errc::not_supported, "topic " + request.topic.value + " is not a FIFO topic");
   const auto record = topic->record;
   const bool is_for_group = !request.group.value.empty();
   if (!is_for_group && request.version > version_of(record.layout)) want_round(self, topic);

@@ -97,7 +97,7 @@ private:
       if (++members <= names_shown)
         owners += (members == 1 ? "" : ", ") + member + " " + std::to_string(queues);
     }
-    if (members == 0) return "nobody in " + group + " has a queue";
+    if (members == 0) return "no member of " + group + " has a queue";
     return "queues of " + group + ": "
            + (members <= names_shown ? owners
                                      : grouped(all) + " among " + grouped(members) + " members");

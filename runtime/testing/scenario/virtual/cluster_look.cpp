@@ -96,7 +96,7 @@ bool has_damage(const broker_status& broker) {
 
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
                             const std::string& name, const std::function<bool()>& logs_differ) {
-  if (!slave) return name + " does not answer";
+  if (!slave) return name + " does not respond";
   if (slave->replication.duty != broker_duty::following)
     return name + " is not a slave yet, but " + name_of(slave->replication.duty);
   const auto behind = master.store.log_max - slave->store.log_max;
@@ -114,7 +114,7 @@ std::string unfinished_group(deterministic_system& system, const broker_handle& 
                              const std::string& name, const story& of) {
   // First, since they may come while the groups are asked.
   const auto status = status_of(system, broker);
-  if (!status) return name + " does not answer";
+  if (!status) return name + " does not respond";
   if (status->delayed > 0)
     return std::to_string(status->delayed) + " delayed messages are pending on " + name;
   if (status->transactions > 0)
@@ -157,7 +157,7 @@ std::string unfinished_member(deterministic_system& system, const consumer_handl
   const auto stats = system.await<topic_stats>(broker, get_topic_stats{{topic}}, answer_limit);
   if (!stats) return {}; // deleted
   const auto now = system.await<consumer_status>(member, get_consumer_status{}, answer_limit);
-  if (!now) return name + " does not answer";
+  if (!now) return name + " does not respond";
   const auto group =
     system.await<group_description>(broker, describe_group{{role.group}}, answer_limit);
   const bool has_joined = group && std::ranges::any_of(group->members, [&](const auto& one) {
@@ -285,7 +285,7 @@ std::string description_of(deterministic_system& system, const broker_handle& br
 std::string description_of(deterministic_system& system, const consumer_handle& consumer,
                            const std::string& name) {
   const auto now = system.await<consumer_status>(consumer, get_consumer_status{}, answer_limit);
-  if (!now) return name + " does not answer\n";
+  if (!now) return name + " does not respond\n";
   std::string result = name + (now->problem.empty() ? "" : ": " + now->problem) + "\n";
   for (const auto& one : now->queues)
     result += "  " + text_of(one.queue.broker.value, {one.queue.topic, one.queue.id})

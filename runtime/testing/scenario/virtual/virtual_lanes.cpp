@@ -26,7 +26,7 @@ caf::error virtual_performance::change_lanes(const step& what) {
   for (const auto& lane : what.who) {
     if (!parents.contains(lane))
       return make_error(errc::invalid_parameter,
-                        "group " + lane + " is no lane; give its clients the key laneOf");
+                        "group " + lane + " is not a lane; give its clients the key laneOf");
     configure_group change{.group = {lane},
                            .attributes = {{lane_parent_attribute, parents.at(lane)},
                                           {lane_closed_attribute, closes ? "true" : ""}}};

@@ -246,7 +246,7 @@ virtual_performance::force_master(const std::string& broker,
   if (!uses_controllers(broker) && fullest != broker)
     return make_error(errc::invalid_parameter, "a slave has more than the configured master");
   const auto deciders = uses_controllers(broker) ? controllers_of(story_) : std::vector{broker};
-  auto problem = make_error(errc::broker_not_exist, "no replica or controller answers");
+  auto problem = make_error(errc::broker_not_exist, "no replica or controller responds");
   for (const auto& name : deciders) {
     if (fullest.empty() || !answers(name)) continue;
     chosen(fullest);

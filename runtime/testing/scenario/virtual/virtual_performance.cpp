@@ -312,7 +312,7 @@ std::string virtual_performance::unfinished_copies(const std::string& broker) {
   const auto master = master_of(broker);
   if (master.empty()) return broker + " has no master";
   const auto own = status_of(cluster_.system, cluster_.broker(master));
-  if (!own) return master + " does not answer";
+  if (!own) return master + " does not respond";
   for (const auto* member : members) {
     if (member->name == master || !answers(member->name)) continue;
     if (is_left_to_operator(member->name)) continue;
@@ -470,7 +470,7 @@ std::string virtual_performance::describe() {
 std::string virtual_performance::description_of_broker(const broker_role& broker) {
   const auto handle = cluster_.broker(broker.name);
   const auto now = status_of(cluster_.system, handle);
-  if (!now) return broker.name + " does not answer\n";
+  if (!now) return broker.name + " does not respond\n";
   const auto duty = now->replication.duty;
   const bool has_others = members_of(story_, broker_name_of(broker)).size() > 1;
   const auto as = has_others ? " (" + std::string{name_of(duty)} + ")" : "";
