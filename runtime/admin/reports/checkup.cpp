@@ -226,14 +226,15 @@ private:
     look_at_files(who, machine);
     if (machine.certificate_ends == 0) return;
     constexpr std::int64_t days_before_end = 30;
+    constexpr const char* renewal =
+      "Replace the files, for example with cafmq security renew; the node reloads them.";
     const auto left = machine.certificate_ends - now_;
     if (left <= 0)
       add(state::certificate_expiring, weight::trouble,
-          "the certificate of " + who + " has expired", "Replace the files and restart the node.");
+          "the certificate of " + who + " has expired", renewal);
     else if (left < days_before_end * day_ms)
       add(state::certificate_expiring, weight::risk,
-          "the certificate of " + who + " expires in " + duration_text(left),
-          "Replace the files and restart the node.");
+          "the certificate of " + who + " expires in " + duration_text(left), renewal);
   }
 
   void look_at_files(const std::string& who, const machine_status& machine) {
