@@ -5,6 +5,7 @@
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
+#include "runtime/admin/reports/checkup.hpp"
 #include "runtime/testing/scenario/virtual/disk_wounds.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
@@ -14,6 +15,8 @@ using namespace std::chrono_literals;
 
 /// "a" is the master of the others, and all have one message.
 struct replicas : simulation::simulated_cluster {
+  broker_config config; ///< of the next replica
+
   explicit replicas(bool has_controller, const std::vector<std::string>& names = {"a", "b"}) {
     add_name_server("names");
     REQUIRE_FALSE(start("names"));
@@ -21,7 +24,6 @@ struct replicas : simulation::simulated_cluster {
       add_controller("controller");
       REQUIRE_FALSE(start("controller"));
     }
-    broker_config config;
     config.store = simulation::small_store();
     config.store.flush_disk = flush_disk_type::sync_flush;
     config.broker_name = "a";
@@ -186,6 +188,50 @@ TEST_CASE("D24: a new master repairs its log from a slave that it has never know
     CHECK(s.send(master).first_offset.value == 1);
     CHECK(truncated_files(s.disk("c"))->empty());
   }
+}
+
+/// The health findings of the replica's own metrics, which `doctor` shares.
+bool lacks_replica(replicas& s, const std::string& master) {
+  checked_cluster seen;
+  const auto status = s.status(master);
+  seen.report.brokers.push_back({{status.cluster, status.broker, 0, s.address(master)}, status});
+  return std::ranges::count(examine(seen), health_state::too_few_replicas, &symptom::state) > 0;
+}
+
+TEST_CASE("health: a failed master is reported until it is back or replaced, with any slaves") {
+  using names = std::vector<std::string>;
+  for (const auto& all : {names{"a", "b"}, names{"a", "b", "c"}, names{"a", "b", "c", "d"}})
+    for (const bool is_frozen : {false, true})
+      for (const bool is_replaced : {false, true}) {
+        CAPTURE(all.size());
+        CAPTURE(is_frozen);
+        CAPTURE(is_replaced);
+        replicas s{true, all};
+        CHECK_FALSE(lacks_replica(s, "a"));
+        is_frozen ? s.freeze("a") : s.kill("a");
+        s.system.advance(60s);
+        const auto master =
+          std::find_if(all.begin() + 1, all.end(), [&](const auto& one) { return s.leads(one); });
+        REQUIRE(master != all.end());
+        CHECK(lacks_replica(s, *master));
+        const auto slaves = s.status(*master).replication.copies;
+        CHECK(std::ranges::count(slaves, s.address("a"), &copy_status::address) == 1);
+
+        const std::string newcomer = is_replaced ? "spare" : "a";
+        if (is_replaced) s.add_broker(newcomer, s.config);
+        if (is_frozen && !is_replaced)
+          s.freeze("a", false);
+        else
+          REQUIRE_FALSE(s.start(newcomer));
+        s.system.advance(30s);
+        CHECK_FALSE(lacks_replica(s, *master));
+
+        // From now on it is an ordinary slave, which an operator may remove.
+        if (all.size() == 2) continue;
+        s.stop(newcomer);
+        s.system.advance(30s);
+        CHECK_FALSE(lacks_replica(s, *master));
+      }
 }
 
 } // namespace cafmq::returning_replicas_test

@@ -172,6 +172,7 @@ void take_reign(pointer self, reign told) {
   else
     stop_storing(state);
   state.now_since = self->clock().now();
+  state.replicas_at_election = told.in_sync.size();
   state.successor = 0;
   state.has_resigned = false;
   state.may_discard = false;
@@ -290,13 +291,21 @@ std::vector<std::string> problems(pointer self) {
 void add_former_master(pointer self, std::vector<copy_status>& to) {
   const auto& state = self->state;
   const auto& former = state.former;
-  const bool is_missed = former.epoch > 0 && former.master != state.config.broker_id
-                         && state.now.in_sync.size() < 2
-                         && std::ranges::find(to, former.master, &copy_status::member) == to.end();
+  const bool is_missed =
+    former.epoch > 0 && former.master != state.config.broker_id
+    && state.now.in_sync.size() < std::max<std::size_t>(2, state.replicas_at_election)
+    && std::ranges::find(to, former.master, &copy_status::member) == to.end();
   if (!is_missed) return;
   const auto silent =
     std::chrono::duration_cast<std::chrono::milliseconds>(self->clock().now() - state.now_since);
   to.push_back({former.master, former.address, -1, silent.count(), false});
+}
+
+/// A former master that has followed is a slave like any other, and name servers report its loss.
+void note_slaves(controlled_keeper_state& state, const std::vector<std::int64_t>& in_sync) {
+  if (std::ranges::binary_search(in_sync, state.former.master)
+      || in_sync.size() + 1 >= state.replicas_at_election)
+    state.replicas_at_election = 0;
 }
 
 caf::result<replication_status> describe(pointer self) {
@@ -380,6 +389,7 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
                   log::as{"address", news.address}, ": ", news.problem);
     },
     [=](const copies_changed& news) {
+      note_slaves(self->state, news.in_sync);
       self->state.members.see(news);
       settle_members(self);
     },

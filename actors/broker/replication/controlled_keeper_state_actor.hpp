@@ -47,6 +47,9 @@ struct controlled_keeper_state {
   reign now;    ///< that this broker obeys
   reign former; ///< before that; epoch 0: not known
   time_point now_since;
+  /// The replicas in sync when this epoch began, which include a master that has just failed.
+  /// 0 once that one has followed or was replaced.
+  std::size_t replicas_at_election = 0;
   sync_members members; ///< while it leads
   std::string problem;  ///< why it cannot lead
   follow_news followed;
