@@ -155,7 +155,7 @@ private:
     if (status->replication.duty == broker_duty::leading) {
       const auto& settings = cluster_.report.settings_of(broker);
       look_at_permission(broker.name.value, settings);
-      look_at_copies(who, status->replication, settings);
+      look_at_copies(broker.name.value, who, status->replication, settings);
     }
     look_at_machine(who, status->machine);
   }
@@ -191,8 +191,8 @@ private:
           "Free space, give it a larger disk, or lower store.fileReservedTime.");
   }
 
-  void look_at_copies(const std::string& who, const replication_status& how,
-                      const broker_settings& settings) {
+  void look_at_copies(const std::string& name, const std::string& who,
+                      const replication_status& how, const broker_settings& settings) {
     if (how.copies.empty() && setting_in(settings, "broker.brokerRole") == "SYNC_MASTER")
       add(state::too_few_replicas, weight::risk, who + " is a SYNC_MASTER without a slave",
           "Start a slave: docs/replication.md");
@@ -201,7 +201,8 @@ private:
           "A slave keeps a second replica: docs/replication.md");
     for (const auto& copy : how.copies)
       if (!copy.is_in_sync) {
-        const auto slave = "slave " + std::to_string(copy.member) + " of " + who;
+        const auto slave =
+          "slave " + std::to_string(copy.member) + " of broker " + name + " at " + copy.address;
         if (copy.silent_ms > slave_silence_max || copy.behind_bytes < 0)
           add(state::too_few_replicas, weight::risk,
               slave + " has been silent for " + duration_text(copy.silent_ms),

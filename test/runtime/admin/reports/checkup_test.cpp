@@ -75,6 +75,17 @@ TEST_CASE("checkup: each of an operator's usual troubles is found") {
         == "note: the brokers have different versions: 1 x 0.9, 1 x 1.0.0");
 }
 
+TEST_CASE("checkup: a slave is named with its own address") {
+  auto cluster = healthy();
+  auto& slave = cluster.report.brokers[0].status->replication.copies[0];
+  const std::string who = "risk: slave 1 of broker broker-a at 127.0.0.1:10931";
+  slave.is_in_sync = false;
+  slave.behind_bytes = 512;
+  CHECK(first_of(cluster) == who + " is 512 B behind");
+  slave.silent_ms = 180'000;
+  CHECK(first_of(cluster) == who + " has been silent for 3 min");
+}
+
 TEST_CASE("checkup: a missing broker is named with its way back") {
   auto cluster = healthy();
   cluster.report.missing = {{{"shops"}, {"broker-b"}, 0, "127.0.0.1:10912", 180'000}};
