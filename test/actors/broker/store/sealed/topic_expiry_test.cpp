@@ -118,6 +118,22 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a short retention hides messages 
   }
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a raised retention shows what is still stored") {
+  put("metrics", "old");
+  put("orders", "plain");
+  pass(2 * hour_ms);
+  REQUIRE(all("metrics").empty());
+  SUBCASE("a longer one") { retentions[{"metrics"}] = 3h; }
+  SUBCASE("the broker's") { retentions.erase({"metrics"}); }
+  pass(1'000);
+  for (const bool restarts : {false, true}) {
+    CAPTURE(restarts);
+    if (restarts) reopen();
+    CHECK(all("metrics") == texts{"old"});
+    CHECK(bounds("metrics").min.value == 0);
+  }
+}
+
 TEST_CASE_FIXTURE(expiry_stage,
                   "topic_expiry: mostly expired segments go early, and lose nothing") {
   const auto first = put("orders", "plain");
