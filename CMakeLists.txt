@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18)
-project(cafmq VERSION 1.2.0 LANGUAGES CXX)
+project(cafmq VERSION 1.3.0 LANGUAGES CXX)
 
 # As a part of another project (add_subdirectory, FetchContent) only the library is built, and the other project decides
 # about warnings, tools and the build type.

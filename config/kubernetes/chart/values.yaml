@@ -1,6 +1,6 @@
 # The defaults give config/kubernetes/cafmq.yaml. docs/installing.md says how to create the Secrets.
 image:
-  name: cafmq # with registry and tag, for example registry.example.org/cafmq:1.2.0
+  name: cafmq # with registry and tag, for example registry.example.org/cafmq:1.3.0
   pullPolicy: IfNotPresent
   pullSecrets: []
 
