@@ -24,7 +24,7 @@ option(CAFMQ_PRECOMPILE "Precompile the headers of CAF and of the standard libra
 option(CAFMQ_SANITIZE_THREADS "Build with ThreadSanitizer" OFF)
 option(CAFMQ_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(CAFMQ_FUZZ "Build the fuzzers; needs clang, best with CAFMQ_SANITIZE" OFF)
-set(CAFMQ_PLANTED_BUG "" CACHE STRING "Build with this bug, to see that it is found: docs/exploring.md. Never install the result")
+set(CAFMQ_PLANTED_BUG "" CACHE STRING "Build with this bug, to see that it is found: docs/internals/exploring.md. Never install the result")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

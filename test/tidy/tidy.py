@@ -132,23 +132,23 @@ def promises_shown():
 def faults_of_invariants():
     """The table of promises must name the tests that there are."""
     shown = promises_shown()
-    text = (ROOT / "docs/invariants.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs/internals/invariants.md").read_text(encoding="utf-8")
     for promise, cell in re.findall(r"^\| ([A-Z]\d+) \|.*\| ([^|]*) \|$", text, re.M):
         listed = set(re.findall(r"`([^`]+)`", cell))
         for file in sorted(listed ^ shown.get(promise, set())):
-            yield f"docs/invariants.md: {promise}: {'remove' if file in listed else 'add'} {file}"
+            yield f"docs/internals/invariants.md: {promise}: {'remove' if file in listed else 'add'} {file}"
 
 
 def faults_of_allowances():
-    """docs/durability.md has one row for each allowance of the checkers, in the table of its kind."""
+    """docs/internals/allowances.md has one row for each allowance of the checkers, in the table of its kind."""
     code = (ROOT / "runtime/testing/scenario/judge/allowance.hpp").read_text(encoding="utf-8")
     rows = re.findall(r'allowance_row\{\s*allowance::\w+,\s*"([a-z-]+)"(,\s*true)?\}', code)
-    page = (ROOT / "docs/durability.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/internals/allowances.md").read_text(encoding="utf-8")
     for heading, is_loss in (("Losses", True), ("Other allowances", False)):
-        section = re.search(rf"^### {heading}$(.*?)(?=^#|\Z)", page, re.M | re.S)
+        section = re.search(rf"^## {heading}$(.*?)(?=^#|\Z)", page, re.M | re.S)
         listed = set(re.findall(r"^\| `([a-z-]+)` \|", section.group(1) if section else "", re.M))
         for name in sorted(listed ^ {name for name, loss in rows if bool(loss) == is_loss}):
-            yield f"docs/durability.md: {heading}: {'remove' if name in listed else 'add'} the row of {name}"
+            yield f"docs/internals/allowances.md: {heading}: {'remove' if name in listed else 'add'} the row of {name}"
 
 
 def events_in_code():

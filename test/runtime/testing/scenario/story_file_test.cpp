@@ -414,9 +414,9 @@ TEST_CASE("story_file: durations are whole numbers of a unit") {
     CHECK_FALSE(parse_duration(wrong));
 }
 
-TEST_CASE("story_file: what docs/scenarios.md shows is read without faults") {
-  const auto text =
-    content(std::filesystem::path{cafmq::test::folder}.parent_path() / "docs" / "scenarios.md");
+TEST_CASE("story_file: what docs/internals/scenarios.md shows is read without faults") {
+  const auto text = content(std::filesystem::path{cafmq::test::folder}.parent_path()
+                            / "docs/internals/scenarios.md");
   const auto file = text.substr(text.find("```json\n") + 8);
   CHECK(faults_of(file.substr(0, file.find("```"))) == "");
   // Whatever the steps before have done, each one may stand alone after this.
