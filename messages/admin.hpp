@@ -148,6 +148,7 @@ struct update_group {
   std::int32_t consume_orderly = -1;      ///< as `consume_enable`
   std::optional<std::int64_t> revision{}; ///< set if these are the settings of another broker
   std::optional<std::string> lane_history{};
+  std::optional<observed_consumers> observed{};
 };
 CAFMQ_INSPECT(update_group, group, retry_times_max, consume_enable)
 

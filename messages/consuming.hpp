@@ -41,6 +41,7 @@ enum class pull_purpose : std::uint8_t {
   pop,         ///< messages that it has never delivered
   ordered_pop, ///< likewise, to deliver them by message group
   other,       ///< redeliveries, and lite topics
+  probe,       ///< waits for a message without consuming it
 };
 
 /// Whether a pull gets the record with this offset and these properties. Any thread may call it.
@@ -135,6 +136,10 @@ enum class time_boundary : std::uint8_t {
   lower = 0, ///< the smallest offset with store time >= t
   upper = 1, ///< the largest offset with store time <= t
 };
+
+/// As `search_offset::timestamp`: finds the oldest message that is still in the commit log, and not
+/// only in the tier or kept by compaction. Releases before 1.3 find the oldest of all.
+inline constexpr wall_time_ms earliest_local_time = INT64_MIN;
 
 /// Which offset belongs to a time? Answer: `found_offset`, within min..max.
 struct search_offset {

@@ -77,6 +77,15 @@ struct request_mode {
   bool operator==(const request_mode&) const = default;
 };
 
+/// What a broker has learned from a group's consumers, and must know while they are away.
+struct observed_consumers {
+  bool is_ordered = false; ///< they lock queues, or pop in order next to a lane
+  /// The last subscriptions that select messages, by topic and without their versions.
+  std::vector<subscription> filters{};
+
+  bool operator==(const observed_consumers&) const = default;
+};
+
 /// The settings of a consumer group (RocketMQ: SubscriptionGroupConfig.java).
 struct group_settings {
   bool consume_enable = true;           ///< false: the group may not pull
@@ -104,6 +113,7 @@ struct group_settings {
   std::int64_t revision = 0;
   /// Of a group with lanes, as in lane_json.hpp. Each broker name has its own.
   std::string lane_history{};
+  observed_consumers observed{}; ///< likewise of one broker name
 
   bool operator==(const group_settings&) const = default;
 };

@@ -103,6 +103,9 @@ enum class pop_outcome : std::uint8_t {
   hopeless = 3, ///< nobody can ever do it: a dead letter
   /// As `again`, but the next delivery has the same number. Release 1.0 does not know it.
   suspended = 4,
+  /// Changes nothing, and is late unless the message is finished. Send it only with a receipt that
+  /// was late: releases before 1.3 take it for a failure.
+  verify = 5,
 };
 
 /// Whether the message stays invisible for `settle_popped::after`.

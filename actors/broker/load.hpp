@@ -67,6 +67,7 @@ struct broker_counters {
   /// nothing.
   void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic,
                     topic_meter::time_point now) {
+    if (pull.purpose == pull_purpose::probe) return;
     if ((found.count == 0 && found.next == pull.from) || is_tools_group(pull.group)) return;
     const auto bytes = static_cast<std::int64_t>(found.records.size());
     messages_out += found.count;

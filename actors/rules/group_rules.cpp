@@ -113,6 +113,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   result.revision = change.revision.value_or(before.revision);
   result.request_modes = before.request_modes;
   result.lane_history = before.lane_history;
+  result.observed = before.observed;
   if (change.retry_times_max >= 0) result.retry_times_max = change.retry_times_max;
   if (change.consume_enable >= 0) result.consume_enable = change.consume_enable > 0;
   if (change.consume_orderly >= 0) result.consume_orderly = change.consume_orderly > 0;
@@ -127,6 +128,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   const bool is_for_cluster = !change.settings && change.request_modes.empty();
   if (is_for_cluster && result != before && result.revision < INT64_MAX) ++result.revision;
   if (change.lane_history) result.lane_history = *change.lane_history;
+  if (change.observed) result.observed = *change.observed;
   return result;
 }
 
@@ -195,6 +197,7 @@ std::optional<lane_definition> lane_in(const group_settings& settings) {
 group_settings settings_for_new_lane(group_settings parent) {
   parent.attributes.clear();
   parent.lane_history.clear();
+  parent.observed = {};
   parent.consume_enable = true;
   parent.revision = 0;
   return parent;

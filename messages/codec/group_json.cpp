@@ -96,6 +96,13 @@ private:
   std::string problem_;
 };
 
+nlohmann::json json_of_subscription(const subscription& one) {
+  return {{"expression", one.expression},
+          {"expressionType", one.type == expression_type::sql92 ? "SQL92" : "TAG"},
+          {"topic", one.topic.value},
+          {"version", one.version}};
+}
+
 nlohmann::json json_of_policy(const retry_policy& policy) {
   nlohmann::json result{{"type", policy.is_exponential ? "EXPONENTIAL" : "CUSTOMIZED"}};
   if (const auto& delays = policy.exponential)
@@ -133,6 +140,9 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
     for (const auto& one : declared)
       all.push_back(reader.subscription_in(one));
   }
+  reader.take(entry, "hasOrderedConsumers", settings.observed.is_ordered);
+  for (const auto& one : reader.take(entry, "lastFilters", type::array))
+    settings.observed.filters.push_back(reader.subscription_in(one));
   auto modes = reader.take(entry, "requestModes", type::object);
   for (const auto& one : modes.items()) {
     auto& mode = settings.request_modes[{one.key()}];
@@ -161,15 +171,15 @@ void put_group_settings(nlohmann::json& entry, const group_name& group,
   if (!settings.declared_subscriptions) return;
   auto& declared = entry["subscriptionDataSet"] = nlohmann::json::array();
   for (const auto& one : *settings.declared_subscriptions)
-    declared.push_back({{"expression", one.expression},
-                        {"expressionType", one.type == expression_type::sql92 ? "SQL92" : "TAG"},
-                        {"topic", one.topic.value},
-                        {"version", one.version}});
+    declared.push_back(json_of_subscription(one));
 }
 
 void put_request_modes(nlohmann::json& entry, const group_settings& settings) {
   if (settings.revision != 0) entry["clusterRevision"] = settings.revision;
   if (!settings.lane_history.empty()) entry["laneHistory"] = settings.lane_history;
+  if (settings.observed.is_ordered) entry["hasOrderedConsumers"] = true;
+  for (const auto& one : settings.observed.filters)
+    entry["lastFilters"].push_back(json_of_subscription(one));
   for (const auto& [topic, mode] : settings.request_modes)
     entry["requestModes"][topic.value] = {{"pops", mode.pops},
                                           {"popShareQueueNum", mode.shared_members}};

@@ -267,6 +267,9 @@ enum class message_state : std::uint8_t {
   consumed,
   comes_again, ///< it has failed
   given_up,    ///< it is among the dead letters
+  filtered,    ///< the group's subscription excludes it
+  other_lane,  ///< the group's parent, or one of its lanes, has it
+  passed,      ///< the group or one of its lanes has consumed it; the broker has forgotten which
 };
 struct message_mark {
   group_name group;

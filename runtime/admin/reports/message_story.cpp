@@ -39,6 +39,9 @@ const char* name_of(message_state state) {
     case message_state::consumed: return "CONSUMED";
     case message_state::comes_again: return "COMES_AGAIN";
     case message_state::given_up: return "GIVEN_UP";
+    case message_state::filtered: return "FILTERED";
+    case message_state::other_lane: return "OTHER_LANE";
+    case message_state::passed: return "PASSED";
   }
   return "";
 }
@@ -53,6 +56,9 @@ std::string text_of(const message_mark& mark) {
       return "has failed " + times(mark.failures) + "; it will be redelivered";
     case message_state::given_up:
       return "moved it to the dead-letter topic: cafmq dead-letter show " + mark.group.value;
+    case message_state::filtered: return "does not get it: its subscription excludes it";
+    case message_state::other_lane: return "does not get it: it went to another lane";
+    case message_state::passed: return "has passed it; which lane got it is no longer known";
   }
   return {};
 }

@@ -17,7 +17,7 @@ struct moment {
 /// From its making on, by time.
 std::vector<moment> moments_of(const message_life& life);
 
-/// For programs: WAITS, CONSUMED, COMES_AGAIN, GIVEN_UP.
+/// For programs: WAITS, CONSUMED, COMES_AGAIN, GIVEN_UP, FILTERED, OTHER_LANE, PASSED.
 const char* name_of(message_state state);
 /// For people: "has not consumed it yet".
 std::string text_of(const message_mark& mark);
