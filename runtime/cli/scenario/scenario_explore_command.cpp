@@ -349,17 +349,17 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
       CLI::AsNumberWithUnit(std::map<std::string, std::int64_t>{{"s", 1}, {"m", 60}, {"h", 3600}}))
     ->excludes(seeds);
   command->add_option("--from", options->from, "The first seed; default: new seeds for each run");
-  const std::map<std::string, scenario::family> families{{"short", scenario::family::short_running},
-                                                         {"long", scenario::family::long_running},
-                                                         {"strict", scenario::family::strict},
-                                                         {"grpc", scenario::family::grpc},
-                                                         {"lanes", scenario::family::lanes}};
+  const std::map<std::string, scenario::family> families{
+    {"short", scenario::family::short_running}, {"long", scenario::family::long_running},
+    {"strict", scenario::family::strict},       {"grpc", scenario::family::grpc},
+    {"lanes", scenario::family::lanes},         {"liveness", scenario::family::liveness}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
       "Only short scenarios, long-running ones with retention and operator steps, strict ones "
-      "that accept no loss, or ones with gRPC clients or lanes; default: the seed chooses short or "
+      "that accept no loss, those strict ones that check liveness, or ones with gRPC clients or "
+      "lanes; default: the seed chooses short or "
       "long-running")
     ->check(CLI::IsMember(families));
   command->add_flag("--coverage", options->lists_coverage,

@@ -36,7 +36,8 @@ bool is_fault(const scenario::step& what) {
     case deed::truncate_file:
     case deed::revert_file:
     case deed::move_clock: return true;
-    case deed::slow_disk: return what.by.count() > 0;
+    case deed::slow_disk:
+    case deed::stall_disk: return what.by.count() > 0;
     default: return false;
   }
 }

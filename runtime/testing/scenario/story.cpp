@@ -69,7 +69,9 @@ bool has_strict_cluster(const story& of) {
     return std::ranges::count(values, value) == std::ssize(values);
   };
   const auto has_three = [&](const std::string& name) { return members_of(of, name).size() == 3; };
-  return of.controllers > 0 && !has_step(of, {deed::join_controllers})
+  const bool has_three_machines = of.name_servers.size() == 3 && of.controllers == 3;
+  return (of.pause_max ? has_three_machines : of.controllers > 0)
+         && !has_step(of, {deed::join_controllers})
          && std::ranges::all_of(broker_names(of), has_three)
          && is_always("brokerRole", "SYNC_MASTER") && is_always("minInSyncReplicas", "2");
 }

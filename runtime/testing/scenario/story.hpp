@@ -99,23 +99,24 @@ struct client_role {
 /// What a step does. Nodes and clients are processes; the disk of a broker or a controller outlives
 /// its process.
 enum class deed : std::uint8_t {
-  start,     ///< a process, with what its disk holds
-  stop,      ///< a process, cleanly
-  kill,      ///< a process, as SIGKILL does
-  freeze,    ///< a process, as SIGSTOP does
-  thaw,      ///< a frozen process
-  power_cut, ///< brokers or controllers die, and their disks keep only what was synced; all at one
-             ///< moment
-  cut,       ///< links between processes: nothing arrives, and nobody is told
-  heal,      ///< what was cut, delayed or made lossy
-  delay,     ///< links, by `by`
-  lose,      ///< `amount` percent of the packets of links; TCP sends them again
-  fill_disk, ///< of a broker: another program takes all room
-  free_disk, ///< the room is there again
-  fail_tier, ///< `amount` percent of a broker's requests to its bucket fail
-  slow_tier, ///< they take up to `by` longer
-  slow_disk, ///< each sync of a broker takes `by` longer; 0: as before
-  tear_disk, ///< of a dead broker: `amount` bytes at the end of its log were never written
+  start,      ///< a process, with what its disk holds
+  stop,       ///< a process, cleanly
+  kill,       ///< a process, as SIGKILL does
+  freeze,     ///< a process, as SIGSTOP does
+  thaw,       ///< a frozen process
+  power_cut,  ///< brokers or controllers die, and their disks keep only what was synced; all at one
+              ///< moment
+  cut,        ///< links between processes: nothing arrives, and nobody is told
+  heal,       ///< what was cut, delayed or made lossy
+  delay,      ///< links, by `by`
+  lose,       ///< `amount` percent of the packets of links; TCP sends them again
+  fill_disk,  ///< of a broker: another program takes all room
+  free_disk,  ///< the room is there again
+  fail_tier,  ///< `amount` percent of a broker's requests to its bucket fail
+  slow_tier,  ///< they take up to `by` longer
+  slow_disk,  ///< each sync of a broker takes `by` longer; 0: as before
+  stall_disk, ///< each write or sync blocks the actor that does it for `by`; 0: as before
+  tear_disk,  ///< of a dead broker: `amount` bytes at the end of its log were never written
   damage_disk,  ///< of a broker: one bit flips in `amount` messages of its log
   wipe_disk,    ///< of a dead broker: it begins with an empty one
   move_clock,   ///< of a process, by `by`, which may be negative
@@ -239,6 +240,8 @@ struct story {
   bool proxies = false;
   /// No allowance for a lost or skipped message applies, and one replica at a time may be faulty.
   bool is_strict = false;
+  /// Liveness: sends and deliveries pause no longer than this, although a machine stays faulty.
+  std::optional<std::chrono::milliseconds> pause_max{};
 
   bool operator==(const story&) const = default;
 };

@@ -11,6 +11,7 @@
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"
+#include "runtime/testing/scenario/liveness_scope.hpp"
 #include "runtime/testing/scenario/name_range.hpp"
 #include "runtime/testing/scenario/step_course.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
@@ -53,7 +54,9 @@ public:
       fault(
         "proxies",
         "need a single broker name, because a scenario's clients name no broker in their requests");
-    if (of_.is_strict && !has_strict_cluster(of_))
+    if (of_.pause_max && (!of_.is_strict || !has_strict_cluster(of_)))
+      fault("pauseAtMost", "needs a strict scenario with three name servers and three controllers");
+    else if (of_.is_strict && !has_strict_cluster(of_))
       fault("strict", "needs controllers, and for each broker name three replicas with "
                       "brokerRole=SYNC_MASTER and minInSyncReplicas=2");
     for (const auto& broker : of_.brokers) {
@@ -412,6 +415,7 @@ std::vector<config_fault> check(const story& of) {
   story_checker checker{of};
   auto faults = checker.run();
   if (!checker.has_wrong_steps()) step_course{of, faults}.run();
+  if (faults.empty() && of.pause_max) return check_liveness_scope(of);
   return faults;
 }
 

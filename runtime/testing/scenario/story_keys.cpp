@@ -48,6 +48,7 @@ std::vector<story_key> keys_of(story& of) {
           {"controllers", &of.controllers, optional, 0, controllers_max},
           {"proxies", &of.proxies},
           {"strict", &of.is_strict},
+          {"pauseAtMost", &of.pause_max, optional, 1'000, duration_max},
           {"lasts", &of.lasts, optional, 1'000, duration_max}};
 }
 
@@ -133,6 +134,7 @@ const std::vector<step_form>& step_forms() {
     {deed::slow_tier, "slowTier", object::brokers, "by",
      "each request of {who} to the tier takes up to {amount} more"},
     {deed::slow_disk, "slowDisk", object::disks, "by", "each sync of {who} takes {amount} more"},
+    {deed::stall_disk, "stallDisk", object::disks, "by", "each write of {who} blocks for {amount}"},
     {deed::tear_disk, "tearDisk", object::brokers, "bytes",
      "the log of {who} loses its last {amount}"},
     {deed::damage_disk, "damageDisk", object::brokers, "messages",

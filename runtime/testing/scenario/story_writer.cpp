@@ -207,6 +207,7 @@ std::string write_story(const story& what) {
   if (what.controllers != 0) file.add("controllers", value_writer{}(&what.controllers));
   if (what.proxies) file.add("proxies", value_writer{}(&what.proxies));
   if (what.is_strict) file.add("strict", value_writer{}(&what.is_strict));
+  file.add("pauseAtMost", value_writer{}(&what.pause_max));
   return file.add("topics", topics.lines())
     .add("clients", clients.lines())
     .add("steps", steps_of(what))

@@ -70,7 +70,7 @@ process_number deterministic_scheduler::process_of(const std::string& name) {
   return static_cast<process_number>(number);
 }
 
-/// False when the first one belongs to a frozen process.
+/// False when the first one is blocked, or belongs to a frozen process.
 bool deterministic_scheduler::run_first() {
   auto* job = jobs.front();
   const auto* actor = actor_of(job);
@@ -81,10 +81,17 @@ bool deterministic_scheduler::run_first() {
     jobs.pop_front();
     return false;
   }
+  if (const auto blocked = std::ranges::find(blocked_, id, &blocked_actor::id);
+      blocked != blocked_.end()) {
+    blocked->waiting = job;
+    jobs.pop_front();
+    return false;
+  }
   ++steps_;
   trace_ = trace_ * 1'099'511'628'211U + id
            + static_cast<std::uint64_t>(clock().current_time.time_since_epoch().count());
   running_ = process;
+  running_actor_ = id;
   const auto others = jobs.size() - 1;
   run_once();
   // CAF does not call `enqueue` for those that an actor wakes or spawns.
@@ -116,6 +123,26 @@ void deterministic_scheduler::freeze(process_number process, bool frozen) {
   home.waiting.clear();
 }
 
+std::int64_t deterministic_scheduler::block_running_actor() {
+  if (running_ <= outside_all || is_ending(running_)
+      || std::ranges::count(blocked_, running_actor_, &blocked_actor::id) > 0)
+    return 0;
+  blocked_.push_back({running_actor_, ++tickets_});
+  return tickets_;
+}
+
+void deterministic_scheduler::release(std::int64_t ticket) {
+  const auto found = std::ranges::find(blocked_, ticket, &blocked_actor::ticket);
+  if (found == blocked_.end()) return;
+  if (found->waiting != nullptr) jobs.push_back(found->waiting);
+  blocked_.erase(found);
+}
+
+void deterministic_scheduler::release_actors_of(process_number process) {
+  for (const auto& one : std::vector{blocked_})
+    if (process_of(one.id) == process) release(one.ticket);
+}
+
 void deterministic_scheduler::end_at_this_point(process_number process) {
   processes_[at(process)].ending = true;
   if (running_ != process) kill_process(process);
@@ -125,6 +152,7 @@ void deterministic_scheduler::kill_process(process_number process) {
   processes_[at(process)].ending = true;
   is_killing_ = true;
   freeze(process, false);
+  release_actors_of(process);
   // An actor that awaits a response skips the exit message. It gets the response when the others
   // have died, and then needs another exit message.
   for (auto alive = SIZE_MAX, before = alive; (alive = kill_actors(process)) < before && alive > 0;)
@@ -156,8 +184,10 @@ std::size_t deterministic_scheduler::kill_actors(process_number process) {
 }
 
 void deterministic_scheduler::kill_all() {
-  for (std::size_t process = 0; process < processes_.size(); ++process)
+  for (std::size_t process = 0; process < processes_.size(); ++process) {
     freeze(static_cast<process_number>(process), false);
+    release_actors_of(static_cast<process_number>(process));
+  }
   for (std::size_t i = 0; i < actors_.size(); ++i)
     if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(actors_[i].address))
       caf::anon_send_exit(caf::actor_cast<caf::actor>(strong), caf::exit_reason::kill);
@@ -247,6 +277,11 @@ bool deterministic_system::advance_until(const std::function<bool()>& condition,
   }
   clock.current_time = std::max(clock.current_time, end); // `idle` may have gone further
   return false;
+}
+
+void deterministic_system::block_running_actor(caf::timespan duration) {
+  if (const auto ticket = scheduler_.block_running_actor())
+    later(duration, [this, ticket] { scheduler_.release(ticket); });
 }
 
 void deterministic_system::pass_under_way(caf::timespan duration) {

@@ -76,6 +76,11 @@ public:
   bool is_ending(process_number process) const { return processes_[at(process)].ending; }
   /// A frozen process handles nothing; its mailboxes fill.
   void freeze(process_number process, bool frozen);
+  /// The actor at work handles no further message until it is released. Returns a ticket for that;
+  /// 0: no actor of a process is at work, or it is blocked already.
+  std::int64_t block_running_actor();
+  void release(std::int64_t ticket);
+  void release_actors_of(process_number process);
   /// A kill for every actor that ever ran and still lives.
   void kill_all();
   /// A fingerprint of the order in which actors ran so far, and when.
@@ -97,6 +102,12 @@ private:
     std::vector<caf::resumable*> waiting{}; ///< while it is frozen
   };
 
+  struct blocked_actor {
+    caf::actor_id id = 0;
+    std::int64_t ticket = 0;
+    caf::resumable* waiting = nullptr; ///< null: it has no message
+  };
+
   static std::size_t at(process_number process) { return static_cast<std::size_t>(process); }
   bool run_first();
   /// Returns how many were alive before.
@@ -108,6 +119,9 @@ private:
   std::vector<known_process> processes_{{"", false, false}};
   process_number outside_ = outside_all;
   process_number running_ = -1; // of the actor at work
+  caf::actor_id running_actor_ = 0;
+  std::vector<blocked_actor> blocked_;
+  std::int64_t tickets_ = 0;
   std::uint64_t trace_ = 14'695'981'039'346'656'037U;
   std::int64_t steps_ = 0;
   bool is_killing_ = false;
@@ -282,6 +296,10 @@ public:
   void settle();
   /// Does something from outside of all processes when this time has passed.
   void later(caf::timespan delay, std::function<void()> what);
+
+  /// From within an actor's work: that actor handles its next message only after `duration`, as if
+  /// its thread were blocked. All others go on.
+  void block_running_actor(caf::timespan duration);
 
   /// Time passes while an actor is at work, from within that work: what falls due waits for it.
   void pass_under_way(caf::timespan duration);

@@ -33,6 +33,7 @@ public:
   caf::expected<void> write(std::int64_t at, std::span<const std::uint8_t> bytes) {
     disk_.tell(moment::before_write, path_);
     if (disk_.now.is_deaf) return caf::unit;
+    disk_.tell_write();
     if (disk_.refuses(path_)) return make_error(errc::io_error, "writing failed: I/O error");
     auto count = static_cast<std::int64_t>(bytes.size());
     auto& left = disk_.now.bytes_left;
@@ -56,6 +57,7 @@ public:
   void sync() {
     if (disk_.now.is_deaf) return;
     ++disk_.syncs_;
+    disk_.tell_write();
     if (disk_.now.on_sync) disk_.now.on_sync();
     if (disk_.refuses_sync(path_))
       ++failures_;
@@ -182,6 +184,7 @@ void faulty_directory::flip_bit(const std::string& path, std::int64_t at, int bi
 
 caf::expected<store_file_ptr> faulty_directory::create(const std::string& path, std::int64_t size,
                                                        naming name) {
+  tell_write();
   if (refuses(path)) return make_error(errc::io_error, "creating " + path + " failed: I/O error");
   auto& found = files_[path];
   if (!found && name == naming::by_next_sync) unnamed_.insert(path);
@@ -210,6 +213,7 @@ caf::expected<void> faulty_directory::remove(const std::string& path) {
   if (now.is_deaf) return caf::unit;
   if (!now.removals_fail_below.empty() && path.starts_with(now.removals_fail_below))
     return make_error(errc::io_error, "removing " + path + " failed: Input/output error");
+  tell_write();
   if (now.on_remove) now.on_remove(path);
   std::erase_if(files_, [&](const auto& entry) {
     return entry.first == path || entry.first.starts_with(path + "/");
@@ -237,6 +241,7 @@ faulty_directory::read_small(const std::string& path) const {
 caf::expected<void> faulty_directory::write_small(const std::string& path,
                                                   const std::string& text) {
   if (now.is_deaf) return caf::unit;
+  tell_write();
   if (refuses(path)) return make_error(errc::io_error, "writing " + path + " failed: I/O error");
   auto made = std::make_shared<disk_file>(*this, path, static_cast<std::int64_t>(text.size()));
   std::copy(text.begin(), text.end(), made->bytes().begin());

@@ -31,8 +31,9 @@ public:
     bool maps_fail = false;
     std::string removals_fail_below; ///< of files whose path begins so; empty: none fails
     int used_percent = 0;
-    std::function<void()> on_sync; ///< called in each sync, for a disk that takes its time
-    std::function<void()> on_read; ///< the same whenever somebody looks into a file
+    std::function<void()> on_sync;  ///< called in each sync, for a disk that takes its time
+    std::function<void()> on_read;  ///< the same whenever somebody looks into a file
+    std::function<void()> on_write; ///< the same in each write, sync, creation and removal
     /// Called at each moment, for a process that dies there.
     std::function<void(moment, const std::string& path)> on_work;
     std::function<void(const std::string& path)> on_remove; ///< before a file or folder is removed
@@ -85,6 +86,9 @@ private:
 
   void tell(moment what, const std::string& path) const {
     if (now.on_work && !now.is_deaf) now.on_work(what, path);
+  }
+  void tell_write() const {
+    if (now.on_write && !now.is_deaf) now.on_write();
   }
   bool refuses(const std::string& path) const {
     return !now.refused_below.empty() && path.starts_with(now.refused_below);

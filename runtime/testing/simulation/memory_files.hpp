@@ -18,6 +18,7 @@ struct memory_files {
   int writes = 0;
   bool is_deaf = false; ///< the process has died: what it still writes has no effect
   std::function<void(const std::string& name)> on_replace{}; ///< before a file is replaced
+  std::function<void()> on_write{}; ///< likewise, for a disk that takes its time
 
   /// The port; it holds on to `self`.
   static metadata_files port(const std::shared_ptr<memory_files>& self) {
@@ -31,6 +32,7 @@ struct memory_files {
                             const std::string& text) -> caf::expected<void> {
       if (self->on_replace && !self->is_deaf) self->on_replace(name);
       if (self->is_deaf) return caf::unit;
+      if (self->on_write) self->on_write();
       if (self->is_failing) return make_error(errc::io_error, "the disk is full");
       ++self->writes;
       if (self->files.count(name) > 0) self->files[name + ".bak"] = self->files[name];

@@ -108,6 +108,7 @@ simulated_cluster::machine& simulated_cluster::add(const std::string& name) {
 
 void simulated_cluster::add_name_server(const std::string& name, const name_server_config& config) {
   add(name).role = name_server_machine{config};
+  balancer.add_proxy(name);
 }
 
 void simulated_cluster::add_broker(const std::string& name, broker_config config) {
@@ -182,21 +183,10 @@ void simulated_cluster::stop_grpc(machine& one) {
       return;
 }
 
-/// The name servers that run take turns. Without one, it is an address that refuses connections.
-std::string simulated_cluster::next_proxy() {
-  std::vector<std::string> running;
-  for (const auto& [name, one] : machines_)
-    if (one->runs && std::holds_alternative<name_server_machine>(one->role))
-      running.push_back(one->address());
-  return running.empty() ? proxy_address : running[proxy_turn_++ % running.size()];
-}
-
 remote::dialer_handle simulated_cluster::spawn_dialer(const std::string& client) {
-  const auto balance = [this](const std::string& to) {
-    if (to == grpc_address(proxy_address)) return grpc_address(next_proxy());
-    return to == proxy_address ? next_proxy() : to;
-  };
-  return spawn_remoting_dialer(system.system(), network.spawn_connector(process(client)), balance);
+  return spawn_remoting_dialer(
+    system.system(), network.spawn_connector(process(client)),
+    [this, client](const std::string& to) { return balancer.route(client, to); });
 }
 
 connector_handle simulated_cluster::spawn_client_connector(machine& one) {
@@ -352,6 +342,7 @@ void simulated_cluster::ended(machine& one, simulated_network::farewell how) {
 void simulated_cluster::stop(const std::string& name) {
   auto& one = at(name);
   if (!one.runs) return;
+  stall_disk(name, {}); // a real process would not exit before that
   freeze(name, false);
   if (!one.runs) return; // it has died as soon as it woke
   if (auto* broker = std::get_if<broker_machine>(&one.role)) {
@@ -441,6 +432,15 @@ faulty_directory& simulated_cluster::disk(const std::string& name) { return *dis
 
 memory_files& simulated_cluster::metadata(const std::string& broker) {
   return *std::get<broker_machine>(at(broker).role).metadata;
+}
+
+void simulated_cluster::stall_disk(const std::string& name, std::chrono::milliseconds by) {
+  auto& one = at(name);
+  std::function<void()> block;
+  if (by.count() > 0) block = [this, by] { system.block_running_actor(by); };
+  if (auto* disk = disk_of(one)) disk->now.on_write = block;
+  if (auto* broker = std::get_if<broker_machine>(&one.role)) broker->metadata->on_write = block;
+  system.scheduler().release_actors_of(one.process);
 }
 
 void simulated_cluster::move_clock(const std::string& name, std::chrono::milliseconds by) {

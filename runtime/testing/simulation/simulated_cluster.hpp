@@ -16,6 +16,7 @@
 #include "runtime/testing/simulation/deterministic_system.hpp"
 #include "runtime/testing/simulation/faulty_directory.hpp"
 #include "runtime/testing/simulation/memory_files.hpp"
+#include "runtime/testing/simulation/simulated_balancer.hpp"
 #include "runtime/testing/simulation/simulated_bucket.hpp"
 #include "runtime/testing/simulation/simulated_network.hpp"
 
@@ -74,6 +75,8 @@ public:
   /// Of a broker or a controller.
   faulty_directory& disk(const std::string& name);
   memory_files& metadata(const std::string& broker);
+  /// Each write or sync of a broker or a controller blocks the actor that did it; 0: no longer.
+  void stall_disk(const std::string& name, std::chrono::milliseconds by);
   /// An empty disk. Pre: the broker does not run.
   void wipe(const std::string& name);
   void move_clock(const std::string& name, std::chrono::milliseconds by);
@@ -101,6 +104,7 @@ public:
 
   deterministic_system system;
   simulated_network network;
+  simulated_balancer balancer{*this};
   /// Of all brokers that have a tieredStoreFilePath.
   simulated_bucket bucket{system, [this] { return random_(); }};
   /// Disks that lose their power have some of the sectors that were never synced.
@@ -125,12 +129,10 @@ private:
   void listen_for_remoting(machine& one);
   void listen_for_grpc(machine& one);
   void stop_grpc(machine& one);
-  std::string next_proxy();
   static faulty_directory* disk_of(machine& one);
   std::vector<std::string> controllers() const;
 
   bool has_remoting_clients_ = false;
-  std::size_t proxy_turn_ = 0;
   random_source random_ = system.random();
   std::map<std::string, std::shared_ptr<machine>> machines_;
 };

@@ -344,6 +344,14 @@ void simulated_network::change(process_number from, process_number to,
   inside_->change(from, to, how);
 }
 
+bool simulated_network::is_cut(process_number x, process_number y) const {
+  return inside_->wire_of(x, y).state.is_cut || inside_->wire_of(y, x).state.is_cut;
+}
+
+void simulated_network::reset(process_number x, process_number y) {
+  inside_->close(x, y, {}, inside::ending::noticed);
+}
+
 void simulated_network::end_process(process_number process, farewell how) {
   auto& self = *inside_;
   for (auto& [address, one] : self.listeners_)

@@ -54,6 +54,10 @@ public:
   connector_handle spawn_connector(process_number process);
 
   void change(process_number from, process_number to, const std::function<void(link_state&)>& how);
+  /// Whether either direction between two processes is cut.
+  bool is_cut(process_number x, process_number y) const;
+  /// Ends the connection between two processes. Both learn it at once, also over a cut link.
+  void reset(process_number x, process_number y);
   /// How the others learn of the end of a process.
   enum class farewell {
     closed, ///< its system closes its connections

@@ -7,6 +7,7 @@
 #include "runtime/testing/scenario/explore/dice.hpp"
 #include "runtime/testing/scenario/explore/grpc_scenario.hpp"
 #include "runtime/testing/scenario/explore/lane_scenario.hpp"
+#include "runtime/testing/scenario/explore/liveness_scenario.hpp"
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
@@ -320,6 +321,7 @@ story invent_short(std::uint64_t seed, checking mode) {
 story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient); }
 
 story invent(std::uint64_t seed, family of) {
+  if (of == family::liveness) return invent_liveness(seed);
   if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);
   // 7 is coprime to the periods of the short family's features.

@@ -18,6 +18,7 @@ enum class family : std::uint8_t {
   strict,        ///< both kinds, on three replicas, of which one at a time is faulty
   grpc,          ///< `invent_grpc`: gRPC clients and remoting pops, with message groups
   lanes,         ///< `invent_lanes`: the same with lanes, and also with push consumers
+  liveness,      ///< `invent_liveness`: strict ones in which a fault stays, and service must go on
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

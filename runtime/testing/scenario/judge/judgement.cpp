@@ -6,6 +6,7 @@
 #include "runtime/testing/scenario/judge/expectations.hpp"
 #include "runtime/testing/scenario/judge/lane_checks.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
+#include "runtime/testing/scenario/judge/liveness_checks.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/storage_checks.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
@@ -90,6 +91,7 @@ std::vector<verdict> judge(const story& of, const chronicle& run) {
     add({message_groups_keep_their_order(seen)});
   if (std::ranges::any_of(of.clients, uses_grpc)) add({acknowledged_pops_are_final(seen)});
   add(storage_verdicts(of, run));
+  add(liveness_verdicts(seen));
   for (const auto& group : of.groups)
     add(judge_group(seen, group));
   for (const auto& sender : of.senders)

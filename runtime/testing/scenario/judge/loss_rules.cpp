@@ -214,7 +214,8 @@ story_time loss_rules::last_start(std::int32_t process, story_time before) const
 story_time loss_rules::flush_limit(const broker_role& broker) const {
   auto slowest = 0ms;
   for (const auto& step : seen_.of.steps)
-    if (step.what == deed::slow_disk && std::ranges::find(step.who, broker.name) != step.who.end())
+    if ((step.what == deed::slow_disk || step.what == deed::stall_disk)
+        && std::ranges::find(step.who, broker.name) != step.who.end())
       slowest = std::max(slowest, step.by);
   const auto settings = settings_of(seen_.of, broker);
   return milliseconds_in(settings, "flushCommitLogThoroughInterval", 10s)

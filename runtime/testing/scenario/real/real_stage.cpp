@@ -27,6 +27,7 @@ std::string needs_virtual_time(const step& what) {
     case deed::fill_disk: return "fillDisk" + end;
     case deed::free_disk: return "freeDisk" + end;
     case deed::slow_disk: return "slowDisk" + end;
+    case deed::stall_disk: return "stallDisk" + end;
     case deed::fail_tier: return "failTier" + end;
     case deed::slow_tier: return "slowTier" + end;
     case deed::move_clock: return "moveClock" + end;

@@ -86,6 +86,7 @@ std::string mark_text(const step& what) {
     case deed::fill_disk: return who + " disk full";
     case deed::free_disk: return who + " disk freed";
     case deed::slow_disk: return who + (has_length ? " disk slow" : " disk fast again");
+    case deed::stall_disk: return who + (has_length ? " disk stalls" : " disk works again");
     case deed::tear_disk: return who + " log torn";
     case deed::damage_disk: return who + " log corrupted";
     case deed::wipe_disk: return who + " disk wiped";

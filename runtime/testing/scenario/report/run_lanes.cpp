@@ -258,7 +258,8 @@ std::string lasting_words(const step& of) {
     case deed::delay: return of.by.count() == 0 ? "" : "delayed by " + percent_or_time(of);
     case deed::lose: return of.amount == 0 ? "" : "loses " + percent_or_time(of);
     case deed::fill_disk: return "full";
-    case deed::slow_disk: return of.by.count() == 0 ? "" : "slower by " + percent_or_time(of);
+    case deed::slow_disk:
+    case deed::stall_disk: return of.by.count() == 0 ? "" : "slower by " + percent_or_time(of);
     default: return {};
   }
 }
@@ -268,7 +269,8 @@ bool is_of_links(deed what) {
 }
 
 bool is_of_disks(deed what) {
-  return what == deed::fill_disk || what == deed::free_disk || what == deed::slow_disk;
+  return what == deed::fill_disk || what == deed::free_disk || what == deed::slow_disk
+         || what == deed::stall_disk;
 }
 
 std::string faulty_thing(const step& of, const std::string& disk) {
@@ -285,7 +287,7 @@ bool is_ended_by(const run_lanes::lasting_fault& fault, const step& fault_step, 
            || std::is_permutation(fault.who.begin(), fault.who.end(), by.who.begin(), by.who.end());
   }
   const bool same =
-    fault_step.what == deed::fill_disk ? by.what == deed::free_disk : by.what == deed::slow_disk;
+    fault_step.what == deed::fill_disk ? by.what == deed::free_disk : by.what == fault_step.what;
   return same && std::find(by.who.begin(), by.who.end(), fault.who.front()) != by.who.end();
 }
 

@@ -29,6 +29,7 @@ moment_kind kind_of_step(const story& what, int index) {
     case deed::create_topic:
     case deed::change_topic: return moment_kind::repair;
     case deed::slow_disk:
+    case deed::stall_disk:
     case deed::delay: return step.by.count() == 0 ? moment_kind::repair : moment_kind::harm;
     default: return moment_kind::harm;
   }

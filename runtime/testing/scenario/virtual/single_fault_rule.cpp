@@ -27,7 +27,8 @@ bool changes_disk(deed what) {
 
 bool is_lasting(const step& what) {
   return disturbs_link(what.what) || what.what == deed::fill_disk
-         || (what.what == deed::slow_disk && what.by.count() > 0);
+         || ((what.what == deed::slow_disk || what.what == deed::stall_disk)
+             && what.by.count() > 0);
 }
 
 bool affects_replica(const step& what) {
@@ -84,14 +85,14 @@ std::string single_fault_rule::objection(const step& what, const std::string& vi
     if (!cluster_.runs(name) && !is_maintenance(what.what)) return name + " is stopped";
     // The fault of one replica can push the others out of the in-sync set.
     if (cluster_.runs(name) && known == faulty_.end() && what.what != deed::stop
-        && !is_in_sync(name))
+        && !story_.pause_max && !is_in_sync(name))
       return name + " is not in sync";
   }
   return {};
 }
 
 void single_fault_rule::note(const step& what, const std::string& victim) {
-  if (what.what == deed::stop) return;
+  if (what.what == deed::stop || (story_.pause_max && !changes_disk(what.what))) return;
   const auto broker = broker_name_of(story_, victim);
   faulty_[broker] = what.who.empty() ? whole_network : victim;
   if (is_lasting(what)) lasting_.emplace(broker, what);
@@ -108,10 +109,9 @@ void single_fault_rule::end_faults(const step& what) {
              && (what.who.empty()
                  || (what.one_way ? what.who == fault.who && fault.one_way
                                   : std::ranges::is_permutation(what.who, fault.who)));
-    const bool ends_it =
-      what.what == deed::free_disk
-        ? fault.what == deed::fill_disk
-        : what.what == deed::slow_disk && fault.what == deed::slow_disk && what.by.count() == 0;
+    const bool ends_it = what.what == deed::free_disk
+                           ? fault.what == deed::fill_disk
+                           : what.what == fault.what && !is_lasting(what);
     return ends_it && std::ranges::all_of(fault.who, [&](const std::string& name) {
              return std::ranges::count(what.who, name) > 0;
            });

@@ -16,6 +16,9 @@ namespace cafmq::scenario {
 /// first fault until its faults have ended, all replicas are in sync again, and it has all records
 /// back. Only the run shows when that is, so steps are admitted one by one. Other scenarios admit
 /// every step.
+///
+/// In a liveness scenario, only a replica whose disk has lost data must recover first. After other
+/// faults the next machine may fail at once.
 class single_fault_rule {
 public:
   /// `cluster` and `of` must outlive it.

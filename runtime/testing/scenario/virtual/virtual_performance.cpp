@@ -124,6 +124,7 @@ caf::error virtual_performance::open(const story& of) {
         &virtual_performance::start_nodes, &virtual_performance::make_topics,
         &virtual_performance::configure_groups, &virtual_performance::create_lanes})
     if (auto problem = (this->*step)()) return problem;
+  if (story_.pause_max) cluster_.balancer.start_health_checks();
   cluster_.system.advance(10ms);
   for (const auto& client : story_.clients)
     if (is_there_at_first(story_, client.name))
@@ -256,7 +257,7 @@ caf::error virtual_performance::heal() {
   for (const auto& broker : story_.brokers)
     disks.push_back(broker.name);
   for (const auto& name : disks)
-    for (const auto sound : {deed::free_disk, deed::slow_disk}) {
+    for (const auto sound : {deed::free_disk, deed::slow_disk, deed::stall_disk}) {
       step disk;
       disk.what = sound;
       if (auto problem = change_disk(disk, name)) return problem;

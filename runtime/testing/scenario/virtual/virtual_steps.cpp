@@ -96,17 +96,14 @@ caf::error virtual_performance::carry_out(const step& what) {
     case deed::fill_disk:
     case deed::free_disk:
     case deed::slow_disk:
+    case deed::stall_disk:
     case deed::tear_disk:
     case deed::damage_disk:
     case deed::wipe_disk:
       for (const auto& name : what.who)
         if (const auto problem = change_disk(what, name)) {
-          tell({{},
-                happening::step_done,
-                name,
-                {},
-                {},
-                to_text(what) + ", but: " + sentence(problem)});
+          const auto text = to_text(what) + ", but: " + sentence(problem);
+          tell({{}, happening::step_done, name, {}, {}, text});
           return {};
         }
       break;
@@ -257,6 +254,7 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
       if (what.by.count() > 0)
         disk.now.on_sync = [this, by = what.by] { cluster_.system.pass_under_way(by); };
       break;
+    case deed::stall_disk: cluster_.stall_disk(broker, what.by); break;
     case deed::damage_disk:
       damaged_[broker] += what.amount;
       if (!cluster_.runs(broker)) damage(broker);
