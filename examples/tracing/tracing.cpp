@@ -1,5 +1,5 @@
 // One trace through a topic: what a consumer does belongs to the trace of the message's sender.
-// With OpenTelemetry its propagator writes and reads these properties: docs/tracing.md.
+// With OpenTelemetry its propagator writes and reads these properties: docs/sending.md.
 
 #include <cafmq/node.hpp>
 #include <cafmq/producer.hpp>

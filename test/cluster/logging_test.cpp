@@ -122,7 +122,7 @@ TEST_CASE("logging: explain says what an event means, and what to do") {
     text += line + "\n";
   CHECK(text.starts_with("No producer reported the outcome of a transaction"));
   CHECK(text.find("\nTo do: decide with `cafmq transaction resolve ID commit`") != text.npos);
-  CHECK(text.find("(docs/transactions.md)") != text.npos);
+  CHECK(text.find("(docs/sending.md)") != text.npos);
   CHECK(text.find("###") == text.npos);
   CHECK(explain({}).lines.size() > 100);
   CHECK(explain({"transaction-parkd"}).exit_code == 3);

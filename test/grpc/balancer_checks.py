@@ -1,4 +1,4 @@
-"""The Java SDK behind nginx and HAProxy, configured as docs/grpc.md says."""
+"""The Java SDK behind nginx and HAProxy, configured as docs/clients.md says."""
 
 import contextlib
 import json
