@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""House rules that no compiler checks: limits, include direction, refused names, mirrored tests. Says what to do instead."""
+"""House rules that no compiler checks: limits, include direction, refused names, mirrored tests, links. Says what to do instead."""
 
 import re
 import subprocess
 import sys
 from pathlib import Path
+
+from links import faults_of_links
 
 ROOT = Path(__file__).resolve().parents[2]
 LAYERS = ["messages", "config", "actors", "runtime"]  # each may include itself and those before it
@@ -216,6 +218,7 @@ def main():
     faults += faults_of_allowances()
     faults += faults_of_events()
     faults += faults_of_public_headers()
+    faults += faults_of_links(ROOT, tracked())
     print("\n".join(faults) if faults else "the house is tidy")
     return 1 if faults else 0
 

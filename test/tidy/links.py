@@ -1,0 +1,64 @@
+"""Checks the links of the Markdown pages, and the paths of pages that programs and packages name."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+
+FENCED_CODE = re.compile(r"^ *```.*?^ *```", re.M | re.S)
+INLINE_CODE = re.compile(r"`[^`\n]*`")
+LINK = re.compile(r"\]\(([^)\s]+)\)")
+NAMED_PAGE = re.compile(r"(?<![\w/])docs/[\w/-]+\.md")
+CPP_COMMENT = re.compile(r"(^|\s)//.*")
+# Released programs print these paths, or name them in their headers. Each stays, as a page or as a pointer to one.
+RELEASED_PAGES = (
+    "authorization", "client-limits", "console", "delays", "durability", "events", "filters", "installing", "lanes", "light-queues",
+    "migrating", "monitoring", "operating", "ordering", "reconfiguring", "replication", "retention", "retries", "scenarios", "security",
+    "tiered-storage", "transactions",
+)
+
+
+@cache
+def prose_of(page: Path) -> str:
+    return FENCED_CODE.sub("", page.read_text(encoding="utf-8"))
+
+
+@cache
+def anchors_of(page: Path) -> set[str]:
+    """The anchors that GitHub gives the headings. A repeated one gets a number."""
+    headings = re.findall(r"^#+ (.*)", prose_of(page), re.M)
+    counts = Counter(re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings)
+    return {f"{name}-{number}" if number else name for name, count in counts.items() for number in range(count)}
+
+
+def faults_of_page(root: Path, path: str) -> Iterator[str]:
+    page = root / path
+    for link in LINK.findall(INLINE_CODE.sub("", prose_of(page))):
+        if re.match(r"[a-z]+:", link):
+            continue  # tests do not use the network
+        file, _, anchor = link.partition("#")
+        target = page.parent / file if file else page
+        if not target.exists():
+            yield f"{path}: the link {link} leads to no file: correct it"
+        elif target.suffix == ".md" and not anchors_of(target):
+            yield f"{path}: the link {link} leads to a pointer: link to the page that it names"
+        elif target.suffix == ".md" and anchor and anchor not in anchors_of(target):
+            yield f"{path}: the link {link} leads to no heading: correct it"
+
+
+def faults_of_source(root: Path, path: str) -> Iterator[str]:
+    text = (root / path).read_text(encoding="utf-8", errors="replace")
+    if path.endswith((".cpp", ".hpp")):
+        text = CPP_COMMENT.sub("", text)
+    for named in sorted(set(NAMED_PAGE.findall(text))):
+        if not (root / named).exists():
+            yield f"{path}: names {named}, which does not exist: name the page that has the subject now"
+
+
+def faults_of_links(root: Path, paths: list[str]) -> Iterator[str]:
+    for path in paths:
+        yield from faults_of_page(root, path) if path.endswith(".md") else faults_of_source(root, path)
+    for name in RELEASED_PAGES:
+        if not (root / "docs" / f"{name}.md").exists():
+            yield f"docs/{name}.md: released programs name it: keep a one-line pointer to the new page"
