@@ -4,9 +4,16 @@
 #include "messages/compaction.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
+#include "messages/names.hpp"
 #include "messages/topic_retention.hpp"
 
 namespace cafmq::gateway {
+
+namespace {
+
+constexpr std::string_view own_attribute_prefix = "cafmq.";
+
+} // namespace
 
 caf::error check_attributes(const attribute_changes& changes) {
   // RocketMQ's defaults (TopicAttributes.java) describe what every topic does here.
@@ -23,7 +30,7 @@ caf::error check_attributes(const attribute_changes& changes) {
     // Exported metadata holds the broker's own attributes, too.
     if (!value || name == message_type_attribute || name == retention_attribute
         || name == cleanup_policy_attribute || name == lite_expiration_attribute
-        || name.starts_with("cafmq."))
+        || name.starts_with(own_attribute_prefix))
       continue;
     const auto known = fixed.find(name);
     if (known == fixed.end())
@@ -37,6 +44,16 @@ caf::error check_attributes(const attribute_changes& changes) {
                                                    + " is not supported");
   }
   return {};
+}
+
+void drop_broker_attributes(update_topic& request) {
+  const auto is_reserved = [](const auto& attribute) {
+    const auto& name = attribute.first;
+    return name.starts_with(own_attribute_prefix) && name != whole_cluster_attribute
+           && name != inferred_scope_attribute;
+  };
+  std::erase_if(request.config.attributes, is_reserved);
+  if (request.changes) std::erase_if(*request.changes, is_reserved);
 }
 
 } // namespace cafmq::gateway

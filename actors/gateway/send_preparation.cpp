@@ -67,7 +67,7 @@ caf::error add_message(const envelope& from, const decoded_message& one, transla
     std::get<send_batch>(result.letter).delay = delay;
   auto properties = properties_without(own, [](std::string_view name) {
     return name == receipt_property || name == property::cluster || name == region_property
-           || name == trace_property;
+           || name == trace_property || name == moved_from_property;
   });
   std::string key{wanted.unique_key};
   if (key.empty()) {

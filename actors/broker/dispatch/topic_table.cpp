@@ -219,6 +219,9 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
   if (const auto own = known->second.attributes.find(layout_attribute);
       own != known->second.attributes.end() && type_of(wanted) == message_type::fifo)
     wanted.attributes.insert(*own);
+  if (const auto own = known->second.attributes.find(static_mapping_attribute);
+      own != known->second.attributes.end())
+    wanted.attributes.insert(*own); // unless the change brings a new one
   if (known->second == wanted) return wanted;
   known->second = wanted;
   advance(now);

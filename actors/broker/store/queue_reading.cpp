@@ -34,6 +34,20 @@ std::optional<stored_record> read_record(const store_contents& contents, const l
   return found;
 }
 
+caf::expected<bool> is_indexed(const store_contents& contents, const record_view& record) {
+  const auto stored = contents.queues.find(record.topic, record.queue);
+  if (!stored || record.offset.value < 0 || record.offset >= stored->units.max()) return false;
+  bool matches = false;
+  const auto compare = [&](queue_offset first, const queue_unit& unit) {
+    matches =
+      first == record.offset && unit.position == record.position && unit.size == record.size;
+    return false;
+  };
+  if (auto read = for_each_unit(contents, stored->name, record.offset, compare); !read)
+    return read.error();
+  return matches;
+}
+
 std::optional<std::pair<log_position, std::string>>
 read_body(const store_contents& contents, const local_queue& queue, queue_offset offset) {
   std::optional<std::pair<log_position, std::string>> result;

@@ -28,6 +28,10 @@ std::optional<stored_record> read_record(const store_contents& contents, log_pos
 std::optional<stored_record> read_record(const store_contents& contents, const local_queue& queue,
                                          queue_offset offset);
 
+/// L17: whether the broker has stored `record`, which was parsed at its own position. A message
+/// body can look like a record, so only the entry of its queue proves it. Error: io_error.
+caf::expected<bool> is_indexed(const store_contents& contents, const record_view& record);
+
 /// The position and the checked body of a record. A corrupt one is entered into the damage table.
 std::optional<std::pair<log_position, std::string>>
 read_body(const store_contents& contents, const local_queue& queue, queue_offset offset);

@@ -68,7 +68,8 @@ public:
                                                                 queue_offset offset) const;
   /// False: the log has never held anything but metadata. Cheap.
   bool has_messages() const;
-  /// The record that begins at `position`. Error: message_not_found.
+  /// The record that begins at `position`, which may come from a client. Errors:
+  /// message_not_found, message_damaged, io_error.
   caf::expected<found_messages> view_message(log_position position,
                                              tier_access* tier = nullptr) const;
   /// Records whose key has the hash of `query.key`, ascending. Error: io_error.

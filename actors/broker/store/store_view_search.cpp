@@ -156,11 +156,13 @@ caf::expected<found_messages> store_view::view_message(log_position position,
     if (!record) return record.error();
     if (is_readable_in_tier(*contents_, *record)) return found_messages{1, *record};
   }
-  auto checked = check_record(reading.bytes, body_check::crc);
-  if (checked.kind != record_kind::valid || checked.record.position != position) {
-    const auto framed = check_record(reading.bytes);
-    if (framed.kind != record_kind::valid || framed.record.position != position) return missing;
-    contents_->damage.add({position, position + framed.size});
+  const auto checked = check_record(reading.bytes);
+  if (checked.kind != record_kind::valid || checked.record.position != position) return missing;
+  const auto indexed = is_indexed(*contents_, checked.record);
+  if (!indexed) return indexed.error();
+  if (!*indexed) return missing;
+  if (check_record(reading.bytes, body_check::crc).kind != record_kind::valid) {
+    contents_->damage.add({position, position + checked.size});
     return damaged;
   }
   if (checked.record.topic == metadata_topic) return missing;

@@ -3,6 +3,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <utility>
 
+#include "actors/gateway/attribute_check.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/native_operations.hpp"
 #include "messages/remoting/native_request.hpp"
@@ -31,6 +32,8 @@ void serve_native(session_pointer self, const command& request, const request_co
     if (const auto why = broker.authorize(to.who, *message)) return failed(why);
     self->state.ledger.leave_consumers(message->client, message->group);
     self->state.memory.resize(self->state.ledger.bytes());
+  } else if constexpr (std::is_same_v<Request, update_topic>) {
+    drop_broker_attributes(*message);
   }
   if constexpr (is_for_controller<Request>) {
     const auto address =

@@ -58,6 +58,7 @@ void change_topic(session_pointer self, const command& request, const request_co
   if (const auto wrong = remoting::check_filter_type(fields.text_or("topicFilterType", {})))
     return refuse(self, to, wrong);
   letter.changes = std::move(*changes);
+  drop_broker_attributes(letter);
   if (fields.problem()) return refuse(self, to, fields.problem());
   if (static_cast<remoting::request_code>(request.code)
       == remoting::request_code::update_static_topic)
@@ -130,9 +131,11 @@ void change_all(session_pointer self, const request_context& to,
 void change_topics(session_pointer self, const command& request, const request_context& to) {
   auto changes = remoting::read_topic_changes(request.body);
   if (!changes) return refuse(self, to, changes.error());
-  for (const auto& one : *changes)
+  for (auto& one : *changes) {
     if (const auto wrong = check_attributes(one.changes.value_or(attribute_changes{})))
       return refuse(self, to, wrong);
+    drop_broker_attributes(one);
+  }
   change_all<topic_changed>(self, to,
                             std::make_shared<const std::vector<update_topic>>(std::move(*changes)));
 }

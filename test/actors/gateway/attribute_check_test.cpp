@@ -23,4 +23,16 @@ TEST_CASE("attribute_check: a topic takes only attributes that the broker obeys"
   CHECK(code_with("unknown", "1") == errc::invalid_parameter);
 }
 
+TEST_CASE("L17 attribute_check: a client sets no attribute that the broker reserves") {
+  update_topic request;
+  request.changes.emplace();
+  for (const auto* name : {"cafmq.layout", "cafmq.ownPerm", "cafmq.staticMapping", "cafmq.future",
+                           "cafmq.wholeCluster", "message.type"})
+    (*request.changes)[name] = request.config.attributes[name] = "x";
+  gateway::drop_broker_attributes(request);
+  CHECK(*request.changes == attribute_changes{{"cafmq.wholeCluster", "x"}, {"message.type", "x"}});
+  CHECK(request.config.attributes.size() == 2);
+  CHECK(request.config.attributes.contains("message.type"));
+}
+
 } // namespace attribute_check_test

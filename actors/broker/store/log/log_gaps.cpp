@@ -20,6 +20,22 @@ bool is_record_at(std::span<const std::uint8_t> bytes, log_position at) {
   return checked.kind == record_kind::valid && checked.record.position == at;
 }
 
+/// Where the body ends by the header of a record at `at`, whatever follows the header. nullopt:
+/// `bytes` do not begin with one.
+std::optional<std::int64_t> stated_body_end(std::span<const std::uint8_t> bytes, log_position at) {
+  constexpr std::size_t body_with_ipv4 = 88, more_with_ipv6 = 12;
+  if (bytes.size() < body_with_ipv4 + 2 * more_with_ipv6) return std::nullopt;
+  const auto magic = load_big_endian<std::int32_t>(bytes.data() + record_at::magic);
+  if ((magic != record_magic_v1 && magic != record_magic_v2)
+      || load_big_endian<std::int64_t>(bytes.data() + record_at::position) != at.value)
+    return std::nullopt;
+  const auto flags = load_big_endian<std::int32_t>(bytes.data() + record_at::sys_flag);
+  auto body = body_with_ipv4;
+  for (const auto host : {sys_flag::born_host_v6, sys_flag::store_host_v6})
+    if ((flags & host) != 0) body += more_with_ipv6;
+  return static_cast<std::int64_t>(body) + load_big_endian<std::int32_t>(bytes.data() + body - 4);
+}
+
 /// A clock that is set back a little must not make sound records look old.
 constexpr wall_time_ms clock_error_max = 1'000;
 
@@ -56,7 +72,7 @@ public:
   }
 
   std::optional<log_position> behind(log_position at) const {
-    for (auto from = at + 1; from < log_.end; from = log_.next_segment(from)) {
+    for (auto from = at + own_bytes(at); from < log_.end; from = log_.next_segment(from)) {
       if (is_sound(from)) return from;
       const auto bytes = log_.written(from);
       if (auto found = record_in(bytes, from)) return found;
@@ -66,6 +82,19 @@ public:
   }
 
 private:
+  /// L17: how many bytes certainly belong to the unsound record at `at`. They are not searched,
+  /// because its sender may have made them look like a record. One of its lengths may be what is
+  /// corrupt, so the shorter extent counts.
+  std::int64_t own_bytes(log_position at) const {
+    const auto bytes = log_.written(at);
+    if (const auto framed = check_record(bytes); framed.kind == record_kind::valid)
+      return framed.record.position == at ? framed.size : 1;
+    const auto body_end = stated_body_end(bytes, at);
+    if (!body_end) return 1;
+    return std::clamp<std::int64_t>(std::min<std::int64_t>(*body_end, record_size(bytes)), 1,
+                                    log_.next_segment(at) - at);
+  }
+
   bool is_sound(log_position at) const { return is_sound(log_.written(at), at); }
   bool is_sound(std::span<const std::uint8_t> bytes, log_position at) const {
     const auto checked = check_record(bytes, body_check::crc);

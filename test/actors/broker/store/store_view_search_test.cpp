@@ -102,4 +102,27 @@ TEST_CASE_FIXTURE(tier_stage, "tier: the cache stays within its size, and a read
   CHECK(store->tier().cache_bytes <= 40'000);
 }
 
+TEST_CASE_FIXTURE(tier_stage, "L17 look-up: only a position that a queue lists has a message") {
+  constexpr std::int64_t body_at = 88, crc_at = 8;
+  const auto first = put("orders", "first");
+  std::set<log_position> stored{first.first_position};
+  // Bodies that are records of their own position: with each kind of offset, and a wrong CRC.
+  for (const std::int64_t offset : {0, 1, 2, -1, 1'000})
+    for (const std::uint8_t crc_error : {0, 1}) {
+      std::vector<std::uint8_t> inner;
+      encode_draft(inner, {.topic = "orders", .body = "forged"});
+      stamp_record(inner, {{0}, {offset}, store->end() + body_at, first.store_timestamp, 1, 1});
+      inner[crc_at + 3] ^= crc_error;
+      stored.insert(put("orders", {inner.begin(), inner.end()}).first_position);
+    }
+  const auto view = store->view();
+  for (log_position at; at < store->end(); at = at + 1) {
+    CAPTURE(at.value);
+    const auto found = view->view_message(at);
+    REQUIRE(static_cast<bool>(found) == stored.contains(at));
+    if (!found) REQUIRE(code_of(found.error()) == errc::message_not_found);
+  }
+  CHECK(view->damage().empty());
+}
+
 } // namespace store_view_search_test

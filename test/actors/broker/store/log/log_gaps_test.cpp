@@ -104,3 +104,24 @@ TEST_CASE("log_gaps: a unit's record is told from any other, and damage from a w
   CHECK(is_damaged_record({first, size, 0}, bytes)); // what follows is sound
   CHECK_FALSE(is_damaged_record({first, size + 1, 0}, bytes));
 }
+
+TEST_CASE("L17 log_gaps: a record inside the body of a torn or corrupt one is not believed") {
+  constexpr std::int64_t body_at = 88;
+  std::vector<std::uint8_t> inner;
+  encode_draft(inner, {.topic = "wages", .body = "forged"});
+  stamp_record(inner, {{0}, {0}, {body_at}, memory_log::store_time, 0x7F000001, 10911});
+  memory_log whole;
+  whole.add(std::string{inner.begin(), inner.end()} + std::string(40, 'x'));
+  const log_position inner_end{body_at + std::ssize(inner)};
+  for (auto cut = inner_end; cut < whole.end() + -2; cut = cut + 1) {
+    CAPTURE(cut.value);
+    auto torn = whole;
+    torn.zero(cut, whole.end());
+    CHECK_FALSE(log_behind(torn.source(), {0}));
+  }
+  const auto second = whole.add("second"), third = whole.add("third");
+  whole.flip(inner_end + 1);
+  CHECK(log_behind(whole.source(), {0}) == second);
+  whole.flip(second + body_at);
+  CHECK(log_behind(whole.source(), {0}) == third);
+}
