@@ -1,5 +1,6 @@
 #include "runtime/net/dial.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cstring>
@@ -8,6 +9,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <vector>
 
 namespace cafmq {
 
@@ -18,16 +20,61 @@ caf::error unreachable(const host_port& address, const std::string& reason) {
                                               + std::to_string(address.port) + ": " + reason);
 }
 
-/// Completes a non-blocking connect within the limit; returns 0 or the error number.
-int await_connected(int fd, std::chrono::milliseconds limit) {
-  pollfd entry{fd, POLLOUT, 0};
-  int ready = ::poll(&entry, 1, static_cast<int>(limit.count()));
-  if (ready == 0) return ETIMEDOUT;
-  if (ready < 0) return errno;
-  int failure = 0;
-  socklen_t length = sizeof failure;
-  return ::getsockopt(fd, SOL_SOCKET, SO_ERROR, &failure, &length) == 0 ? failure : errno;
-}
+/// TCP repeats a lost SYN after 1 s, 3 s and 7 s. So that a dial succeeds soon after a partition,
+/// further attempts run beside the first.
+class connect_attempts {
+public:
+  explicit connect_attempts(const addrinfo& target) : target_(target) {}
+  connect_attempts(const connect_attempts&) = delete;
+  ~connect_attempts() {
+    for (const auto& one : open_)
+      ::close(one.fd);
+  }
+
+  /// A connected socket, or the negated error number.
+  int run(std::chrono::milliseconds limit) {
+    const auto deadline = std::chrono::steady_clock::now() + limit;
+    for (auto left = limit; left.count() > 0; left = std::chrono::ceil<std::chrono::milliseconds>(
+                                                deadline - std::chrono::steady_clock::now())) {
+      if (const int failure = begin()) return -failure;
+      const int ready =
+        ::poll(open_.data(), open_.size(), static_cast<int>(std::min(left, interval).count()));
+      if (ready < 0) return -errno;
+      if (ready > 0) return finish();
+    }
+    return -ETIMEDOUT;
+  }
+
+private:
+  static constexpr std::chrono::milliseconds interval{500};
+  static constexpr std::size_t open_max = 8;
+
+  int begin() {
+    if (open_.size() == open_max) {
+      ::close(open_.front().fd);
+      open_.erase(open_.begin());
+    }
+    const int fd = ::socket(target_.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) return errno;
+    open_.push_back({fd, POLLOUT, 0});
+    return ::connect(fd, target_.ai_addr, target_.ai_addrlen) == 0 || errno == EINPROGRESS ? 0
+                                                                                           : errno;
+  }
+
+  int finish() {
+    const auto done = std::ranges::find_if(open_, [](const auto& one) { return one.revents != 0; });
+    int failure = 0;
+    socklen_t length = sizeof failure;
+    if (::getsockopt(done->fd, SOL_SOCKET, SO_ERROR, &failure, &length) != 0) return -errno;
+    if (failure != 0) return -failure;
+    const int fd = done->fd;
+    open_.erase(done);
+    return fd;
+  }
+
+  const addrinfo& target_;
+  std::vector<pollfd> open_;
+};
 
 } // namespace
 
@@ -58,15 +105,9 @@ caf::expected<int> dial(const host_port& address, std::chrono::milliseconds limi
   std::unique_ptr<addrinfo, void (*)(addrinfo*)> guard{found, ::freeaddrinfo};
   int failure = ENOENT;
   for (auto* candidate = found; candidate != nullptr; candidate = candidate->ai_next) {
-    int fd = ::socket(candidate->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-      failure = errno;
-      continue;
-    }
-    failure = ::connect(fd, candidate->ai_addr, candidate->ai_addrlen) == 0 ? 0 : errno;
-    if (failure == EINPROGRESS) failure = await_connected(fd, limit);
-    if (failure == 0) return fd;
-    ::close(fd);
+    const int result = connect_attempts{*candidate}.run(limit);
+    if (result >= 0) return result;
+    failure = -result;
   }
   return unreachable(address, std::strerror(failure));
 }

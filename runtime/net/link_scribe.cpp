@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <sys/epoll.h>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/link_transport.hpp"
 #include "runtime/net/offloaded_scribe.hpp"
+#include "runtime/net/retransmission_limit.hpp"
 #include "runtime/net/tls_socket.hpp"
 #include "runtime/system/socket_host.hpp"
 
@@ -137,7 +139,12 @@ private:
 class link_scribe : public basp_scribe {
 public:
   link_scribe(network::default_multiplexer& backend, network::native_socket socket, writing when)
-      : basp_scribe(socket), stream_(backend, socket, when) {}
+      : basp_scribe(socket), stream_(backend, socket, when) {
+    // RocketMQ's clients are too many to poll, and reconnect by themselves.
+    const auto patience = tcp_patience(backend.system());
+    if (!limit_retransmission_interval(socket, patience) && when != writing::at_once)
+      pacer_.emplace(socket, patience);
+  }
 
   link_transport& policy() { return stream_.policy(); }
   std::size_t bytes_being_written() { return stream_.bytes_being_written(); }
@@ -176,6 +183,7 @@ public:
 private:
   bool is_launched_ = false;
   link_stream stream_;
+  std::optional<retransmission_pacer> pacer_; // ends before the stream closes the socket
 };
 
 caf::intrusive_ptr<link_scribe> new_link_scribe(network::multiplexer& backend,

@@ -6,9 +6,11 @@
 #include <caf/make_counted.hpp>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "runtime/net/basp_scribe.hpp"
+#include "runtime/net/retransmission_limit.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -173,7 +175,11 @@ private:
 class offloaded_scribe : public basp_scribe {
 public:
   offloaded_scribe(network::multiplexer& main, std::shared_ptr<offloaded_socket> socket)
-      : basp_scribe(socket->fd()), main_(main), socket_(std::move(socket)) {}
+      : basp_scribe(socket->fd()), main_(main), socket_(std::move(socket)) {
+    const auto patience = tcp_patience(main.system());
+    if (!limit_retransmission_interval(socket_->fd(), patience))
+      pacer_.emplace(socket_->fd(), patience);
+  }
 
   void configure_read(caf::io::receive_policy::config config) override {
     wanted_ = config;
@@ -237,6 +243,7 @@ private:
 
   network::multiplexer& main_;
   std::shared_ptr<offloaded_socket> socket_;
+  std::optional<retransmission_pacer> pacer_; // ends before the socket is closed
   caf::io::receive_policy::config wanted_;
   std::vector<char> input_;
   std::size_t position_ = 0; // in `input_`

@@ -36,7 +36,7 @@ using follower_inbox = extended_handle<log_follower_handle, void(follower_tick)>
 constexpr std::chrono::milliseconds follower_tick_interval{50};
 /// Waits between attempts: the first is short, since a master may be back at once.
 constexpr std::chrono::milliseconds retry_first{50};
-constexpr std::chrono::milliseconds retry_longest{2'000};
+constexpr std::chrono::milliseconds retry_longest{1'000};
 
 struct log_follower_state {
   static inline const char* name = "log_follower";

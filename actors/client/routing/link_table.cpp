@@ -18,6 +18,7 @@ std::vector<std::string> link_table::take_due(time_point now) {
   for (auto& [address, known] : entries_)
     if (known.now == state::idle && known.due <= now) {
       known.now = state::dialling;
+      known.due = now;
       due.push_back(address);
     }
   return due;
@@ -45,8 +46,9 @@ void link_table::failed(const std::string& address, time_point now, std::uint64_
   }
   auto spread = std::chrono::milliseconds{
     static_cast<std::int64_t>(chance % static_cast<std::uint64_t>(known.wait.count() / 2 + 1))};
+  // A dial that has timed out was the wait.
+  known.due = (known.now == state::dialling ? known.due : now) + known.wait + spread;
   known.now = state::idle;
-  known.due = now + known.wait + spread;
   known.wait = std::min(known.wait * 2, policy_.longest);
 }
 

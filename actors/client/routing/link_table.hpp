@@ -11,9 +11,10 @@
 namespace cafmq {
 
 /// First wait before a failed address is dialled again, and the longest; it doubles in between.
+/// The longest bounds the pause after a partition.
 struct reconnect_policy {
   std::chrono::milliseconds first{100};
-  std::chrono::milliseconds longest{5'000};
+  std::chrono::milliseconds longest{1'000};
 };
 
 /// Which addresses a client wants links to, and when each is dialled: a state an address, nothing
@@ -22,9 +23,9 @@ class link_table {
 public:
   using time_point = std::chrono::steady_clock::time_point;
   enum class state : std::uint8_t {
-    idle, ///< to be dialled at `due`
-    dialling,
-    linked, ///< since `due`
+    idle,     ///< to be dialled at `due`
+    dialling, ///< since `due`
+    linked,   ///< since `due`
   };
 
   explicit link_table(reconnect_policy policy = {}) : policy_(policy) {}

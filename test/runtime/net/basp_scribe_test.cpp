@@ -5,10 +5,12 @@
 #include <caf/scoped_actor.hpp>
 #include <doctest/doctest.h>
 #include <future>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "messages/type_ids.hpp"
+#include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
@@ -99,6 +101,29 @@ TEST_CASE("native link: closing a redundant connection does not change the route
       ::close(redundant.back());
     }
     CHECK(nodes.route_with(1) == selected);
+  }
+}
+
+TEST_CASE("native link: the end of a used connection ends the peer's newer ones, too") {
+  for (const unsigned io_threads : {1U, 2U}) {
+    two_nodes nodes{io_threads};
+    caf::scoped_actor self{*nodes.client};
+    self
+      ->request(nodes.connector, 10s,
+                connect_name_server{"127.0.0.1:" + std::to_string(nodes.port)})
+      .receive(
+        [&](const name_server_link& link) {
+          self->request(link.handle, 10s, get_cluster_info{})
+            .receive([](const cluster_info&) {},
+                     [](const caf::error& why) { FAIL(sentence(why)); });
+        },
+        [](const caf::error& why) { FAIL(sentence(why)); });
+    const int newer = nodes.dial_again();
+    const auto used = caf::io::connection_handle::from_int(nodes.route_with(2));
+    ::shutdown(basp_scribe::socket_of(used), SHUT_RDWR);
+    pollfd closed{newer, POLLRDHUP, 0};
+    CHECK(::poll(&closed, 1, 1'500) == 1); // sooner than the connection timeout
+    ::close(newer);
   }
 }
 

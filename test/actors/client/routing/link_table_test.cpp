@@ -20,6 +20,17 @@ TEST_CASE("link_table: a failed address is dialled again later and later, up to 
   }
 }
 
+TEST_CASE("link_table: a dial that timed out is repeated at once, however many came before") {
+  link_table links;
+  link_table::time_point now{};
+  links.want({"a:1"}, now);
+  for (int dials = 0; dials < 20; ++dials) {
+    REQUIRE(links.take_due(now).size() == 1);
+    now += 3s;
+    links.failed("a:1", now, 499);
+  }
+}
+
 TEST_CASE(
   "link_table: chance spreads retries, hurry ends the wait, unwanted addresses are forgotten") {
   link_table links{{.first = 100ms, .longest = 400ms}};
