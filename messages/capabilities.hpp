@@ -17,12 +17,15 @@ enum class capability : std::uint8_t {
   group_flow,           ///< a broker: `describe_lanes` and `get_group_demand`
   scheduled_listing,    ///< a broker: `list_scheduled`
   zones,                ///< a name server: `register_in_zone`
+  replica_probes,       ///< a broker: `probe_replica` and `get_store_findings`
+  reachability,         ///< a name server: `report_reach` and `get_name_server_status`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
 inline constexpr auto broker_capabilities = {
   capability::metadata_log,  capability::definitions, capability::topic_recall,
-  capability::queue_layouts, capability::group_flow,  capability::scheduled_listing};
+  capability::queue_layouts, capability::group_flow,  capability::scheduled_listing,
+  capability::replica_probes};
 
 class capability_set {
 public:

@@ -151,6 +151,7 @@ struct join_consumer_group {
   allocation sharing;
   bool notifies_members = true; ///< the broker fills it in; it stays in the process
   bool is_push_client = false;  ///< of the remoting protocol; likewise
+  bool is_replayed = false;     ///< by a proxy, whose client may have gone; likewise
 };
 CAFMQ_INSPECT(join_consumer_group, group, client, model, from, orderly, subscriptions, sharing)
 
@@ -294,6 +295,7 @@ struct join_producer_group {
   group_name group;
   client_id client;
   bool has_answers = false; ///< to `check_transactions`
+  bool is_replayed = false; ///< as in `join_consumer_group`; it stays in the process
 };
 CAFMQ_INSPECT(join_producer_group, group, client, has_answers)
 

@@ -17,7 +17,9 @@
 #include "messages/ordering.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
+#include "messages/reachability.hpp"
 #include "messages/scheduled.hpp"
+#include "messages/store_findings.hpp"
 #include "messages/storing.hpp"
 #include "messages/transactions.hpp"
 #include "messages/tunnel.hpp"
@@ -78,6 +80,14 @@ using scheduled_handle = typed_handle<scheduled_page(list_scheduled)>;
 
 /// A name server with `capability::zones`.
 using zone_registry_handle = typed_handle<broker_registered(register_in_zone)>;
+
+/// A broker with `capability::replica_probes`.
+using replica_probe_handle =
+  typed_handle<replica_probed(probe_replica), store_findings(get_store_findings)>;
+
+/// A name server with `capability::reachability`.
+using reachability_handle =
+  typed_handle<reach_reported(report_reach), name_server_status(get_name_server_status)>;
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;

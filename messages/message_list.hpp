@@ -116,11 +116,13 @@
   X(get_group_summary)                                                                             \
   X(get_layout)                                                                                    \
   X(get_log_extent)                                                                                \
+  X(get_name_server_status)                                                                        \
   X(get_offset_for_time)                                                                           \
   X(get_queue_bounds)                                                                              \
   X(get_records)                                                                                   \
   X(get_replication_status)                                                                        \
   X(get_settings)                                                                                  \
+  X(get_store_findings)                                                                            \
   X(get_store_status)                                                                              \
   X(get_store_times)                                                                               \
   X(get_topic_configs)                                                                             \
@@ -177,6 +179,7 @@
   X(metadata_saved)                                                                                \
   X(metadata_taken)                                                                                \
   X(name_server_link)                                                                              \
+  X(name_server_status)                                                                            \
   X(offsets_committed)                                                                             \
   X(open_transactions)                                                                             \
   X(open_tunnel)                                                                                   \
@@ -186,6 +189,7 @@
   X(popped_lite)                                                                                   \
   X(popped_messages)                                                                               \
   X(popped_settled)                                                                                \
+  X(probe_replica)                                                                                 \
   X(producer_closed)                                                                               \
   X(producer_heartbeat)                                                                            \
   X(producer_tick)                                                                                 \
@@ -199,6 +203,7 @@
   X(queue_sought)                                                                                  \
   X(queues_assigned)                                                                               \
   X(queues_removed)                                                                                \
+  X(reach_reported)                                                                                \
   X(recall_in_topic)                                                                               \
   X(recall_message)                                                                                \
   X(receive_messages)                                                                              \
@@ -212,8 +217,10 @@
   X(reign_changed)                                                                                 \
   X(release_queues)                                                                                \
   X(remove_queues)                                                                                 \
+  X(replica_probed)                                                                                \
   X(replication_status)                                                                            \
   X(report_member)                                                                                 \
+  X(report_reach)                                                                                  \
   X(require_copies)                                                                                \
   X(reset_offsets)                                                                                 \
   X(resign)                                                                                        \
@@ -244,6 +251,7 @@
   X(settle_popped)                                                                                 \
   X(settle_received)                                                                               \
   X(stop_following)                                                                                \
+  X(store_findings)                                                                                \
   X(store_status)                                                                                  \
   X(store_times)                                                                                   \
   X(subscribe_routes)                                                                              \

@@ -368,6 +368,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.counters = counters;
   parts.settings_keeper = settings_keeper_;
   parts.live = live;
+  parts.lease = lease;
   add_surroundings(ports, parts);
   parts.make_duty_keeper = duty_keeper_maker(config, {commit_log_,
                                                       log_source_,

@@ -247,6 +247,8 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
       return take_send(self, request.batch);
     },
     [=](const ordering_reminder& due) { take_reminder(self, due); },
+    [=](const probe_replica&) { return answer_probe(self); },
+    [=](const get_store_findings&) { return list_findings(self); },
     [=](const describe_election&) { return own_election(self->state); },
     [=](const describe_log& request) -> caf::result<log_description> {
       return self->delegate(history_of(self->state), request);

@@ -10,6 +10,7 @@
 
 #include "actors/broker/load.hpp"
 #include "actors/broker/operation_messages.hpp"
+#include "actors/broker/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
@@ -41,6 +42,7 @@ struct broker_parts {
   caf::execution_unit* home = nullptr;    ///< where it runs; null: on the scheduler's workers
   settings_keeper_handle settings_keeper; ///< null: the settings never change
   config_follower live;
+  std::shared_ptr<const write_lease> lease{}; ///< null: a master needs none
 
   /// Makes the keeper of the broker's duty, which says what the broker does from then on; it is the
   /// broker's. Null: the broker is a master without slaves, from the start.

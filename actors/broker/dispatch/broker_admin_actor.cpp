@@ -12,6 +12,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/rules/store_findings.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/version.hpp"
 #include "messages/compaction.hpp"
@@ -196,6 +197,17 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
       .then(complete, [=](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
   else
     complete(broker.parts.counters->log.last().store);
+  return promise;
+}
+
+caf::result<store_findings> list_findings(pointer self) {
+  auto promise = self->make_response_promise<store_findings>();
+  make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite, get_broker_status{})
+    .then(
+      [=](const broker_status& own) mutable {
+        promise.deliver(store_findings{findings_of(own.store)});
+      },
+      [=](const caf::error& why) mutable { promise.deliver(why); });
   return promise;
 }
 

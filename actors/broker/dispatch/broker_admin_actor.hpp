@@ -14,4 +14,6 @@ recent_traffic traffic_of(pointer self, const get_recent_traffic& query);
 /// Now and then, so that the status knows the rates.
 void count_messages(pointer self);
 
+caf::result<store_findings> list_findings(pointer self);
+
 } // namespace cafmq::front_door

@@ -359,6 +359,13 @@ name_server_handle linked_name_server(const state& broker, std::size_t turn) {
   return std::next(all.begin(), static_cast<std::ptrdiff_t>(turn % all.size()))->second.handle;
 }
 
+replica_probed answer_probe(pointer self) {
+  const auto& broker = self->state;
+  const bool has_lapsed = broker.parts.lease && broker.parts.lease->has_lapsed(self->clock().now());
+  return {(is_master(broker) && !has_lapsed) || duty_of(broker) == broker_duty::acting,
+          broker.config.namesrv_addr};
+}
+
 std::string refused_because(const state& broker) { return broker.routes->registrations.refusal(); }
 
 void admit_watcher(pointer self, const consumer_group_handle& group) {

@@ -58,7 +58,8 @@ using inbox = extended_handle<
   void(retention_applied), log_description(describe_log), election_description(describe_election),
   void(producer_group_empty), broker_definitions(get_definitions),
   message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
-  lane_report(describe_lanes), group_demand(get_group_demand), void(ordering_reminder), void(tick)>;
+  lane_report(describe_lanes), group_demand(get_group_demand), replica_probed(probe_replica),
+  store_findings(get_store_findings), void(ordering_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "messages/inspect.hpp"
+
+namespace cafmq {
+
+/// A problem of a store that needs an operator. `store_status` has only the sentences on the wire.
+struct store_finding {
+  enum class type : std::uint8_t {
+    damage, ///< also a problem of unknown type
+    tier,
+    messages_stalled,
+    messages_dropped,
+    backup_overdue,
+    disagreement,
+  };
+  type kind = type::damage;
+  std::string sentence;
+};
+CAFMQ_INSPECT(store_finding, kind, sentence)
+
+/// Asked by tools. Response: `store_findings`.
+struct get_store_findings {};
+CAFMQ_INSPECT_EMPTY(get_store_findings)
+
+struct store_findings {
+  std::vector<store_finding> findings;
+};
+CAFMQ_INSPECT(store_findings, findings)
+
+} // namespace cafmq
