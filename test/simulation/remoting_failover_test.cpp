@@ -189,6 +189,38 @@ TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: a frozen master's sends g
   CHECK(stored_at("a-2") == 2);
 }
 
+TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: an abandoned connection does not displace "
+                                      "the live one at a new master") {
+  auto live = connect("names"), abandoned = connect("names");
+  SUBCASE("the live one is older") {}
+  SUBCASE("the live one is younger") { std::swap(live, abandoned); }
+  for (const auto& one : {abandoned, live})
+    success(one, ask(one, request_code::heart_beat, {}, consumer_heartbeat));
+  success(live, send(live, "first"));
+  promote(2);
+  system.advance(2s);
+  CHECK(success(live, pull(live, 0), 200ms).find("first") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: a consumer that reconnects keeps its "
+                                      "locks, and another process with its id gets none") {
+  const auto locks = [&](const std::string& started) {
+    const auto at = connect("names");
+    success(at, ask(at, request_code::heart_beat, {},
+                    R"({"clientID":"c1","consumerDataSet":[{"groupName":"billing",
+                        "messageModel":"CLUSTERING","subscriptionDataSet":[
+                        {"topic":"orders","subString":"*","subVersion":)"
+                      + started + "}]}]}"));
+    const auto granted = success(at, ask(at, request_code::lock_queues, {},
+                                         R"({"consumerGroup":"billing","clientId":"c1",
+                        "mqSet":[{"topic":"orders","brokerName":"a","queueId":0}]})"));
+    return granted.find("orders") != std::string::npos;
+  };
+  CHECK(locks("1700000000001"));
+  CHECK(locks("1700000000001"));
+  CHECK_FALSE(locks("1700000000002"));
+}
+
 TEST_CASE_FIXTURE(replicated_cluster, "remoting clients: no send fails in two switchovers, with a "
                                       "proxy or without, and a restart can wait for new routes") {
   std::string node;

@@ -142,9 +142,11 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
 
 /// The client is back in another process. What the former one has is asked back from it as from any
 /// other owner, so that the two are never at work in one queue. A frozen one is not waited for.
-void replace(pointer self, const group_member& former) {
+/// A consumer that has only changed its connection keeps its locks.
+void replace(pointer self, const group_member& former, const group_member& next,
+             const group_membership::join_outcome& joined) {
   auto& state = self->state;
-  if (const auto next = direct_member(state, former); next != former)
+  if (joined.is_reconnection || direct_member(state, former) != former)
     state.owners.transfer_claims(former, next);
   else
     log::warn("member-replaced", former.client, " has joined group ", state.parts.group,
@@ -165,7 +167,7 @@ caf::result<group_joined> join(pointer self, const join_consumer_group& request)
   auto joined = state.membership.join(request, who.process, self->clock().now());
   if (!joined) return joined.error();
   state.notifies_members = request.notifies_members;
-  if (was_replaced) resume_at_committed(self, who);
+  if (was_replaced && joined->is_new) resume_at_committed(self, who);
   if (!is_known) {
     ++state.next_ticket;
     state.tickets[address] = who.process;
@@ -173,7 +175,7 @@ caf::result<group_joined> join(pointer self, const join_consumer_group& request)
     self->monitor(address);
   }
   resume_after_takeover(self, who, request);
-  if (joined->replaced) replace(self, {request.client, *joined->replaced});
+  if (joined->replaced) replace(self, {request.client, *joined->replaced}, who, *joined);
   if (joined->is_new || joined->replaced)
     tell_choosing_members(self, members_changed{state.parts.group, state.notifies_members});
   if (joined->is_new) log::info("member-joined", request.client, " joins group ", request.group);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "actors/rules/member_replacement.hpp"
+#include "messages/choosing_members.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq {
@@ -14,6 +16,11 @@ constexpr std::size_t subscriptions_max = 10'000;
 
 bool shares_queues(const group_membership::member& member) {
   return member.model == message_model::clustering && takes_part(member.sharing);
+}
+
+bool is_same_consumer(const group_membership::member& one, const group_membership::member& other) {
+  return one.sharing.strategy == choosing_strategy && other.sharing.strategy == choosing_strategy
+         && std::ranges::any_of(one.versions, [&](auto at) { return other.versions.contains(at); });
 }
 
 } // namespace
@@ -32,7 +39,11 @@ group_membership::join(const join_consumer_group& request, process sender, time_
                                            + std::to_string(subscriptions_max));
   auto known = members_.find(request.client);
   const auto is_new = known == members_.end();
-  if (!is_new && was_replaced(request.client, sender))
+  member now_is{sender, request.model, request.sharing, now, now, request.is_replayed};
+  for (const auto& one : request.subscriptions)
+    if (one.version > 0) now_is.versions.insert(one.version);
+  const bool is_rival = !is_new && known->second.sender != sender;
+  if (is_rival && !may_replace(request.client, known->second, now_is))
     return make_error(errc::already_member,
                       "another client has joined group " + request.group.value + " as "
                         + request.client.value
@@ -40,22 +51,23 @@ group_membership::join(const join_consumer_group& request, process sender, time_
   if (is_new && members_.size() >= members_max_)
     return make_error(errc::system_busy, "group " + request.group.value + " is full with "
                                            + std::to_string(members_.size()) + " members");
-  member now_is{sender, request.model, request.sharing, now, now};
   join_outcome outcome;
-  if (!is_new && known->second.sender != sender) outcome.replaced = known->second.sender;
-  if (outcome.replaced) {
+  forget_replaced(request.client, sender);
+  if (is_rival) {
+    outcome.replaced = known->second.sender;
+    outcome.is_reconnection = is_same_consumer(known->second, now_is);
     if (replaced_.size() >= members_max_) replaced_.erase(replaced_.begin()); // the oldest
-    replaced_.emplace(*outcome.replaced, request.client);
+    replaced_.try_emplace({*outcome.replaced, request.client});
   }
   outcome.is_new = is_new;
   if (is_new) {
-    forget_replaced(request.client, sender); // the other one has gone
     outcome.changed_shares = shares_queues(now_is);
     members_.emplace(request.client, std::move(now_is));
   } else {
     auto& was = known->second;
     outcome.changed_shares = outcome.replaced || shares_queues(was) != shares_queues(now_is)
                              || (shares_queues(was) && was.sharing != now_is.sharing);
+    if (!is_rival) now_is.is_replayed &= was.is_replayed;
     was = std::move(now_is);
   }
   if (!has_a_say(request.sharing)) {
@@ -66,6 +78,16 @@ group_membership::join(const join_consumer_group& request, process sender, time_
   outcome.disagrees = wishes_.set(request.client, request.subscriptions);
   outcome.changed_topics = subscribe(request.subscriptions);
   return outcome;
+}
+
+bool group_membership::may_replace(const client_id& client, const member& holder,
+                                   const member& rival) {
+  const auto former = replaced_.find({rival.sender, client});
+  if (replaces_holder({rival.is_replayed, former != replaced_.end(), holder.is_replayed}))
+    return true;
+  if (rival.is_replayed || !is_same_consumer(holder, rival)) return false;
+  if (!former->second) former->second = rival.last_heartbeat;
+  return rival.last_heartbeat - *former->second >= return_time;
 }
 
 /// True when the topics changed.
@@ -117,8 +139,8 @@ std::vector<client_id> group_membership::clients_of(process sender) const {
 
 std::vector<client_id> group_membership::replaced_of(process sender) const {
   std::vector<client_id> result;
-  for (const auto& [who, client] : replaced_)
-    if (who == sender) result.push_back(client);
+  for (const auto& [who, since] : replaced_)
+    if (who.first == sender) result.push_back(who.second);
   return result;
 }
 

@@ -31,7 +31,10 @@ public:
     message_model model = message_model::clustering;
     allocation sharing;
     time_point last_heartbeat{};
-    time_point last_heard{}; ///< commits count, too
+    time_point last_heard{};  ///< commits count, too
+    bool is_replayed = false; ///< its client has sent nothing since a proxy joined for it
+    /// Of its subscriptions. They are times of one process, so they identify it.
+    std::set<std::int64_t> versions{};
   };
 
   struct join_outcome {
@@ -41,15 +44,22 @@ public:
     bool disagrees =
       false; ///< it is the first to subscribe to this, and others subscribe otherwise
     std::optional<process> replaced{}; ///< who had this client id until now
+    bool is_reconnection = false;      ///< that was the same consumer on another connection
   };
+
+  /// What a partition has delayed on an abandoned connection arrives in less time.
+  static constexpr std::chrono::seconds return_time{1};
 
   explicit group_membership(const broker_config& config = {});
 
   /// A member joins, or beats. Of two processes with one client id the last to join counts, as with
   /// RocketMQ: it is the same program that came back, and what it left behind may seem alive for
-  /// minutes. Errors: already_member for the heartbeat of one that was replaced; system_busy beyond
+  /// minutes. See `replaces_holder`. Of two connections of one consumer, the replaced one returns
+  /// if it keeps joining for `return_time`.
+  ///
+  /// Errors: already_member for a join that does not replace the holder; system_busy beyond
   /// the limits of members and subscriptions; invalid_parameter for an unknown strategy. After an
-  /// error nothing has changed.
+  /// error the members are unchanged.
   caf::expected<join_outcome> join(const join_consumer_group& request, process sender,
                                    time_point now);
 
@@ -87,12 +97,13 @@ public:
 
 private:
   bool subscribe(const std::vector<subscription>& wanted);
+  bool may_replace(const client_id& client, const member& holder, const member& rival);
 
   std::chrono::milliseconds silence_max_;
   std::size_t members_max_;
   std::map<client_id, member> members_;
-  std::set<std::pair<process, client_id>>
-    replaced_; ///< while they live; at most as many as members
+  /// While they live; at most as many as members. With the time of their first join since.
+  std::map<std::pair<process, client_id>, std::optional<time_point>> replaced_;
   std::map<topic_name, subscription> subscriptions_;
   subscription_sets wishes_;
   message_model model_ = message_model::clustering;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/rules/member_replacement.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq {
@@ -20,14 +21,16 @@ caf::expected<producer_table::joined> producer_table::join(const join_producer_g
     known = members_.try_emplace(client).first;
   } else if (known->second.sender != sender) {
     auto former = clients_.find(sender);
-    if (former != clients_.end() && former->second.contains(client))
+    const bool was_replaced = former != clients_.end() && former->second.contains(client);
+    if (!replaces_holder({request.is_replayed, was_replaced, known->second.is_replayed}))
       return make_error(errc::already_member,
                         "another producer has joined group " + request.group.value + " as "
                           + client.value
                           + " and replaced this one; give each producer its own instance name");
     result.replaced = known->second.sender;
   }
-  known->second = {sender, now, request.has_answers};
+  const bool was_confirmed = known->second.sender == sender && !known->second.is_replayed;
+  known->second = {sender, now, request.has_answers, request.is_replayed && !was_confirmed};
   clients_[sender].insert(client);
   return result;
 }

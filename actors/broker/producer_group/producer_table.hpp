@@ -55,6 +55,7 @@ private:
     process sender = 0;
     time_point heard{};
     bool has_answers = false;
+    bool is_replayed = false; ///< its client has sent nothing since a proxy joined for it
   };
 
   std::size_t members_max_;

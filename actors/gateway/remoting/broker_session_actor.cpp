@@ -343,6 +343,7 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
   if (parts.place.memory) parts.place.memory->mark_authenticated(who->name());
   request_context to{slip, std::move(*who)};
   if (forward_or_keep(self, request, to)) return;
+  if (!to.is_repeated) confirm_memberships(self);
   // Serving it from the parent's queue would return the messages and offsets of other lite topics.
   if (const auto* lite = request.find("liteTopic"); lite != nullptr && !lite->empty())
     return answer(self, to,

@@ -120,7 +120,8 @@ struct broker_session_state {
     join_consumer_group joining{};
     bool may_rejoin = false; ///< once between two heartbeats
     remoting::consume_style style{};
-    principal user{}; ///< of the last heartbeat that named the group
+    principal user{};            ///< of the last heartbeat that named the group
+    bool is_unconfirmed = false; ///< another connection may hold its client id
   };
 
   std::optional<broker_session_parts> parts; ///< without its broker, which is behind the port
@@ -132,6 +133,9 @@ struct broker_session_state {
   principal user; ///< of the last heartbeat
   std::map<group_name, consumer> consumers;
   std::map<group_name, principal> producers; ///< likewise with their users
+  bool has_unconfirmed_producers = false;
+  /// From then on, a request of the client repeats the unconfirmed joins. nullopt: there are none.
+  std::optional<forwarding_state::time_point> confirmation_due;
   membership_ledger ledger;
   memory_lease memory; ///< for `ledger`
   /// Pulls that wait for messages, by the client's number.
@@ -262,6 +266,10 @@ void take_heartbeat(session_pointer self, const command& request, const request_
 void take_farewell(session_pointer self, const command& request, const request_context& to);
 /// The group has lost this member, for example by being deleted.
 void rejoin(session_pointer self, const group_name& group);
+/// The group may take another connection for this client's.
+void doubt_membership(session_pointer self, const group_name& group, std::chrono::seconds pause);
+/// The client has just sent a request, so this connection is its live one.
+void confirm_memberships(session_pointer self);
 void list_members(session_pointer self, const command& request, const request_context& to);
 void find_committed(session_pointer self, const command& request, const request_context& to);
 void take_commit(session_pointer self, const command& request, const request_context& to);

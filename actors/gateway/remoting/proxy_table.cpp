@@ -262,7 +262,7 @@ bool proxy_table::opened(tunnel_id tunnel, time_point now) {
   if (std::exchange(link->is_replacement, true) || follows_failover_)
     link->rejoined_at = now + rejoin_time;
   if (const auto& frames = memberships_.frames(); !frames.empty())
-    effects_.batches.push_back({tunnel, false, frames});
+    effects_.batches.push_back({tunnel, true, frames});
   return true;
 }
 

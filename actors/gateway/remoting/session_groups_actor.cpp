@@ -2,6 +2,7 @@
 #include <array>
 #include <caf/typed_event_based_actor.hpp>
 #include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
@@ -24,6 +25,9 @@ using remoting::response_code;
 
 namespace {
 
+/// Between the joins of a connection that has lost its client id.
+constexpr std::chrono::seconds confirmation_pause{1};
+
 /// A group that refuses the client does not fail the request: its pulls are refused for the same
 /// reason.
 template <class Request>
@@ -33,7 +37,10 @@ void tell_group(session_pointer self, const principal& who, const countdown& ope
   self->state.broker.request(
     who, std::move(request), [=](const auto&) { open.finish(); },
     [=](const caf::error& why) {
-      if (cafmq::code_of(why) != errc::is_slave // usual
+      const auto code = cafmq::code_of(why);
+      if (code == errc::already_member && std::is_same_v<Request, join_consumer_group>)
+        doubt_membership(self, group, confirmation_pause);
+      if (code != errc::is_slave && code != errc::already_member // usual; logged by the group
           && audit::may_warn(self->clock().now(),
                              "join from " + self->state.broker.client_address().text(),
                              sentence(why)))
@@ -62,6 +69,7 @@ void join(session_pointer self, const countdown& heartbeat, join_consumer_group 
   member.joining = wanted;
   member.user = session.user;
   member.may_rejoin = true;
+  member.is_unconfirmed = wanted.is_replayed;
   member.filters.clear();
   for (const auto& one : wanted.subscriptions)
     if (const auto parsed = subscription_expression::parse(one.expression, one.type))
@@ -123,15 +131,44 @@ void take_heartbeat(session_pointer self, const command& request, const request_
   session.client = beat->client;
   session.user = to.who;
   const auto open = answer_after(self, to, beat->producers.size() + joinings.size());
+  session.has_unconfirmed_producers = to.is_repeated;
+  if (to.is_repeated) session.confirmation_due = self->clock().now();
   for (const auto& group : beat->producers) {
     session.producers[group] = to.who;
-    tell_group(self, to.who, open, join_producer_group{group, session.client, true});
+    tell_group(self, to.who, open,
+               join_producer_group{group, session.client, true, to.is_repeated});
   }
   for (const auto& one : beat->consumers)
     session.consumers[one.group].style = one.style;
   enter_directory(self, request.version);
-  for (auto& one : joinings)
+  for (auto& one : joinings) {
+    one.is_replayed = to.is_repeated;
     join(self, open, std::move(one));
+  }
+}
+
+void doubt_membership(session_pointer self, const group_name& group, std::chrono::seconds pause) {
+  auto& session = self->state;
+  const auto member = session.consumers.find(group);
+  if (member == session.consumers.end() || member->second.is_unconfirmed) return;
+  member->second.is_unconfirmed = true;
+  if (!session.confirmation_due) session.confirmation_due = self->clock().now() + pause;
+}
+
+void confirm_memberships(session_pointer self) {
+  auto& session = self->state;
+  if (!session.confirmation_due || self->clock().now() < *session.confirmation_due) return;
+  session.confirmation_due.reset();
+  const auto unheeded = [] { return countdown{1, [](const caf::error&) {}}; };
+  if (std::exchange(session.has_unconfirmed_producers, false))
+    for (auto& [group, user] : session.producers)
+      tell_group(self, renew(session, user), unheeded(),
+                 join_producer_group{group, session.client, true});
+  for (auto& [group, member] : session.consumers) {
+    member.joining.is_replayed = false;
+    if (std::exchange(member.is_unconfirmed, false))
+      tell_group(self, renew(session, member.user), unheeded(), member.joining);
+  }
 }
 
 void rejoin(session_pointer self, const group_name& group) {

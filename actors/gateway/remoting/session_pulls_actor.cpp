@@ -179,6 +179,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
 
 void stand_by(session_pointer self, const group_name& group) {
   self->state.queues.doubt(group);
+  if (!self->state.is_forwarded) doubt_membership(self, group, {});
   end_all_held(self, group);
 }
 

@@ -79,6 +79,43 @@ TEST_CASE("group_membership: of two processes with one client id the last to joi
   CHECK(group.replaced_of(1).empty());
 }
 
+TEST_CASE("group_membership: a replayed join never keeps the client's own connection out") {
+  constexpr group_membership::process live = 1, dead = 2;
+  auto replayed = make_join("a");
+  replayed.is_replayed = true;
+  group_membership group;
+  SUBCASE("the dead connection is replayed last") {
+    REQUIRE(group.join(replayed, live, start));
+    REQUIRE(group.join(replayed, dead, start)->replaced == live);
+    CHECK(group.join(make_join("a"), live, start)->replaced == dead);
+    CHECK_FALSE(group.was_replaced({"a"}, live));
+  }
+  SUBCASE("the client was heard before that") {
+    REQUIRE(group.join(make_join("a"), live, start));
+    REQUIRE(group.join(replayed, live, start));
+  }
+  CHECK(code_of(group.join(replayed, dead, start).error()) == errc::already_member);
+  CHECK(group.members().at({"a"}).sender == live);
+}
+
+TEST_CASE("group_membership: a consumer returns to the connection that it keeps using") {
+  const auto of_process = [](std::int64_t started) {
+    auto request = make_join("a", {to("orders", started)});
+    request.sharing.strategy = choosing_strategy;
+    return request;
+  };
+  group_membership group;
+  REQUIRE(group.join(of_process(7), 1, start));
+  CHECK(group.join(of_process(7), 2, start)->is_reconnection);
+  CHECK_FALSE(group.join(of_process(7), 1, start + 5s));
+  CHECK_FALSE(group.join(of_process(7), 1, start + 5'999ms));
+  CHECK(group.join(of_process(7), 1, start + 6s)->is_reconnection);
+
+  CHECK_FALSE(group.join(of_process(8), 3, start + 6s)->is_reconnection);
+  for (const auto later : {10s, 20s})
+    CHECK(code_of(group.join(of_process(7), 1, start + later).error()) == errc::already_member);
+}
+
 TEST_CASE("group_membership: it remembers as many replaced members as it may have members") {
   broker_config config;
   config.group_members_max = 2;

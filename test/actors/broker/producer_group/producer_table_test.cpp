@@ -12,6 +12,18 @@ const producer_table::time_point start{};
 
 join_producer_group as(std::string client) { return {{"g"}, {std::move(client)}}; }
 
+TEST_CASE("producer_table: a replayed join never keeps the client's own connection out") {
+  auto replayed = as("a");
+  replayed.is_replayed = true;
+  producer_table table;
+  REQUIRE(table.join(replayed, 1, start));
+  REQUIRE(table.join(replayed, 2, start));
+  CHECK(table.join(as("a"), 1, start)->replaced == 2);
+  REQUIRE(table.join(replayed, 1, start));
+  CHECK(code_of(table.join(replayed, 3, start).error()) == errc::already_member);
+  CHECK(table.process_of({"a"}) == 1);
+}
+
 TEST_CASE("producer_table: members stay while they repeat their joining within 120 s") {
   producer_table table;
   REQUIRE(table.join(as("a"), 1, start));

@@ -114,7 +114,7 @@ TEST_CASE_FIXTURE(proxied_client, "proxy_table: a new master gets the heartbeat,
   pass(2s);
   set_masters({{"a", "second:1"}});
   CHECK(sent[2] == opaques{heartbeat, in_flight, commit, held});
-  CHECK(repeated == opaques{in_flight, commit});
+  CHECK(repeated == opaques{heartbeat, in_flight, commit});
   respond(1, in_flight); // the former master is late
   CHECK(responses.size() == 1);
   for (const auto opaque : opaques{sent[2]})
