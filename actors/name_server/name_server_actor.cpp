@@ -9,78 +9,25 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
 
-#include "actors/name_server/known_logs.hpp"
-#include "actors/name_server/kv_writer_actor.hpp"
+#include "actors/name_server/name_server_state_actor.hpp"
 #include "actors/name_server/registration_refusals.hpp"
 #include "actors/name_server/responsible_brokers_actor.hpp"
-#include "actors/name_server/route_subscriptions.hpp"
-#include "actors/name_server/route_table.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/broker_lookup.hpp"
-#include "messages/message_carrier.hpp"
-#include "messages/name_server_local.hpp"
-#include "messages/name_server_start.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::name_server {
 
-// Reminders to itself.
-struct expire_silent {};
-struct end_startup {};
-
-} // namespace cafmq::name_server
-
-CAFMQ_LOCAL_MESSAGE(cafmq::name_server::expire_silent)
-CAFMQ_LOCAL_MESSAGE(cafmq::name_server::end_startup)
-
-namespace cafmq {
-
 namespace {
-
-using name_server::check_registration;
-using name_server::end_startup;
-using name_server::expire_silent;
-using name_server::refuse;
-using name_server::refuse_second;
-using inbox =
-  extended_handle<name_server_handle, void(expire_silent), void(end_startup),
-                  await_registrations(await_registrations), writers_admitted(admit_writers),
-                  broker_registered(register_replica), broker_registered(register_in_zone),
-                  responsible_brokers(find_responsible_brokers),
-                  responsible_brokers(
-                    find_registered_broker)>::extend_with<name_server_local_handle>;
 
 /// How long a broker may take to show that it lives, when another one wants its name.
 constexpr std::chrono::seconds life_sign_limit{3};
 /// Brokers dial an absent name server every second, so all follow the first within this time.
 constexpr std::chrono::seconds registration_spread{2};
 constexpr std::chrono::seconds startup_time_max{10};
-
-/// Who sent what the machines keep: registrants and subscribers, all monitored.
-struct name_server_state {
-  static inline const char* name = "name_server";
-
-  route_table routes;
-  known_logs logs;
-  route_subscriptions subscriptions;
-  std::map<broker_key, caf::actor_addr> registrants;
-  std::map<caf::actor_addr, capability_set> capabilities; ///< of registrants
-  std::map<caf::actor_addr, route_subscriptions::subscriber> tickets;
-  std::map<route_subscriptions::subscriber, route_listener_handle> subscribers;
-  route_subscriptions::subscriber next_ticket = 1;
-  bool follows_order_config = false;
-  kv_storage kv;
-  kv_writer_handle kv_writer; ///< null until the first change
-  bool is_starting = true;
-  std::vector<caf::typed_response_promise<await_registrations>> awaiting_registrations;
-};
-
-using pointer = inbox::stateful_pointer<name_server_state>;
 
 bool is_known(const name_server_state& state, const caf::actor_addr& who) {
   if (state.tickets.contains(who)) return true;
@@ -390,6 +337,7 @@ void bury(pointer self, const caf::actor_addr& who) {
                  "its process exited, or the connection to it was lost");
   if (auto ticket = state.tickets.find(who); ticket != state.tickets.end())
     forget_subscriber(self, ticket->second);
+  lose_peer(self, who);
 }
 
 void expire(pointer self, const name_server_config& config) {
@@ -409,8 +357,8 @@ void expire(pointer self, const name_server_config& config) {
   self->delayed_send(self, config.scan_not_active_broker_interval, expire_silent{});
 }
 
-inbox::behavior_type name_server_actor(pointer self, const name_server_config& config,
-                                       kv_storage storage) {
+void begin(pointer self, const name_server_config& config, kv_storage storage,
+           const connector_handle& connector) {
   make_safe(self);
   self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
   self->state.routes = route_table{config};
@@ -420,6 +368,13 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
   self->state.subscriptions = route_subscriptions{config};
   self->delayed_send(self, config.scan_not_active_broker_interval, expire_silent{});
   self->delayed_send(self, startup_time_max, end_startup{});
+  self->state.readiness.connector = connector;
+  if (connector) run_round(self);
+}
+
+inbox::behavior_type name_server_actor(pointer self, const name_server_config& config,
+                                       kv_storage storage, const connector_handle& connector) {
+  begin(self, config, std::move(storage), connector);
   return {
     [=](await_registrations done) -> caf::result<await_registrations> {
       if (!self->state.is_starting) return done;
@@ -431,6 +386,10 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       for (auto& one : std::exchange(self->state.awaiting_registrations, {}))
         one.deliver(await_registrations{});
     },
+    [=](round_due) { run_round(self); },
+    [=](report_reach& report) { return take_report(self, std::move(report)); },
+    [=](const get_name_server_status&) { return status_of(self->state); },
+    [=](watch_readiness) { add_watcher(self); },
     [=](const register_broker& broker) { return take_registration(self, broker); },
     [=](const register_replica& replica) { return take_replica(self, replica); },
     [=](const register_in_zone& one) { return take_replica(self, one.registration, one.zone); },
@@ -458,13 +417,12 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       return writers_admitted{static_cast<std::int32_t>(topics.size())};
     },
     [=](const find_responsible_brokers& query) {
-      return name_server::find_responsible(self->state.routes, self->state.registrants,
-                                           query.broker, self->clock().now());
+      return find_responsible(self->state.routes, self->state.registrants, query.broker,
+                              self->clock().now());
     },
     [=](const find_registered_broker& at) {
       const auto& state = self->state;
-      return name_server::find_registered(state.routes, state.registrants, state.capabilities,
-                                          at.address);
+      return find_registered(state.routes, state.registrants, state.capabilities, at.address);
     },
     [=](const register_apache_broker& broker) { return take_apache_registration(self, broker); },
     [=](const apache_broker_signal& signal) { return take_apache_signal(self, signal); },
@@ -489,10 +447,14 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
 
 } // namespace
 
+} // namespace cafmq::name_server
+
+namespace cafmq {
+
 name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
-                                     kv_storage storage) {
-  return caf::actor_cast<name_server_handle>(
-    system.spawn(name_server_actor, std::move(config), std::move(storage)));
+                                     kv_storage storage, connector_handle connector) {
+  return caf::actor_cast<name_server_handle>(system.spawn(
+    name_server::name_server_actor, std::move(config), std::move(storage), std::move(connector)));
 }
 
 } // namespace cafmq

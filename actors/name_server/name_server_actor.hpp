@@ -2,6 +2,7 @@
 
 #include "actors/name_server/kv_table.hpp"
 #include "config/name_server_config.hpp"
+#include "messages/client.hpp"
 #include "messages/handles.hpp"
 
 namespace caf {
@@ -11,8 +12,9 @@ class actor_system;
 namespace cafmq {
 
 /// Starts a name server: routes, in memory only, rebuilt from the registrations of live brokers.
-/// Only its key-value configuration is persisted.
+/// Only its key-value configuration is persisted. With a connector it compares itself with the
+/// other name servers, and is not ready while they serve clients better.
 name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
-                                     kv_storage storage = {});
+                                     kv_storage storage = {}, connector_handle connector = {});
 
 } // namespace cafmq

@@ -6,6 +6,7 @@ namespace cafmq::web {
 
 std::string readiness::obstacle(const node_figures& figures) {
   if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not respond";
+  if (!figures.name_server.obstacle.empty()) return figures.name_server.obstacle;
   if (!figures.broker || !figures.broker->status) return {};
   const auto& broker = *figures.broker;
   const auto& store = broker.status->store;

@@ -80,6 +80,8 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
   auto lanes = ask(caf::actor_cast<group_flow_handle>(roles_.broker), describe_lanes{});
   auto in_force = ask(roles_.broker, get_settings{});
   auto cluster = ask(roles_.name_server, get_cluster_info{});
+  auto reach =
+    ask(caf::actor_cast<reachability_handle>(roles_.name_server), get_name_server_status{});
   auto controller = ask(roles_.controller, get_controller_status{});
   if (status) {
     count(found.broker.emplace());
@@ -94,6 +96,8 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
   }
   if (cluster && !(found.cluster = answer_of<cluster_info>(*cluster)))
     found.silent.emplace_back("name server");
+  if (reach)
+    found.name_server = answer_of<name_server_status>(*reach).value_or(name_server_status{});
   if (controller && !(found.controller = answer_of<controller_status>(*controller)))
     found.silent.emplace_back("controller");
   return found;

@@ -10,6 +10,7 @@
 #include "messages/figures.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/name_server.hpp"
+#include "messages/reachability.hpp"
 
 namespace cafmq {
 
@@ -44,6 +45,7 @@ struct node_figures {
   std::optional<controller_status> controller; ///< of its own
   /// Parts of this node that have not answered in time, such as "broker".
   std::vector<std::string> silent{};
+  name_server_status name_server{};
 };
 
 } // namespace cafmq

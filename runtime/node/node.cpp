@@ -119,10 +119,9 @@ public:
       port_.link.policy = port_.tls->policy();
       if (port_.tls->cluster())
         port_.link.verifier = value_or_fail(link_verifier::start(port_.tls, {}));
+      connector_ =
+        spawn_node_connector(*system_, dial_limit, tls_dialing_of(config_.cluster_tls, *port_.tls));
       if (config_.name_server) start_name_server();
-      if (config_.controller || config_.broker)
-        connector_ = spawn_node_connector(*system_, dial_limit,
-                                          tls_dialing_of(config_.cluster_tls, *port_.tls));
       if (config_.controller) start_controller();
       if (config_.broker) start_broker();
       open_figures();
@@ -202,7 +201,7 @@ public:
 private:
   void start_name_server() {
     name_server_ = spawn_name_server(*system_, *config_.name_server,
-                                     value_or_fail(open_kv_file(kv_path_of(config_))));
+                                     value_or_fail(open_kv_file(kv_path_of(config_))), connector_);
     route_clients_ = make_client_port(
       *system_, port_.tls,
       [&system = *system_, name_server = name_server_](const gateway::client_connection& client,
@@ -211,9 +210,10 @@ private:
           system, {client, name_server, home_at_sockets(system), place});
       },
       grpc_sessions_of(*system_, name_server_));
-    name_server_port_ = value_or_fail(publish(
-      *system_, name_server_, config_.name_server->bind_address, config_.name_server->listen_port,
-      {route_clients_.take, port_.link}, {capability::replica_registration, capability::zones}));
+    name_server_port_ = value_or_fail(
+      publish(*system_, name_server_, config_.name_server->bind_address,
+              config_.name_server->listen_port, {route_clients_.take, port_.link},
+              {capability::replica_registration, capability::zones, capability::reachability}));
     report_->watch(caf::actor_cast<caf::strong_actor_ptr>(name_server_), "name server");
     log::info("name-server-ready", "name server serves at ",
               log::as{"address", name_server_address()});

@@ -8,9 +8,11 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "actors/client/routing/link_table.hpp"
+#include "actors/client/routing/name_server_choice_actor.hpp"
 #include "actors/client/routing/route_cache.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -49,15 +51,7 @@ struct client_state {
   std::map<topic_name, std::map<caf::actor_addr, topic_watcher_handle>> watchers;
   std::map<topic_name, topic_view> shown; // the last view sent
 
-  std::size_t server_index = 0;
-  name_server_handle server;
-  bool dialling_server = false;
-  std::size_t servers_failed = 0; // in a row; all of them: nobody answers
-  std::chrono::steady_clock::time_point server_retry{};
-  caf::error server_refusal; // of this client, since a name server has served it last
-  std::map<std::uint64_t, std::chrono::steady_clock::time_point>
-    server_requests; // deadlines by number
-  std::uint64_t requests_made = 0;
+  std::optional<name_server_choice> names;
   std::deque<waiting_question> questions;
 
   link_table links;
@@ -73,99 +67,31 @@ struct client_state {
 
   auto now() const { return self->clock().now(); }
 
-  // -- name server ----------------------------------------------------------------------------
-  void dial_server() {
-    if (server || dialling_server || now() < server_retry) return;
-    dialling_server = true;
-    auto address = config.namesrv_addr[server_index % config.namesrv_addr.size()];
-    make_request(self, connector, caf::infinite, connect_name_server{address})
-      .then([=, this](const name_server_link& link) { server_linked(link.handle, address); },
-            [=, this](const caf::error& why) {
-              log::debug("name-server-unreachable", sentence(why));
-              note_refusal(why);
-              server_lost();
-            });
-  }
+  // -- routes ---------------------------------------------------------------------------------
+  const name_server_handle& server() const { return names->current(); }
 
-  void server_linked(const name_server_handle& handle, const std::string& address) {
-    dialling_server = false;
-    servers_failed = 0;
-    server_refusal = {};
-    server = handle;
-    self->monitor(server);
-    log::debug("name-server-linked", "name server ", log::as{"address", address}, " is used");
+  void server_linked() {
     for (auto& question : std::exchange(questions, {}))
-      question.ask(server);
+      question.ask(server());
     show_all(); // who was told that none answers
     poll();
   }
 
-  /// The next name server is tried at once, all of them again after a second.
-  void server_lost() {
-    dialling_server = false;
-    if (server) self->demonitor(server.address());
-    server = nullptr;
-    server_requests.clear();
-    ++server_index;
-    ++servers_failed;
-    if (nobody_answers()) {
-      server_retry = now() + std::chrono::seconds{1};
-      show_all();
-    }
-    dial_server();
-  }
-
-  bool nobody_answers() const { return servers_failed >= config.namesrv_addr.size(); }
-
-  bool note_refusal(const caf::error& why) {
-    if (code_of(why) == errc::no_permission) server_refusal = why;
-    return code_of(why) == errc::no_permission;
-  }
-
-  caf::error why_no_server(const char* advice) const {
-    if (server_refusal) return server_refusal;
-    return make_error(errc::no_name_server, "no name server responds at " + server_list() + advice);
-  }
-
-  /// Asks the name server, with a deadline of our own: a dead remote never answers.
-  template <class Reply, class Request, class Then, class Else>
-  void ask_server(const Request& request, Then then, Else otherwise) {
-    auto number = ++requests_made;
-    server_requests[number] = now() + config.mq_client_api_timeout;
-    make_request(self, server, caf::infinite, request)
-      .then(
-        [=, this](const Reply& reply) mutable {
-          server_requests.erase(number);
-          server_refusal = {};
-          then(reply);
-        },
-        [=, this](const caf::error& why) mutable {
-          server_requests.erase(number);
-          otherwise(why);
-        });
-  }
-
-  void check_server() {
-    for (const auto& [number, deadline] : server_requests)
-      if (deadline <= now()) return server_lost();
-  }
-
-  // -- routes ---------------------------------------------------------------------------------
   void poll() {
-    if (!server) return dial_server();
+    if (!server()) return names->dial();
     auto wanted = routes.wanted();
-    self->send(server, subscribe_routes{wanted});
+    self->send(server(), subscribe_routes{wanted});
     for (const auto& topic : wanted)
       look_up(topic);
   }
 
   void look_up(const topic_name& topic) {
-    if (!server) return dial_server();
-    ask_server<topic_route>(
+    if (!server()) return names->dial();
+    names->ask<topic_route>(
       get_topic_route{topic}, [this](const topic_route& route) { learn(route); },
       [=, this](const caf::error& why) {
         if (code_of(why) == errc::topic_not_exist) learn(topic_route{topic, {}, {}});
-        if (note_refusal(why)) show(topic);
+        if (names->note_refusal(why)) show(topic);
       });
   }
 
@@ -295,7 +221,7 @@ struct client_state {
   }
 
   void down(const caf::actor_addr& who, const caf::error& why) {
-    if (server && who == server.address()) return server_lost();
+    if (names->take_down(who)) return;
     std::erase_if(lent, [&](const auto& link) { return link.second.address() == who; });
     bool was_linked = false;
     std::erase_if(linked, [&](const auto& link) {
@@ -330,12 +256,12 @@ struct client_state {
     auto& known = watchers[request.topic];
     if (known.emplace(watcher.address(), watcher).second) self->monitor(watcher);
     if (!is_new && shown.count(request.topic) > 0) self->send(watcher, shown[request.topic]);
-    if ((is_new || may_create) && server) {
-      self->send(server, subscribe_routes{routes.wanted()});
+    if ((is_new || may_create) && server()) {
+      self->send(server(), subscribe_routes{routes.wanted()});
       if (may_create) look_up({auto_create_topic_key});
     }
     if (is_new) look_up(request.topic);
-    if (is_new && nobody_answers()) show(request.topic);
+    if (is_new && names->have_all_failed()) show(request.topic);
   }
 
   void unwatch(const topic_name& topic) {
@@ -387,8 +313,8 @@ struct client_state {
     auto view = routes.view(topic);
     add_links(view, last);
     if (view.write_queues.empty() && view.read_queues.empty()
-        && (nobody_answers() || server_refusal)) {
-      const auto why = why_no_server("; start one, or specify another");
+        && (names->have_all_failed() || names->is_refused())) {
+      const auto why = names->why_none("; start one, or specify another");
       view.problem = static_cast<std::uint8_t>(code_of(why));
       view.problem_sentence = sentence(why);
     }
@@ -404,37 +330,29 @@ struct client_state {
       self->send(watcher, view);
   }
 
-  std::string server_list() const {
-    std::string list;
-    for (const auto& address : config.namesrv_addr)
-      list += (list.empty() ? "" : ";") + address;
-    return list;
-  }
-
   // -- tools ----------------------------------------------------------------------------------
   template <class Reply, class Request>
   caf::result<Reply> forward(const Request& request) {
     auto promise = self->make_response_promise<Reply>();
     auto ask = [=, this](const name_server_handle& target) mutable {
       if (!target)
-        promise.deliver(why_no_server("; start one, or specify another with -n"));
+        promise.deliver(names->why_none("; start one, or specify another with -n"));
       else
-        ask_server<Reply>(
+        names->ask<Reply>(
           request, [=](const Reply& reply) mutable { promise.deliver(reply); },
           [=](const caf::error& why) mutable { promise.deliver(why); });
     };
-    if (server) {
-      ask(server);
+    if (server()) {
+      ask(server());
     } else {
       questions.push_back({now() + config.mq_client_api_timeout, ask});
-      dial_server();
+      names->dial();
     }
     return promise;
   }
 
   void tick() {
-    check_server();
-    dial_server();
+    names->tick();
     dial_due();
     while (!questions.empty() && questions.front().deadline <= now()) {
       auto question = std::move(questions.front());
@@ -454,10 +372,12 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
   state.connector = connector;
   state.random = random;
   state.tell = tell;
-  state.server_index = random() % config.namesrv_addr.size();
+  state.names.emplace(self, config, connector, random() % config.namesrv_addr.size(),
+                      name_server_choice::events{[self] { self->state.server_linked(); },
+                                                 [self] { self->state.show_all(); }});
   self->set_down_handler(
     [self](const caf::down_msg& down) { self->state.down(down.source, down.reason); });
-  state.dial_server();
+  state.names->dial();
   self->delayed_send(self, tick_interval, client_tick{});
   self->delayed_send(self, config.poll_name_server_interval, poll_routes{});
   return {

@@ -17,8 +17,6 @@ using namespace std::chrono_literals;
 
 constexpr std::string_view method_prefix = "/apache.rocketmq.v2.MessagingService/";
 constexpr std::string_view telemetry_method = "Telemetry";
-constexpr std::string_view health_check = "/grpc.health.v1.Health/Check";
-constexpr std::string_view health_watch = "/grpc.health.v1.Health/Watch";
 /// They are repeated for each queue of a route.
 constexpr std::size_t endpoints_bytes_max = 2'048;
 constexpr int endpoints_max = 64;
@@ -95,42 +93,6 @@ void take_assignment_query(pointer self, const call& to, pb::QueryAssignmentRequ
     });
   };
   self->state.relay->submit(std::move(wanted));
-}
-
-// -- health ---------------------------------------------------------------------------------------
-
-/// A HealthCheckResponse has one field: 1 is SERVING, and 2 NOT_SERVING.
-void write_health(pointer self, stream_id stream) {
-  if (auto* room = self->state.transport.add_message(stream, 2)) {
-    room[0] = 0x08;
-    room[1] = self->state.is_stopping ? 2 : 1;
-  }
-}
-
-/// Load balancers ask without a client id or a user.
-void take_health_call(pointer self, const call_event& event) {
-  auto& watches = self->state.health_watches;
-  if (watches.contains(event.stream)) return;
-  write_health(self, event.stream);
-  if (event.headers->path == health_check) return finish(self, event.stream);
-  std::erase_if(watches, [&](stream_id one) { return !self->state.transport.is_open(one); });
-  watches.insert(event.stream);
-}
-
-/// Calls that could wait for long are answered now. The others end by themselves.
-void begin_stopping(pointer self) {
-  auto& session = self->state;
-  session.is_stopping = true;
-  session.transport.stop_accepting();
-  for (const auto stream : std::exchange(session.health_watches, {})) {
-    write_health(self, stream);
-    finish(self, stream);
-  }
-  for (const auto& [key, known] : session.members)
-    finish(self, known.telemetry, call_status::unavailable, "the server is stopping");
-  for (const auto& [stream, one] : std::map{session.outgoing})
-    if (one.is_telemetry) finish(self, stream, call_status::unavailable, "the server is stopping");
-  end_receives(self);
 }
 
 // -- calls ----------------------------------------------------------------------------------------
@@ -244,6 +206,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     self->state.relay->take_down(down.source);
   });
   self->monitor(parts.client);
+  self->send(caf::actor_cast<readiness_source_handle>(parts.name_server), watch_readiness{});
   session_facts client;
   client.client_address = parts.place.address;
   client.client_port = parts.place.port;
@@ -263,6 +226,8 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](const settings_due& due) { repeat_settings(self, due); },
     [=](relay_due) { self->state.relay->wake(); },
     [=](const topic_route_changed& news) { self->state.relay->take_route(news.route); },
+    [=](const readiness_changed& news) { take_readiness(self, news); },
+    [=](const member_replaced& news) { note_replacement(self, news); },
     [=](const check_transactions& check) { pass_check(self, check); },
     [=](const forwarded_call& what) { take_forwarded(self, what); },
     [=](const forwarded_output& what) { take_forwarded(self, what); },
@@ -273,10 +238,8 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](const forwarder_closed& what) {
       forget_connection(self, self->current_sender()->id(), what.is_broken);
     },
-    // Members that pop have no queues or offsets, and gRPC has no request and reply. A member is
-    // replaced when its client has connected again.
+    // Members that pop have no queues or offsets, and gRPC has no request and reply.
     [](const queue_assignment&) {},
-    [](const member_replaced&) {},
     [](const commit_wanted&) {},
     [](const take_reply&) {},
   };
@@ -292,8 +255,12 @@ void serve(pointer self, call_event event, std::shared_ptr<memory_lease> memory)
   const auto& headers = *event.headers;
   const auto stream = event.stream;
   if (!is_open(self, stream) || session.open_calls.contains(stream)) return;
-  if (headers.path == health_check || headers.path == health_watch)
-    return take_health_call(self, event);
+  if (is_health_call(headers)) return take_health_call(self, event);
+  session.has_client_calls = true;
+  if (session.obstacle && !session.obstacle->empty()) {
+    finish(self, stream, call_status::unavailable, *session.obstacle);
+    return release_client(self);
+  }
   const auto* found = find_method(headers.path);
   if (found == nullptr)
     return finish(self, stream, call_status::unimplemented,

@@ -17,6 +17,7 @@
 #include "actors/gateway/grpc/lite_translation.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
 #include "messages/choosing_members.hpp"
+#include "messages/name_server_readiness.hpp"
 
 namespace cafmq::gateway::grpc {
 
@@ -70,12 +71,11 @@ using time_point = std::chrono::steady_clock::time_point;
 
 inline constexpr std::chrono::seconds upkeep_interval{5};
 
-using session_inbox =
-  extended_handle<client_session, void(output_due), void(upkeep_due), void(relay_due),
-                  void(topic_route_changed), void(check_transactions), void(queue_assignment),
-                  void(member_replaced), void(commit_wanted), void(take_reply),
-                  void(forwarded_call), void(forwarded_output), void(forwarded_cancel),
-                  void(forwarded_half), void(forwarder_closed), void(settings_due)>;
+using session_inbox = extended_handle<
+  client_session, void(output_due), void(upkeep_due), void(relay_due), void(topic_route_changed),
+  void(check_transactions), void(queue_assignment), void(member_replaced), void(commit_wanted),
+  void(take_reply), void(forwarded_call), void(forwarded_output), void(forwarded_cancel),
+  void(forwarded_half), void(forwarder_closed), void(settings_due), void(readiness_changed)>;
 
 struct session_state;
 using pointer = session_inbox::stateful_pointer<session_state>;
@@ -126,9 +126,11 @@ struct member {
   std::uint64_t settings_serial = 0;
   /// Of the last receive at each broker. The SDKs ask again when they have the previous response.
   std::map<std::pair<topic_name, broker_name>, std::uint64_t> receive_serials;
-  bool is_joining = false;                   ///< for a heartbeat
-  std::size_t bytes = 0;                     ///< its share of `session_state::member_bytes`
-  std::set<topic_name> joined;               ///< of a producer: the topics whose checks it may get
+  bool is_joining = false;     ///< for a heartbeat
+  std::size_t bytes = 0;       ///< its share of `session_state::member_bytes`
+  std::set<topic_name> joined; ///< of a producer: the topics whose checks it may get
+  /// Where another connection has taken its client id.
+  std::set<std::pair<broker_name, group_name>> replaced;
   std::map<topic_name, subscription> topics; ///< of a producer: only the names count
   std::optional<group_settings> group;       ///< as a broker has reported them last
   std::int32_t body_bytes_max = draft_limits{}.body_bytes_max;
@@ -155,6 +157,15 @@ struct incoming_call {
   std::size_t written_bytes = 0; ///< since the last upkeep
 };
 
+/// As in a HealthCheckResponse.
+enum class health_status : std::uint8_t { none, serving, not_serving, unknown_service };
+
+struct health_call {
+  bool is_watch = false;
+  bool is_known = false; ///< its service
+  health_status reported = health_status::none;
+};
+
 /// The inside of a session. grpc_session_actor.cpp has calls and routes, session_streams_actor.cpp
 /// output and forwarding, and the other session_*_actor.cpp files what their names say.
 struct session_state {
@@ -168,8 +179,10 @@ struct session_state {
   std::size_t unsettled_bytes = 0;             ///< of input, as the connection counts it
   bool is_output_due = false;
   bool is_stopping = false;
-  std::set<stream_id> receives;       ///< that are open
-  std::set<stream_id> health_watches; ///< likewise
+  bool has_client_calls = false;                 ///< others than health checks
+  std::optional<std::string> obstacle;           ///< of the name server; nullopt: not known yet
+  std::set<stream_id> receives;                  ///< that are open
+  std::map<stream_id, health_call> health_calls; ///< likewise
   std::map<member_key, member> members;
   std::size_t member_bytes = 0;
   std::size_t kept_bytes = 0; ///< of renewals and lite topics, at the last upkeep
@@ -219,6 +232,14 @@ void respond(pointer self, const call& to, const verdict& status);
 /// A request for this broker or, without a name, for any of the topic. Its error is the response.
 relay_request request_for(pointer self, const call& to, topic_name topic, replica_use use,
                           broker_name broker = {});
+
+// Health.
+bool is_health_call(const call_headers& headers);
+void take_health_call(pointer self, const call_event& event);
+void take_readiness(pointer self, const readiness_changed& news);
+void begin_stopping(pointer self);
+/// Fails all calls and closes the connection. Pre: the name server is not ready.
+void release_client(pointer self);
 
 // Forwarding.
 client_identity identity_of(pointer self, const std::string& user, const client_id& client);
@@ -275,6 +296,7 @@ void forget_telemetry(member& who);
 /// The route has changed, so its brokers may not know the members.
 void join_again(pointer self, const topic_name& topic);
 void forget_silent_members(pointer self);
+void note_replacement(pointer self, const member_replaced& news);
 /// For what the session does in the name of a member.
 call own_call(pointer self, const member_key& key, const member& who);
 

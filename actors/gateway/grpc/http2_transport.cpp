@@ -299,6 +299,13 @@ void http2_transport::respond(stream_id id, stream& call) {
     nghttp2_submit_response(session_, id, headers.data(), 2, &source);
 }
 
+std::vector<stream_id> http2_transport::open_streams() const {
+  std::vector<stream_id> result;
+  for (const auto& known : streams_)
+    if (is_open(known.first)) result.push_back(known.first);
+  return result;
+}
+
 std::uint8_t* http2_transport::add_message(stream_id id, std::size_t size) {
   auto* call = find_open(id);
   if (call == nullptr || !problem_.empty()) return nullptr;

@@ -41,6 +41,7 @@ inline constexpr std::chrono::seconds reset_period{10};
 enum class call_status : std::uint8_t {
   ok = 0,
   invalid_argument = 3,
+  not_found = 5,
   permission_denied = 7,
   resource_exhausted = 8,
   unimplemented = 12,
@@ -72,6 +73,7 @@ public:
 
   /// False once the call is finished or cancelled. Writing to it then does nothing.
   bool is_open(stream_id id) const;
+  std::vector<stream_id> open_streams() const;
   /// Adds a message of `size` bytes, and returns where to write it; null: the call is not open.
   std::uint8_t* add_message(stream_id id, std::size_t size);
   void finish(stream_id id, call_status status = call_status::ok, std::string_view reason = {});

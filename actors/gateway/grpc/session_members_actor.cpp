@@ -130,10 +130,8 @@ void join_at(pointer self, const member_key& key, const relay_attempt& attempt,
   });
 }
 
-void leave_at(const member_key& key, const relay_attempt& attempt, const on_error& done) {
-  const auto left = [=](const group_left&) {
-    if (attempt.succeed()) done({});
-  };
+void leave_at(const member_key& key, const relay_attempt& attempt,
+              const on_reply<group_left>& left) {
   if (key.is_producer())
     attempt.port().request(
       attempt.who(), leave_producer_group{producer_group_of(attempt.queue().topic), key.client},
@@ -157,8 +155,14 @@ std::vector<topic_name> names_in(const std::map<topic_name, subscription>& topic
 
 void join(pointer self, const call& to, const member_key& key,
           const std::vector<topic_name>& topics, const on_error& done) {
-  const auto step = [=](const relay_attempt& attempt, const on_error& ended) {
-    join_at(self, key, attempt, ended);
+  const auto step = [=, is_asked = to.stream != 0](const relay_attempt& attempt,
+                                                   const on_error& ended) {
+    const auto group = key.is_producer() ? producer_group_of(attempt.queue().topic) : key.group;
+    auto* mine = find_member(self, key);
+    if (!is_asked || mine == nullptr || mine->replaced.erase({attempt.queue().broker, group}) == 0)
+      return join_at(self, key, attempt, ended);
+    // The client calls here, so the connection that has its id is dead. A leave lets it join again.
+    leave_at(key, attempt, [=](const group_left&) { join_at(self, key, attempt, ended); });
   };
   at_all_brokers(self, to, use_of(key), topics, step, done);
 }
@@ -166,7 +170,9 @@ void join(pointer self, const call& to, const member_key& key,
 void leave(pointer self, const call& to, const member_key& key, const member& gone,
            const on_error& done) {
   const auto step = [=](const relay_attempt& attempt, const on_error& ended) {
-    leave_at(key, attempt, ended);
+    leave_at(key, attempt, [=](const group_left&) {
+      if (attempt.succeed()) ended({});
+    });
   };
   const auto topics =
     key.is_producer() ? std::vector(gone.joined.begin(), gone.joined.end()) : names_in(gone.topics);
@@ -466,6 +472,12 @@ void join_again(pointer self, const topic_name& topic) {
   for (const auto& [key, known] : self->state.members)
     if (known.topics.contains(topic))
       join(self, own_call(self, key, known), key, {topic}, [](const caf::error&) {});
+}
+
+void note_replacement(pointer self, const member_replaced& news) {
+  for (auto& [key, known] : self->state.members)
+    if (key.is_producer() || key.group == news.group)
+      known.replaced.emplace(news.broker, news.group);
 }
 
 void forget_silent_members(pointer self) {

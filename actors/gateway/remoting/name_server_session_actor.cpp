@@ -23,6 +23,7 @@
 #include "messages/broker_lookup.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/name_server_local.hpp"
+#include "messages/name_server_readiness.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
@@ -55,9 +56,11 @@ struct route_session_state {
 
   name_server_session_parts parts;
   session_output output;
+  bool watches_readiness = false;
 };
 
-using inbox = extended_handle<client_session, void(send_routes), void(topic_route_changed)>;
+using inbox = extended_handle<client_session, void(send_routes), void(topic_route_changed),
+                              void(readiness_changed)>;
 using pointer = inbox::stateful_pointer<route_session_state>;
 
 void reply(pointer self, const answer_slip& to, const remoting::answer& what,
@@ -85,6 +88,14 @@ void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
   make_request(self, self->state.parts.name_server, caf::infinite, std::move(request))
     .then([=](const Reply& found) { reply(self, to, {}, body_of(found)); },
           [=](const caf::error& why) { refuse(self, to, why); });
+}
+
+/// A client that uses routes turns to its next name server when the connection closes. Brokers and
+/// tools that ask for none stay connected.
+void close_unless_ready(pointer self) {
+  if (!std::exchange(self->state.watches_readiness, true))
+    self->send(caf::actor_cast<readiness_source_handle>(self->state.parts.name_server),
+               watch_readiness{});
 }
 
 /// The retry topic of a group is made when its first member comes, which asks for the route before
@@ -410,6 +421,7 @@ void serve(pointer self, const command& request, const answer_slip& to) {
         query.zone = zone;
       if (fields.problem())
         return reply(self, to, {response_code::system_error, sentence(fields.problem())});
+      close_unless_ready(self);
       return find_route(self, to, query);
     }
     case request_code::get_cluster_info:
@@ -463,6 +475,9 @@ inbox::behavior_type name_server_session(pointer self, name_server_session_parts
     [=](const client_input& input) { take_input(self, input); },
     [=](send_routes) { self->send(self->state.parts.client, self->state.output.take()); },
     [=](const topic_route_changed& news) { announce(self, news.route.topic); },
+    [=](const readiness_changed& news) {
+      if (!news.obstacle.empty()) self->quit();
+    },
   };
 }
 

@@ -14,6 +14,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/name_server_readiness.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
@@ -58,7 +59,7 @@ struct state {
 };
 
 using inbox = extended_handle<client_session, void(forward_request), void(tunnel_output),
-                              void(topic_route_changed), void(proxy_due)>;
+                              void(topic_route_changed), void(readiness_changed), void(proxy_due)>;
 using pointer = inbox::stateful_pointer<state>;
 
 /// `charge` stays with the output for the client.
@@ -339,7 +340,10 @@ inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
   make_safe(self);
   self->set_down_handler([=](const caf::down_msg& down) { take_down(self, down.source); });
   self->monitor(parts.client);
-  if (address.empty()) self->state.table = proxy_table{std::exchange(parts.memberships, {})};
+  if (address.empty())
+    self->state.table = proxy_table{std::exchange(parts.memberships, {})};
+  else
+    self->send(caf::actor_cast<readiness_source_handle>(parts.directory), watch_readiness{});
   self->state.parts = std::move(parts);
   self->state.address = address;
   return {
@@ -347,6 +351,9 @@ inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
     [=](const forward_request& forwarded) { take_forwarded(self, forwarded); },
     [=](const tunnel_output& output) { take_output(self, output); },
     [=](const topic_route_changed&) { ask_directory(self); },
+    [=](const readiness_changed& news) {
+      if (!news.obstacle.empty()) self->quit(); // the client connects to another proxy
+    },
     [=](proxy_due) {
       if (self->clock().now() < self->state.reminder) return;
       self->state.reminder = proxy_table::time_point::max();

@@ -240,8 +240,10 @@ caf::error simulated_cluster::start(const std::string& name) {
   ++one.lives;
   caf::error problem;
   if (auto* server = std::get_if<name_server_machine>(&one.role)) {
-    server->handle =
-      inside(name, [&] { return spawn_name_server(system.system(), server->config); });
+    server->handle = inside(name, [&] {
+      return spawn_name_server(system.system(), server->config, {},
+                               network.spawn_connector(one.process));
+    });
     network.publish(one.address(), one.process, caf::actor_cast<caf::actor>(server->handle));
   } else if (auto* client = std::get_if<client_machine>(&one.role)) {
     auto config = client->config;

@@ -15,10 +15,13 @@ namespace pb = gateway::grpc::pb;
 /// A name server, and broker "a" with the topic "orders". With replicas, "a" and "a2" have a
 /// controller.
 struct grpc_cluster : simulation::simulated_cluster {
-  explicit grpc_cluster(bool has_replicas = false, std::optional<std::uint64_t> seed = {})
+  explicit grpc_cluster(bool has_replicas = false, std::optional<std::uint64_t> seed = {},
+                        const std::vector<std::string>& servers = {"names"})
       : simulated_cluster(seed) {
-    add_name_server("names");
-    REQUIRE_FALSE(start("names"));
+    for (const auto& name : servers) {
+      add_name_server(name);
+      REQUIRE_FALSE(start(name));
+    }
     config.store = simulation::small_store();
     config.broker_name = "a";
     if (has_replicas) {

@@ -1,0 +1,144 @@
+#include "actors/client/routing/name_server_choice_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/support/log.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// Between two rounds over all name servers, and between two questions about readiness.
+constexpr std::chrono::seconds pause{1};
+
+} // namespace
+
+name_server_choice::name_server_choice(caf::scheduled_actor* self, const client_config& config,
+                                       connector_handle connector, std::size_t first, events on)
+    : self_(self), addresses_(config.namesrv_addr), request_limit_(config.mq_client_api_timeout),
+      connector_(std::move(connector)), on_(std::move(on)), index_(first) {}
+
+const std::string& name_server_choice::address_at(std::size_t index) const {
+  return addresses_[index % addresses_.size()];
+}
+
+void name_server_choice::dial() {
+  if (server_ || is_dialing_ || now() < next_dial_) return;
+  is_dialing_ = true;
+  make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index_)})
+    .then(
+      [this](const name_server_link& link) {
+        next_check_ = now();
+        use(link, index_);
+      },
+      [this](const caf::error& why) {
+        log::debug("name-server-unreachable", sentence(why));
+        note_refusal(why);
+        lose();
+      });
+}
+
+void name_server_choice::use(const name_server_link& link, std::size_t index) {
+  is_dialing_ = false;
+  failures_ = 0;
+  refusal_ = {};
+  deadlines_.clear();
+  index_ = index;
+  server_ = link.handle;
+  linked_at_ = now();
+  self_->monitor(server_);
+  if (addresses_.size() < 2 || !link.capabilities.has(capability::reachability))
+    next_check_ = time_point::max();
+  log::debug("name-server-linked", "name server ", log::as{"address", address_at(index)},
+             " is used");
+  on_.linked();
+  check_readiness();
+}
+
+/// The next name server is tried at once, and all of them again after a pause. Over the remoting
+/// protocol, one that is not ready closes each connection.
+void name_server_choice::lose() {
+  is_dialing_ = false;
+  if (server_) {
+    self_->demonitor(server_.address());
+    short_links_ = now() - linked_at_ < pause ? short_links_ + 1 : 0;
+  }
+  server_ = nullptr;
+  deadlines_.clear();
+  ++index_;
+  ++failures_;
+  if (have_all_failed() || short_links_ > addresses_.size()) {
+    next_dial_ = now() + pause;
+    short_links_ = 0;
+  }
+  if (have_all_failed()) on_.all_failed();
+  dial();
+}
+
+bool name_server_choice::take_down(const caf::actor_addr& who) {
+  if (!server_ || who != server_.address()) return false;
+  lose();
+  return true;
+}
+
+void name_server_choice::tick() {
+  if (std::ranges::any_of(deadlines_, [this](const auto& one) { return one.second <= now(); }))
+    lose();
+  dial();
+  check_readiness();
+}
+
+std::uint64_t name_server_choice::begin_request() {
+  deadlines_[++requests_made_] = now() + request_limit_;
+  return requests_made_;
+}
+
+/// It is also the heartbeat of the route subscription.
+void name_server_choice::check_readiness() {
+  if (!server_ || now() < next_check_) return;
+  next_check_ = time_point::max();
+  const auto take = [this, number = begin_request()](const name_server_status& status) {
+    if (deadlines_.erase(number) == 0) return; // of a former name server
+    next_check_ = now() + pause;
+    if (!status.obstacle.empty()) try_another();
+  };
+  make_request(self_, caf::actor_cast<reachability_handle>(server_), caf::infinite,
+               get_name_server_status{})
+    .then(take, [take](const caf::error&) { take({}); });
+}
+
+/// The current one stays until another is connected: it may be the only one that is left.
+void name_server_choice::try_another() {
+  if (std::exchange(is_trying_another_, true)) return;
+  const auto index = index_ + 1 + others_tried_++ % (addresses_.size() - 1);
+  make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index)})
+    .then(
+      [this, index, from = index_](const name_server_link& link) {
+        is_trying_another_ = false;
+        if (!server_ || index_ != from) return;
+        self_->demonitor(server_.address());
+        server_->eq_impl(caf::make_message_id(), self_->ctrl(), self_->context(),
+                         subscribe_routes{});
+        others_tried_ = 0;
+        next_check_ = now() + pause;
+        use(link, index);
+      },
+      [this](const caf::error&) { is_trying_another_ = false; });
+}
+
+bool name_server_choice::note_refusal(const caf::error& why) {
+  if (code_of(why) == errc::no_permission) refusal_ = why;
+  return code_of(why) == errc::no_permission;
+}
+
+caf::error name_server_choice::why_none(const char* advice) const {
+  if (refusal_) return refusal_;
+  std::string list;
+  for (const auto& address : addresses_)
+    list += (list.empty() ? "" : ";") + address;
+  return make_error(errc::no_name_server, "no name server responds at " + list + advice);
+}
+
+} // namespace cafmq

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors/name_server/known_logs.hpp"
+#include "actors/name_server/kv_writer_actor.hpp"
+#include "actors/name_server/reach_table.hpp"
+#include "actors/name_server/route_subscriptions.hpp"
+#include "actors/name_server/route_table.hpp"
+#include "messages/broker_lookup.hpp"
+#include "messages/client.hpp"
+#include "messages/message_carrier.hpp"
+#include "messages/name_server_local.hpp"
+#include "messages/name_server_readiness.hpp"
+#include "messages/name_server_start.hpp"
+#include "messages/type_ids.hpp"
+
+// The inside of the name server actor. name_server_actor.cpp has registrations and routes, and
+// readiness_actor.cpp the probes.
+
+namespace cafmq::name_server {
+
+// Reminders to itself.
+struct expire_silent {};
+struct end_startup {};
+struct round_due {};
+
+} // namespace cafmq::name_server
+
+CAFMQ_LOCAL_MESSAGE(cafmq::name_server::expire_silent)
+CAFMQ_LOCAL_MESSAGE(cafmq::name_server::end_startup)
+CAFMQ_LOCAL_MESSAGE(cafmq::name_server::round_due)
+
+namespace cafmq::name_server {
+
+using inbox =
+  extended_handle<name_server_handle, void(expire_silent), void(end_startup), void(round_due),
+                  await_registrations(await_registrations), writers_admitted(admit_writers),
+                  broker_registered(register_replica), broker_registered(register_in_zone),
+                  responsible_brokers(find_responsible_brokers),
+                  responsible_brokers(find_registered_broker)>::
+    extend_with<name_server_local_handle, reachability_handle, readiness_source_handle>;
+
+struct readiness_state {
+  struct peer_link {
+    caf::strong_actor_ptr handle; ///< monitored; null: not connected
+    bool takes_reports = false;
+    bool is_dialing = false;
+    bool has_failed = false; ///< the last dial
+    std::string obstacle{};  ///< as it has said last
+  };
+
+  reach_table reach;
+  connector_handle connector; ///< null: it probes nobody, and is always ready
+  std::map<std::string, peer_link> peers;
+  std::set<caf::actor_addr> watchers;
+  std::string obstacle; ///< as the watchers know it
+};
+
+/// Who sent what the machines keep: registrants and subscribers, all monitored.
+struct name_server_state {
+  static inline const char* name = "name_server";
+
+  route_table routes;
+  known_logs logs;
+  route_subscriptions subscriptions;
+  std::map<broker_key, caf::actor_addr> registrants;
+  std::map<caf::actor_addr, capability_set> capabilities; ///< of registrants
+  std::map<caf::actor_addr, route_subscriptions::subscriber> tickets;
+  std::map<route_subscriptions::subscriber, route_listener_handle> subscribers;
+  route_subscriptions::subscriber next_ticket = 1;
+  bool follows_order_config = false;
+  kv_storage kv;
+  kv_writer_handle kv_writer; ///< null until the first change
+  bool is_starting = true;
+  std::vector<caf::typed_response_promise<await_registrations>> awaiting_registrations;
+  readiness_state readiness;
+};
+
+using pointer = inbox::stateful_pointer<name_server_state>;
+
+/// Probes the replicas, reports to the other name servers, and schedules the next round.
+void run_round(pointer self);
+reach_reported take_report(pointer self, report_reach report);
+name_server_status status_of(const name_server_state& state);
+void add_watcher(pointer self);
+void lose_peer(pointer self, const caf::actor_addr& who);
+
+} // namespace cafmq::name_server
