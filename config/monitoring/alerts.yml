@@ -144,6 +144,20 @@ groups:
         annotations:
           summary: "the controller at {{ $labels.instance }} knows no leader"
           way_out: "Start a majority of the controllers."
+      - alert: CafmqNameServerDown
+        expr: cafmq_unhealthy{state="name_server_down"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "the name server at {{ $labels.instance }} cannot reach another name server"
+          way_out: "cafmq cluster show names it. Start it again."
+      - alert: CafmqNameServerCutOff
+        expr: cafmq_unhealthy{state="name_server_cut_off"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the name server at {{ $labels.instance }} cannot serve clients"
+          way_out: "Check the network between it and the masters. cafmq doctor names the master."
       - alert: CafmqControllerProblem
         expr: cafmq_unhealthy{state="controller_problem"} == 1
         for: 2m

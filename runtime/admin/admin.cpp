@@ -12,6 +12,7 @@
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/dead_letter_questions.hpp"
 #include "runtime/admin/group_questions.hpp"
+#include "runtime/admin/health_questions.hpp"
 #include "runtime/admin/life_questions.hpp"
 #include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/operation_questions.hpp"
@@ -108,6 +109,12 @@ result<std::vector<broker_info>> admin::brokers() {
 }
 result<std::vector<missing_broker>> admin::missing_brokers() {
   return result_of([&] { return cluster_->info().missing; });
+}
+result<std::vector<name_server_report>> admin::name_servers() {
+  return result_of([&] { return administration::name_servers(*cluster_); });
+}
+result<std::vector<store_finding>> admin::findings(const broker_info& broker) {
+  return result_of([&] { return administration::findings_at(*cluster_, broker); });
 }
 result<missing_broker> admin::forget_broker(const broker_name& broker) {
   return result_of([&] { return forget_everywhere(*cluster_, broker); });

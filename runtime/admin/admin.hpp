@@ -40,6 +40,9 @@ public:
   result<std::vector<broker_info>> brokers();
   /// Those that left without saying goodbye, as the name server remembers them.
   result<std::vector<missing_broker>> missing_brokers();
+  /// Each one that the client is configured with. Those that do not answer cost their time
+  /// together.
+  result<std::vector<name_server_report>> name_servers();
   /// All name servers and the controllers forget a missing or retired broker. Failure:
   /// broker_not_exist, when there is no missing broker of this name.
   result<missing_broker> forget_broker(const broker_name& broker);
@@ -48,6 +51,9 @@ public:
   /// The same for several at once, in their order: those that do not answer cost their time
   /// together.
   std::vector<result<broker_status>> statuses(const std::vector<broker_info>& brokers);
+  /// The problems in the status of its store, with their types. Failure: not_supported, over the
+  /// remoting protocol and before release 1.3.
+  result<std::vector<store_finding>> findings(const broker_info& broker);
   /// What went into each topic, and out of it to each group, since the start of a broker, by its
   /// address. Those that do not answer are left out.
   result<std::map<std::string, broker_traffic>> traffic();

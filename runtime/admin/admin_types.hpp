@@ -16,7 +16,9 @@
 #include "messages/message_type.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
+#include "messages/reachability.hpp"
 #include "messages/received_message.hpp"
+#include "messages/store_findings.hpp"
 #include "messages/topic.hpp"
 #include "messages/transactions.hpp"
 #include "runtime/client/result.hpp"
@@ -293,6 +295,13 @@ struct message_life {
 struct controller_report {
   std::string address; ///< host:port
   result<controller_status> status;
+};
+
+/// A name server, and what it knows or why it says nothing.
+struct name_server_report {
+  std::string address; ///< host:port
+  result<cluster_info> cluster;
+  name_server_status status{}; ///< empty over the remoting protocol, and before release 1.3
 };
 
 /// A master that was changed on purpose.

@@ -96,16 +96,6 @@ void add_findings(json_line& to, std::vector<symptom> all) {
   to.raw("findingCounts", counts.str()).raw("findings", array_of(all, json_of_finding));
 }
 
-std::vector<symptom> findings_of(const cluster_look& seen) {
-  auto all = examine(seen.cluster);
-  for (const auto& [address, answers] : seen.name_servers)
-    if (!answers)
-      all.push_back({symptom::weight::risk, "name server " + address + " cannot be reached",
-                     "Restart it. Clients and brokers use the others until then."});
-  std::ranges::stable_sort(all, {}, &symptom::how_bad);
-  return all;
-}
-
 /// What the pages ask first.
 std::string show_self(page_ground&, const page_request& request) {
   return json_line{}.text("version", version()).flag("mayChange", request.may_change).str();
@@ -134,19 +124,20 @@ std::string show_cluster(page_ground& ground, const page_request& request) {
   const auto& report = seen->cluster.report;
   const auto plain = [](const auto& one) { return json_of(one); };
   json_line line;
-  add_findings(line, findings_of(*seen));
+  add_findings(line, examine(seen->cluster));
   return line.text("version", version())
     .text("commit", build_commit())
     .number("at", seen->at)
     .raw("brokers", array_of(report.brokers, plain))
     .raw("missing", array_of(report.missing, plain))
     .raw("tiers", json_of_tiers(report))
-    .raw(
-      "nameServers",
-      array_of(seen->name_servers,
-               [](const seen_name_server& one) {
-                 return json_line{}.text("address", one.address).flag("answers", one.answers).str();
-               }))
+    .raw("nameServers", array_of(name_servers_of(report),
+                                 [](const name_server_view& one) {
+                                   return json_line{}
+                                     .text("address", one.address)
+                                     .flag("answers", one.is != name_server_view::state::down)
+                                     .str();
+                                 }))
     .raw("controllers", array_of(report.controllers, plain))
     .raw("events", array_of(history.events(), json_of_event))
     .raw("activities", json_array(activities))

@@ -1,10 +1,8 @@
 #include "runtime/console/cluster_watch.hpp"
 
 #include <algorithm>
-#include <unistd.h>
 #include <utility>
 
-#include "runtime/net/dial.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::web {
@@ -19,20 +17,10 @@ constexpr auto between_watched_looks = 2s;
 constexpr auto attention = 15s;
 constexpr auto first_look_limit = 4s;
 
-bool can_be_reached(const std::string& address) {
-  constexpr auto limit = 500ms;
-  const auto place = parse_address(address);
-  if (!place) return false;
-  const auto socket = dial(*place, limit);
-  if (socket) ::close(*socket);
-  return static_cast<bool>(socket);
-}
-
 } // namespace
 
 cluster_watch::cluster_watch(client_config config)
-    : name_servers_(config.namesrv_addr),
-      client_(std::move(config), {.log = [](const log_line&) {}}), cluster_(client_),
+    : client_(std::move(config), {.log = [](const log_line&) {}}), cluster_(client_),
       thread_([this] { run(); }) {}
 
 cluster_watch::~cluster_watch() {
@@ -54,8 +42,6 @@ std::shared_ptr<const cluster_look> cluster_watch::look() {
   }
   seen->cluster.report = *std::move(report);
   if (auto groups = cluster_.groups(false)) seen->cluster.groups = *std::move(groups);
-  for (const auto& address : name_servers_)
-    seen->name_servers.push_back({address, can_be_reached(address)});
   count_dead_letters();
   seen->cluster.dead_letters = dead_letters_;
   return seen;

@@ -15,16 +15,10 @@
 
 namespace cafmq::web {
 
-struct seen_name_server {
-  std::string address;
-  bool answers = false;
-};
-
 /// What was seen of a cluster at one moment.
 struct cluster_look {
   wall_time_ms at = 0;
   checked_cluster cluster;
-  std::vector<seen_name_server> name_servers{};
   std::string problem{}; ///< why nothing could be seen; else empty
 };
 
@@ -51,7 +45,6 @@ private:
   std::shared_ptr<const cluster_look> look();
   void count_dead_letters();
 
-  const std::vector<std::string> name_servers_;
   client client_;
   admin cluster_;
   std::mutex mutex_;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/store_findings.hpp"
 #include "config/version.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/reports/checkup.hpp"
@@ -286,13 +287,10 @@ void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) 
   if (store.last_backup > 0)
     to.gauge("cafmq_backup_age_seconds", "Age of the last backup of this store",
              age_of(store.last_backup, now) / ms_a_second);
-  const auto alert_sentences =
-    std::ranges::count_if(store.alerts, [](const auto& one) { return !one.sentence.empty(); })
-    + std::ranges::count(store.problems, store.tier.problem);
   to.gauge("cafmq_accepts_messages", "0: the store refuses messages", store.accepts_messages);
   to.gauge("cafmq_disk_used_percent", "Used share of the store's disk", store.disk_used_percent);
   to.gauge("cafmq_store_problems", "Corrupt log ranges and other problems that need an operator",
-           static_cast<double>(std::ssize(store.problems) - alert_sentences));
+           static_cast<double>(damage_count(store)));
   to.gauge("rocketmq_storage_size_bytes", "Bytes of the log",
            static_cast<double>(store.log_max - store.log_min), store_labels());
   to.gauge("rocketmq_storage_flush_behind_bytes", "Bytes of the log that are not synced yet",

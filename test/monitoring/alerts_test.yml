@@ -294,6 +294,34 @@ tests:
         exp_samples: [] # alertname: CafmqControllerDown
   - interval: 1m
     input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="name_server_down"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNameServerDown",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqNameServerDown
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="name_server_down"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNameServerDown",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqNameServerDown
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="name_server_cut_off"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNameServerCutOff",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqNameServerCutOff
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="name_server_cut_off"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqNameServerCutOff",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqNameServerCutOff
+  - interval: 1m
+    input_series:
       - {series: 'cafmq_unhealthy{instance="a:1",state="controller_problem"}', values: '1x40'}
     promql_expr_test:
       - expr: count(ALERTS{alertname="CafmqControllerProblem",alertstate="firing"})

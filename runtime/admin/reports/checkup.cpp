@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/rules/definition_rules.hpp"
+#include "actors/rules/store_findings.hpp"
 #include "config/store_config.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/group_report.hpp"
@@ -33,14 +34,17 @@ std::string lack_of_master(const cluster_report& report, const broker_name& name
   return text + ". Restart its master.";
 }
 
-health_state state_of_problem(const store_status& store, const std::string& problem) {
-  if (problem == store.tier.problem) return health_state::tier_problem;
-  const auto alert = std::ranges::find(store.alerts, problem, &store_alert::sentence);
-  if (alert == store.alerts.end()) return health_state::store_problem;
-  if (alert->kind == store_alert::backup_overdue) return health_state::backup_overdue;
-  if (alert->kind == store_alert::disagreement) return health_state::disagreement;
-  return alert->kind < store_alert::expired_unread ? health_state::messages_stalled
-                                                   : health_state::messages_dropped;
+health_state state_of(store_finding::type kind) {
+  using type = store_finding::type;
+  switch (kind) {
+    case type::damage: break;
+    case type::tier: return health_state::tier_problem;
+    case type::messages_stalled: return health_state::messages_stalled;
+    case type::messages_dropped: return health_state::messages_dropped;
+    case type::backup_overdue: return health_state::backup_overdue;
+    case type::disagreement: return health_state::disagreement;
+  }
+  return health_state::store_problem;
 }
 
 class examination {
@@ -53,6 +57,7 @@ public:
     for (const auto& one : report.brokers)
       has_master[one.broker.name] |= is_master(one);
     look_at_routes(has_master);
+    look_at_stopped(has_master);
     const auto leads = [](const auto& one) {
       return one.status && one.status->leader == one.status->id;
     };
@@ -92,6 +97,7 @@ private:
   }
 
   std::vector<symptom> finish() {
+    look_at_name_servers();
     look_at_controllers();
     for (const auto& one : cluster_.report.brokers)
       look_at_replica(one);
@@ -113,6 +119,36 @@ private:
           way_back_of(broker, report));
     for (const auto& [name, has_one] : has_master)
       if (!has_one) add(state::no_master, weight::trouble, lack_of_master(report, name));
+  }
+
+  void look_at_stopped(const std::map<broker_name, bool>& registered) {
+    const auto& missing = cluster_.report.missing;
+    std::set<broker_name> whole;
+    for (const auto& [broker, id, address, is_master] : stopped_replicas_of(cluster_.report)) {
+      const auto way_out = "If it will not come back: cafmq cluster forget " + broker.value;
+      if (registered.contains(broker)
+          || std::ranges::count(missing, broker, &missing_broker::broker) > 0)
+        add(state::too_few_replicas, weight::risk,
+            "replica " + std::to_string(id) + " of broker " + broker.value
+              + (address.empty() ? "" : " at " + address) + " is stopped",
+            "Start it again. " + way_out);
+      else if (whole.insert(broker).second)
+        add(state::no_master, weight::trouble,
+            "the controllers know broker " + broker.value + ", and none of its replicas is running",
+            "Start them again. " + way_out);
+    }
+  }
+
+  void look_at_name_servers() {
+    for (const auto& [address, is, problem] : name_servers_of(cluster_.report))
+      if (is == name_server_view::state::down)
+        add(state::name_server_down, weight::risk,
+            "the name server at " + address + " does not respond: " + problem,
+            "Start it again, or remove it from namesrvAddr of brokers and clients.");
+      else if (is == name_server_view::state::cut_off)
+        add(state::name_server_cut_off, weight::trouble,
+            "the name server and proxy at " + address + " cannot serve clients: " + problem,
+            "Check the network between them, and that broker.namesrvAddr lists this name server.");
   }
 
   void look_at_controllers() {
@@ -147,8 +183,10 @@ private:
                  who + " does not respond: " + status.sentence(),
                  "Check that its process is running and its machine is healthy.");
     const auto start = broker.name.value + (has_copies_ ? " at " + broker.address : "") + ": ";
-    for (const auto& problem : status->store.problems)
-      add(state_of_problem(status->store, problem), weight::trouble, start + problem);
+    const auto typed = cluster_.report.findings.find(broker.address);
+    for (const auto& [kind, sentence] :
+         typed == cluster_.report.findings.end() ? findings_of(status->store) : typed->second)
+      add(state_of(kind), weight::trouble, start + sentence);
     for (const auto& problem : status->replication.problems)
       add(state::replica_conflict, weight::trouble, start + problem);
     look_at_store(who, *status);
@@ -279,7 +317,10 @@ std::vector<symptom> examine(const checked_cluster& cluster) {
 std::vector<symptom> examine_node(const node_figures& node, wall_time_ms now) {
   checked_cluster seen;
   seen.report.answered = now; // its own clock is never wrong
-  if (node.cluster) seen.report.missing = node.cluster->missing;
+  if (node.cluster) {
+    seen.report.missing = node.cluster->missing;
+    seen.report.name_servers.push_back({"this node", *node.cluster, node.name_server});
+  }
   if (node.controller) seen.report.controllers.push_back({{}, *node.controller});
   if (node.broker && node.broker->status) {
     const auto& status = *node.broker->status;

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 #include <tuple>
 
 #include "actors/rules/definition_rules.hpp"
 #include "messages/duration_text.hpp"
+#include "runtime/admin/cluster_questions.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -23,16 +25,84 @@ struct drawn_member {
   std::string state;
 
   auto order() const { return std::tuple{!is_master, id, address}; }
-}; // namespace
+};
+
+/// As the leading controller knows them.
+std::span<const reign> reigns_of(const cluster_report& report) {
+  for (const auto& [address, status] : report.controllers)
+    if (status && status->leader == status->id) return status->reigns;
+  return {};
+}
 
 const reign* reign_of(const cluster_report& report, const broker_name& name) {
-  for (const auto& controller : report.controllers) {
-    if (!controller.status || controller.status->leader != controller.status->id) continue;
-    const auto& reigns = controller.status->reigns;
-    if (auto found = std::ranges::find(reigns, name, &reign::broker); found != reigns.end())
-      return &*found;
+  const auto reigns = reigns_of(report);
+  const auto found = std::ranges::find(reigns, name, &reign::broker);
+  return found == reigns.end() ? nullptr : &*found;
+}
+
+/// Of a replica that does not say it, from the controllers or from its master.
+std::int64_t id_at(const std::string& address, const broker_name& name, std::int64_t registered,
+                   const cluster_report& report) {
+  if (registered != 0) return registered;
+  if (const auto* current = reign_of(report, name);
+      current != nullptr && current->address == address)
+    return current->master;
+  for (const auto& [broker, status] : report.brokers)
+    if (status)
+      for (const auto& copy : status->replication.copies)
+        if (copy.address == address) return copy.member;
+  return 0;
+}
+
+/// The replicas of that name of which the name server or a master says anything.
+std::set<std::int64_t> reported_ids(const broker_name& name, const cluster_report& report) {
+  std::set<std::int64_t> result;
+  for (const auto& one : report.brokers) {
+    if (one.broker.name != name) continue;
+    result.insert(replica_id(one, report));
+    if (one.status)
+      for (const auto& copy : one.status->replication.copies)
+        result.insert(copy.member);
   }
-  return nullptr;
+  for (const auto& one : report.missing)
+    if (one.broker == name) result.insert(replica_id(one, report));
+  return result;
+}
+
+/// A name server that is cut off, or has just started, knows less than the others.
+const cluster_info* best_informed(const std::vector<name_server_report>& all) {
+  const auto rank = [](const name_server_report& one) {
+    std::int64_t epochs = 0, replicas = 0;
+    if (one.cluster)
+      for (const auto& route : one.cluster->brokers) {
+        epochs += route.epoch;
+        replicas += std::ssize(route.addresses);
+      }
+    return std::tuple{static_cast<bool>(one.cluster), one.status.obstacle.empty(), epochs, replicas,
+                      one.cluster && !one.cluster->missing.empty()};
+  };
+  const auto best = std::ranges::max_element(all, {}, rank);
+  return best == all.end() || !best->cluster ? nullptr : &*best->cluster;
+}
+
+/// Whether a proxy at this name server finds `master`, which serves.
+bool reaches(const name_server_report& server, const broker_report& master) {
+  const auto& routes = server.cluster->brokers;
+  const auto route = std::ranges::find(routes, master.broker.name, &broker_route::broker);
+  return route != routes.end() && route->addresses.contains(0)
+         && std::ranges::count(server.status.silent_replicas, route->addresses.at(0)) == 0;
+}
+
+name_server_view view_of(const name_server_report& server, const cluster_report& report) {
+  using state = name_server_view::state;
+  if (!server.cluster) return {server.address, state::down, server.cluster.sentence()};
+  for (const auto& one : report.brokers)
+    if (one.status && one.broker.id == 0 && is_master(one) && !reaches(server, one))
+      return {server.address, state::cut_off,
+              "the name server cannot reach the master of " + one.broker.name.value + " at "
+                + one.broker.address};
+  const auto& obstacle = server.status.obstacle;
+  return {server.address, obstacle.empty() ? state::ready : state::cut_off, obstacle};
 }
 
 std::string distance_text(std::int64_t behind_bytes) {
@@ -71,18 +141,14 @@ void add_forgotten_slaves(const broker_report& master, std::vector<drawn_member>
 
 members_by_name members_of(const cluster_report& report, wall_time_ms now) {
   members_by_name names;
-  for (const auto& one : report.brokers) {
-    const auto id = one.status ? one.status->replication.member : one.broker.id;
+  for (const auto& one : report.brokers)
     names[one.broker.name].push_back(
-      {is_master(one), id, one.broker.address, state_of(one, report)});
-  }
-  for (const auto& one : report.missing) {
-    // Name servers know a master as 0, controllers by its own id.
-    const auto* current = reign_of(report, one.broker);
-    const bool is_known = current != nullptr && current->address == one.address;
-    names[one.broker].push_back({one.broker_id == 0, is_known ? current->master : one.broker_id,
-                                 one.address, "missing " + since_text(one.missing_ms, now)});
-  }
+      {is_master(one), replica_id(one, report), one.broker.address, state_of(one, report)});
+  for (const auto& one : stopped_replicas_of(report))
+    names[one.broker].push_back({one.is_master, one.id, one.address, "stopped"});
+  for (const auto& one : report.missing)
+    names[one.broker].push_back({one.broker_id == 0, replica_id(one, report), one.address,
+                                 "missing " + since_text(one.missing_ms, now)});
   for (const auto& one : report.brokers)
     if (one.status) add_forgotten_slaves(one, names[one.broker.name]);
   for (auto& [name, members] : names)
@@ -141,32 +207,82 @@ bool logs_metadata(const broker_status& status) {
 
 result<cluster_report> look_at(admin& cluster) {
   cluster_report report;
-  const auto brokers = cluster.brokers();
-  if (!brokers) return brokers.error();
+  if (const auto any = cluster.brokers(); !any) return any.error();
+  auto servers = cluster.name_servers();
+  if (!servers) return servers.error();
+  report.name_servers = *std::move(servers);
+  const auto* known = best_informed(report.name_servers);
+  if (known == nullptr) return failure{errc::no_name_server, "no name server responds"};
+  const auto brokers = brokers_of(*known);
+  report.missing = known->missing;
+  report.stopped_slaves = known->stopped_slaves;
   report.asked = system_wall_clock()();
-  auto answers = cluster.statuses(*brokers);
+  auto answers = cluster.statuses(brokers);
   report.answered = system_wall_clock()();
   std::set<std::string> controllers;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (answers[i])
       controllers.insert(answers[i]->controllers.begin(), answers[i]->controllers.end());
-    report.brokers.push_back({(*brokers)[i], std::move(answers[i])});
+    report.brokers.push_back({brokers[i], std::move(answers[i])});
   }
   for (auto& one : report.brokers) {
+    if (one.status && !one.status->store.problems.empty())
+      if (auto found = cluster.findings(one.broker))
+        report.findings[one.broker.address] = *std::move(found);
     if (!one.status || !is_master(one)) continue;
     if (auto found = cluster.settings(one.broker))
       report.settings[one.broker.address] = *std::move(found);
     else if (found.error().code == errc::request_timeout)
       one.status = found.error();
   }
-  auto missing = cluster.missing_brokers();
-  if (!missing) return missing.error();
-  report.missing = *std::move(missing);
   if (controllers.empty()) return report;
   auto asked = cluster.controllers({controllers.begin(), controllers.end()});
   if (!asked) return asked.error();
   report.controllers = *std::move(asked);
   return report;
+}
+
+std::vector<name_server_view> name_servers_of(const cluster_report& report) {
+  using state = name_server_view::state;
+  std::vector<name_server_view> result;
+  result.reserve(report.name_servers.size());
+  for (const auto& one : report.name_servers)
+    result.push_back(view_of(one, report));
+  for (const auto& server : report.name_servers)
+    for (const auto& [address, responds, obstacle] : server.status.peers) {
+      if (std::ranges::count(result, address, &name_server_view::address) > 0) continue;
+      if (responds)
+        result.push_back({address, obstacle.empty() ? state::ready : state::cut_off, obstacle});
+      else if (server.status.obstacle.empty())
+        result.push_back({address, state::down, server.address + " cannot reach it"});
+    }
+  return result;
+}
+
+std::vector<stopped_replica> stopped_replicas_of(const cluster_report& report) {
+  std::vector<stopped_replica> result;
+  for (const auto& current : reigns_of(report)) {
+    if (current.epoch == 0) continue;
+    std::map<std::int64_t, std::string> known{{current.master, current.address}};
+    for (const auto& one : report.stopped_slaves)
+      if (one.broker == current.broker) known.try_emplace(one.broker_id, one.address);
+    for (const auto id : current.in_sync)
+      known.try_emplace(id);
+    const auto reported = reported_ids(current.broker, report);
+    for (const auto& [id, address] : known)
+      if (!reported.contains(id))
+        result.push_back({current.broker, id, address, id == current.master});
+  }
+  return result;
+}
+
+std::int64_t replica_id(const broker_report& one, const cluster_report& report) {
+  return one.status ? one.status->replication.member
+                    : id_at(one.broker.address, one.broker.name, one.broker.id, report);
+}
+
+std::int64_t replica_id(const missing_broker& one, const cluster_report& report) {
+  return id_at(one.address, one.broker, one.broker_id, report);
 }
 
 bool is_master(const broker_report& report) {
@@ -224,6 +340,15 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now) 
     }
   }
   draw_controllers(report, rows);
+  return aligned(rows);
+}
+
+std::string name_server_drawing(const cluster_report& report) {
+  constexpr const char* states[] = {"ready", "cut off", "not responding"};
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& one : name_servers_of(report))
+    rows.push_back(
+      {rows.empty() ? "name servers" : "", one.address, states[static_cast<std::size_t>(one.is)]});
   return aligned(rows);
 }
 

@@ -22,13 +22,42 @@ struct cluster_report {
   wall_time_ms asked = 0;                       ///< brokers have answered between these
   wall_time_ms answered = 0;
   std::map<std::string, broker_settings> settings{}; ///< of the masters, by address
+  std::vector<name_server_report> name_servers{};
+  std::vector<missing_broker> stopped_slaves{};
+  /// Of replicas in other processes that have any, by address.
+  std::map<std::string, std::vector<store_finding>> findings{};
 
   /// Empty if they are unknown.
   const broker_settings& settings_of(const broker_info& broker) const;
 };
 
+/// A name server of the client's list, or one that those know.
+struct name_server_view {
+  enum class state : std::uint8_t { ready, cut_off, down };
+
+  std::string address;
+  state is = state::ready;
+  std::string problem{}; ///< a sentence; empty: it is ready
+};
+
+/// A replica of a broker name with controllers that is neither registered nor missing.
+struct stopped_replica {
+  broker_name broker;
+  std::int64_t id = 0;
+  std::string address; ///< empty: unknown
+  bool is_master = false;
+};
+
 /// Asks all that belong to it. Fails when no name server answers.
 result<cluster_report> look_at(admin& cluster);
+
+std::vector<name_server_view> name_servers_of(const cluster_report& report);
+/// Without those that a running master still reports.
+std::vector<stopped_replica> stopped_replicas_of(const cluster_report& report);
+
+/// Its configured brokerId. The name servers know each master as 0.
+std::int64_t replica_id(const broker_report& one, const cluster_report& report);
+std::int64_t replica_id(const missing_broker& one, const cluster_report& report);
 
 bool is_master(const broker_report& report);
 /// Whether any broker has a replica, or can have one.
@@ -44,6 +73,9 @@ std::string refusal_of(const broker_report& one, const cluster_report& report);
 ///               ├─ slave 1   127.0.0.1:10931  in step
 ///               └─ slave 2   127.0.0.1:10951  1.2 MiB behind
 std::string replication_drawing(const cluster_report& report, wall_time_ms now);
+
+/// A row for each name server.
+std::string name_server_drawing(const cluster_report& report);
 
 /// How a missing broker comes back, or is forgotten.
 std::string way_back_of(const missing_broker& broker, const cluster_report& report);

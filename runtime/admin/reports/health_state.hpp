@@ -20,8 +20,8 @@ enum class health_state : std::uint8_t {
   too_few_replicas,
   disagreement,
   backup_overdue,
-  tier_problem,  ///< seen from another process, a store_problem
-  store_problem, ///< seen from another process, any alert of a store
+  tier_problem,
+  store_problem, ///< also any problem of a store whose type is unknown
   messages_stalled,
   messages_dropped,
   disk_filling,
@@ -30,7 +30,9 @@ enum class health_state : std::uint8_t {
   certificate_expiring,
   group_problem,
   dead_letters,
-  other, ///< a note, or a finding about one machine or connection
+  name_server_down,
+  name_server_cut_off, ///< it cannot reach a master that serves
+  other,               ///< a note, or a finding about one machine or connection
 };
 
 /// Whether a part of the cluster does not serve, although nobody has asked for that.
@@ -66,7 +68,14 @@ inline constexpr auto health_states = std::to_array<health_state_names>({
   {"certificate_expiring", "CafmqCertificateExpiring"},
   {"group_problem", "CafmqGroupStuck"},
   {"dead_letters", "CafmqDeadLetters"},
+  {"name_server_down", "CafmqNameServerDown"},
+  {"name_server_cut_off", "CafmqNameServerCutOff"},
 });
 static_assert(health_states.size() == static_cast<std::size_t>(health_state::other));
+
+constexpr const char* label_of(health_state state) {
+  return state == health_state::other ? "other"
+                                      : health_states[static_cast<std::size_t>(state)].label;
+}
 
 } // namespace cafmq

@@ -84,9 +84,14 @@ json_line summary_line(const group_summary& group, wall_time_ms now) {
 
 } // namespace
 
-std::string json_of(const broker_report& report) {
+std::string json_of(const broker_report& report, const std::vector<name_server_view>& servers) {
   const auto& [broker, status] = report;
   auto line = begin_line(broker.cluster, broker.name, broker.id, broker.address);
+  std::vector<std::string> shown;
+  shown.reserve(servers.size());
+  for (const auto& one : servers)
+    shown.push_back(json_line{}.text("address", one.address).text("problem", one.problem).str());
+  if (!shown.empty()) line.raw("nameServers", json_array(shown));
   if (!status) return line.text("problem", status.sentence()).str();
   const auto& replication = status->replication;
   auto problems = status->store.problems;

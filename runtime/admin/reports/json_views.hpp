@@ -10,7 +10,7 @@ namespace cafmq {
 
 // What tools and pages are told, each as one JSON object. `now`: wall time.
 
-std::string json_of(const broker_report& report);
+std::string json_of(const broker_report& report, const std::vector<name_server_view>& servers = {});
 std::string json_of(const missing_broker& broker);
 std::string json_of(const controller_report& controller);
 std::string json_of(const group_summary& group, wall_time_ms now);

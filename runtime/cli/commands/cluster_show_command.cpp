@@ -36,7 +36,8 @@ std::string table_of(const cluster_report& report) {
   text_table table{{"cluster", "broker", "id", "address", "version", "topics", "queues", "groups",
                     "in", "out", "delayed", "transactions", "log", "state"}};
   for (const auto& [broker, status] : report.brokers) {
-    std::vector<std::string> row{broker.cluster.value, broker.name.value, std::to_string(broker.id),
+    std::vector<std::string> row{broker.cluster.value, broker.name.value,
+                                 std::to_string(replica_id(broker_report{broker, status}, report)),
                                  broker.address};
     if (status)
       row.insert(row.end(), {status->version, grouped(status->topics), grouped(status->queues),
@@ -50,7 +51,7 @@ std::string table_of(const cluster_report& report) {
   }
   for (const auto& broker : report.missing) {
     std::vector<std::string> row{broker.cluster.value, broker.broker.value,
-                                 std::to_string(broker.broker_id), broker.address};
+                                 std::to_string(replica_id(broker, report)), broker.address};
     row.resize(columns - 1);
     row.push_back(missing_text(broker.missing_ms));
     table.add(std::move(row));
@@ -68,10 +69,10 @@ std::string advice_for(const cluster_report& report) {
 
 std::string text_of(const cluster_report& report) {
   if (report.brokers.empty() && report.missing.empty())
-    return "no broker is registered; start one\n";
+    return "no broker is registered; start one\n\n" + name_server_drawing(report);
   auto text = replication_drawing(report, wall_time());
   if (!text.empty()) text += "\n";
-  return text + table_of(report) + advice_for(report);
+  return text + table_of(report) + "\n" + name_server_drawing(report) + advice_for(report);
 }
 
 exit_code show_cluster(const show_options& options) {
@@ -82,7 +83,9 @@ exit_code show_cluster(const show_options& options) {
       print(json_of(part) + "\n");
   };
   if (options.json) {
-    print_all(report.brokers);
+    const auto servers = name_servers_of(report);
+    for (const auto& one : report.brokers)
+      print(json_of(one, servers) + "\n");
     print_all(report.missing);
     print_all(report.controllers);
   } else {
@@ -117,8 +120,9 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
       {broker.broker.value, broker.address, "-", "", "-", "", missing_text(broker.missing_ms)});
   auto drawing = replication_drawing(report, wall_time());
   if (!drawing.empty()) drawing += "\n";
-  return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render())
-         + advice_for(report) + "\nmessages per second; Ctrl-C exits\n";
+  return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render()) + "\n"
+         + name_server_drawing(report) + advice_for(report)
+         + "\nmessages per second; Ctrl-C exits\n";
 }
 
 exit_code watch_cluster(const show_options& options) {
@@ -133,7 +137,7 @@ exit_code watch_cluster(const show_options& options) {
 void add_cluster_show_command(CLI::App& cluster, action& chosen) {
   auto options = std::make_shared<show_options>();
   auto* show = cluster.add_subcommand(
-    "show", "Show all brokers with their addresses, roles and replication lag");
+    "show", "Show all brokers with their roles and replication lag, and the name servers");
   add_client_options(*show, *options);
   show->add_flag("--watch", options->watch, "Show replication and traffic, refreshed every second")
     ->excludes("--json");

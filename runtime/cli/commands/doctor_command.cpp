@@ -185,6 +185,8 @@ exit_code examine_all(const doctor_options& options) {
               .text("weight", name_of(one.how_bad))
               .text("what", one.what)
               .text("wayOut", one.way_out)
+              .text("state", label_of(one.state))
+              .text("group", one.group)
               .str()
             + "\n");
     else

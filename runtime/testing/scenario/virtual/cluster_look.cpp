@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/store_findings.hpp"
 #include "messages/batch_messages.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -87,12 +88,7 @@ std::optional<broker_status> status_of(deterministic_system& system, const broke
   return status ? std::optional{std::move(*status)} : std::nullopt;
 }
 
-bool has_damage(const broker_status& broker) {
-  const auto& store = broker.store;
-  return std::ssize(store.problems) - std::ranges::count(store.problems, store.tier.problem)
-         > std::ranges::count_if(store.alerts,
-                                 [](const auto& one) { return !one.sentence.empty(); });
-}
+bool has_damage(const broker_status& broker) { return damage_count(broker.store) > 0; }
 
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
                             const std::string& name, const std::function<bool()>& logs_differ) {

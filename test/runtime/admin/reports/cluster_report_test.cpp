@@ -118,4 +118,66 @@ TEST_CASE("cluster report: problems of a broker come with its name") {
   CHECK_FALSE(is_well({{master}, {}}));
 }
 
+TEST_CASE("cluster report: a name server is judged by what its clients get") {
+  using state = name_server_view::state;
+  const broker_route route{{"shops"}, {"broker-a"}, {{0, "127.0.0.1:10910"}}};
+  cluster_report report{{member(0, broker_duty::leading)}, {}};
+  report.name_servers = {{"n1:1", cluster_info{{route}}}, {"n2:1", cluster_info{{route}}}};
+  report.name_servers[0].status.peers = {{"n1:1", true}, {"n2:1", true}};
+  CHECK(name_server_drawing(report) == "name servers  n1:1  ready\n              n2:1  ready\n");
+  CHECK(problems_of(report).empty());
+  auto& second = report.name_servers[1];
+  auto expected = state::cut_off;
+  SUBCASE("it is dead") {
+    second.cluster = failure{errc::broker_not_exist, "refused"};
+    expected = state::down;
+  }
+  SUBCASE("it is dead, and only the other one knows it") {
+    report.name_servers.pop_back();
+    report.name_servers[0].status.peers[1].responds = false;
+    expected = state::down;
+  }
+  SUBCASE("the master is not registered there") { second.cluster = cluster_info{}; }
+  SUBCASE("the master does not respond there") {
+    second.status.silent_replicas = {"127.0.0.1:10910"};
+  }
+  SUBCASE("it is not ready") { second.status.obstacle = "it is isolated"; }
+  CHECK(name_servers_of(report).at(1).is == expected);
+  CHECK(examine({report, {}}).at(0).state
+        == (expected == state::down ? health_state::name_server_down
+                                    : health_state::name_server_cut_off));
+  CHECK(holds(all_problems(report), " at n2:1 "));
+  CHECK(is_well(report));
+}
+
+TEST_CASE("cluster report: what the controllers know and nobody runs is stopped") {
+  cluster_report report{
+    {controlled(member(1, broker_duty::leading))}, {}, {leading_controller({1, 2})}};
+  report.stopped_slaves = {{{"shops"}, {"broker-a"}, 3, "127.0.0.1:10913", 1'000}};
+  CHECK(holds(all_problems(report), "replica 2 of broker broker-a is stopped"));
+  CHECK(holds(replication_drawing(report, now), "└─ slave 3    127.0.0.1:10913  stopped"));
+  CHECK(is_well(report));
+  report.controllers[0].status->reigns.push_back({{"broker-b"}, 4, 2, "127.0.0.1:10922", {1, 2}});
+  CHECK(holds(all_problems(report), "broker broker-b, and none of its replicas is running"));
+  CHECK_FALSE(is_well(report));
+}
+
+TEST_CASE("cluster report: a master has its own id, also when it is silent or missing") {
+  auto master = controlled(member(1, broker_duty::leading));
+  const cluster_report report{{master}, {}, {leading_controller({1})}};
+  CHECK(replica_id(master, report) == 1);
+  master.status = failure{errc::request_timeout, "no answer"};
+  CHECK(replica_id(master, report) == 1);
+  CHECK(replica_id(missing_broker{{"shops"}, {"broker-a"}, 0, "127.0.0.1:10911"}, report) == 1);
+}
+
+TEST_CASE("cluster report: a store's findings keep their types in another process") {
+  auto master = member(0, broker_duty::leading);
+  master.status->store.problems = {"the backup is old"};
+  cluster_report report{{master}, {}};
+  CHECK(examine({report, {}}).at(0).state == health_state::store_problem);
+  report.findings[master.broker.address] = {{store_finding::type::backup_overdue, "it is older"}};
+  CHECK(examine({report, {}}).at(0).state == health_state::backup_overdue);
+}
+
 } // namespace cluster_report_test
