@@ -107,6 +107,7 @@ TEST_CASE_FIXTURE(proxied_client, "proxy_table: a new master gets the heartbeat,
   set_masters({{"a", "first:1"}});
   const auto heartbeat = ask(request_code::heart_beat);
   respond(1, heartbeat);
+  repeated.clear(); // each new tunnel begins with the last heartbeat
   const auto in_flight = ask(request_code::send_message);
   const auto commit = ask(request_code::end_transaction, "a", remoting::oneway_flag);
   set_masters({{"a", ""}});
