@@ -113,9 +113,8 @@ TEST_CASE("native link: the end of a used connection ends the peer's newer ones,
                 connect_name_server{"127.0.0.1:" + std::to_string(nodes.port)})
       .receive(
         [&](const name_server_link& link) {
-          self->request(link.handle, 10s, get_cluster_info{})
-            .receive([](const cluster_info&) {},
-                     [](const caf::error& why) { FAIL(sentence(why)); });
+          self->request(link.handle, 10s, get_topic_route{{"orders"}})
+            .receive([](const topic_route&) {}, [](const caf::error& why) { FAIL(sentence(why)); });
         },
         [](const caf::error& why) { FAIL(sentence(why)); });
     const int newer = nodes.dial_again();
