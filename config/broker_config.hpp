@@ -138,6 +138,8 @@ struct broker_config {
   /// Fetches that a slave keeps open. With more than one, the master sends new records without
   /// waiting for the acknowledgement of earlier ones.
   std::int32_t ha_fetches_in_flight = 3;
+  /// With controllers: a SYNC_MASTER waits for all in-sync replicas, not for a quorum of them.
+  bool all_ack_in_sync_state_set = false;
 
   /// Clients in zone mode are routed to the masters of their zone; empty: no zone.
   std::string zone_name{};

@@ -179,6 +179,9 @@ void add_replication(field_builder<broker_config>& f) {
   f.number("minInSyncReplicas", &config::min_in_sync_replicas, "replicas", 1, 16,
            "SYNC_MASTER: SEND_OK requires this many replicas, the master included. With fewer in "
            "sync, sends are refused.");
+  f.flag("allAckInSyncStateSet", &config::all_ack_in_sync_state_set,
+         "SYNC_MASTER with controllers: SEND_OK waits for all in-sync replicas, not only for "
+         "minInSyncReplicas of them. One slow slave then delays every send.");
   f.number("slaveTimeout", &config::slave_timeout, "ms", 1, day_ms,
            "SYNC_MASTER: a send whose replication takes longer returns FLUSH_SLAVE_TIMEOUT.");
   f.number("haSlaveFallbehindMax", &config::ha_slave_fallbehind_max, "bytes", 1, tib,

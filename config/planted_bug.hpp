@@ -5,7 +5,7 @@
 namespace cafmq {
 
 /// Bugs that a build can have on purpose (CMake: -DCAFMQ_PLANTED_BUG=name), so that `cafmq scenario
-/// explore` can show that it finds them: docs/exploring.md. Each changes one place.
+/// explore` can show that it finds them: docs/internals/exploring.md. Each changes one place.
 enum class bug : std::uint8_t {
   none,
   acknowledge_before_sync, ///< SYNC_FLUSH answers like ASYNC_FLUSH
@@ -26,6 +26,8 @@ enum class bug : std::uint8_t {
   overtake_failed_message, ///< a message that waits for its retry does not block its message group
   finish_unreceived,       ///< a repeated gRPC receive acknowledges what its lost response held
   skip_renewal,            ///< the proxy does not renew the messages of a gRPC push consumer
+  elect_the_shorter_log,   ///< an election among a quorum prefers the replica with fewer records
+  keep_faulty_master,      ///< a master that cannot do its job is never replaced
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

@@ -19,6 +19,7 @@ enum class capability : std::uint8_t {
   zones,                ///< a name server: `register_in_zone`
   replica_probes,       ///< a broker: `probe_replica` and `get_store_findings`
   reachability,         ///< a name server: `report_reach` and `get_name_server_status`
+  quorums, ///< a controller: `report_replica`, `change_replica_set` and `list_replicas`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.

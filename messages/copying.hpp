@@ -21,8 +21,15 @@ namespace cafmq {
 enum class copy_rule : std::uint8_t {
   none,       ///< as soon as it is stored here (ASYNC_MASTER)
   one_copy,   ///< when one slave has it, or with a status that says why not (SYNC_MASTER)
-  all_copies, ///< when all slaves that count as in sync have it; then any of them may be the next
-              ///< master
+  all_copies, ///< when the write quorum of the in-sync replicas has it, which may be all of them
+};
+
+/// The in-sync replicas of a broker name with controllers.
+struct replica_set {
+  std::vector<std::int64_t> members; ///< sorted, with the master
+  std::int32_t quorum = 0;           ///< how many have each acknowledged record; 0: all
+
+  bool operator==(const replica_set&) const = default;
 };
 
 /// This log is the master's from now on: it is written in a new epoch. Answer: `log_extent`. Error:
@@ -114,7 +121,9 @@ struct require_copies {
   std::int64_t reign = 0;
   copy_rule rule = copy_rule::none;
   std::vector<std::int64_t> members; ///< all_copies: who is in sync, the master left out
-  bool may_serve = true; ///< false: this broker does not lead, and lets nobody follow it
+  bool may_serve = true;           ///< false: this broker does not lead, and lets nobody follow it
+  std::vector<replica_set> sets{}; ///< all_copies: a record needs the write quorum of each
+  log_position epoch_start{};
 };
 CAFMQ_INSPECT(require_copies, reign, rule, members, may_serve)
 

@@ -18,6 +18,7 @@
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
 #include "messages/reachability.hpp"
+#include "messages/replica_state.hpp"
 #include "messages/scheduled.hpp"
 #include "messages/store_findings.hpp"
 #include "messages/storing.hpp"
@@ -91,6 +92,13 @@ using reachability_handle =
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;
+
+/// A controller with `capability::quorums`.
+using quorum_handle = typed_handle<replica_directive(report_replica), reign(change_replica_set),
+                                   replica_listing(list_replicas)>;
+
+/// Hears from the controller leader: whoever sends `report_replica`.
+using directive_listener_handle = typed_handle<void(replica_directive)>;
 
 /// Hears of route changes: whoever sends `subscribe_routes`.
 using route_listener_handle = typed_handle<void(topic_route_changed)>;

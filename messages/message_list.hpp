@@ -30,6 +30,7 @@
   X(change_controllers)                                                                            \
   X(change_duty)                                                                                   \
   X(change_in_sync)                                                                                \
+  X(change_replica_set)                                                                            \
   X(change_settings)                                                                               \
   X(check_transaction)                                                                             \
   X(check_transactions)                                                                            \
@@ -154,6 +155,7 @@
   X(leave_producer_group)                                                                          \
   X(level_used)                                                                                    \
   X(list_groups)                                                                                   \
+  X(list_replicas)                                                                                 \
   X(list_scheduled)                                                                                \
   X(list_transactions)                                                                             \
   X(lite_topics_synced)                                                                            \
@@ -217,10 +219,13 @@
   X(reign_changed)                                                                                 \
   X(release_queues)                                                                                \
   X(remove_queues)                                                                                 \
+  X(replica_directive)                                                                             \
+  X(replica_listing)                                                                               \
   X(replica_probed)                                                                                \
   X(replication_status)                                                                            \
   X(report_member)                                                                                 \
   X(report_reach)                                                                                  \
+  X(report_replica)                                                                                \
   X(require_copies)                                                                                \
   X(reset_offsets)                                                                                 \
   X(resign)                                                                                        \

@@ -25,6 +25,7 @@
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
 #include "messages/reachability.hpp"
+#include "messages/replica_state.hpp"
 #include "messages/replication.hpp"
 #include "messages/scheduled.hpp"
 #include "messages/store_findings.hpp"

@@ -28,6 +28,7 @@ struct append_metadata {
 /// Error: outcome_unknown.
 struct confirm_log {
   bool lacks_change = false; ///< what is to be confirmed is only in this replica's files
+  std::chrono::milliseconds patience{0}; ///< how long it waits for minInSyncReplicas to be reached
 };
 
 using metadata_writer_handle =
@@ -61,7 +62,9 @@ struct save_shared_settings {
 };
 
 /// As `confirm_log`, for all changes that were saved before.
-struct confirm_metadata {};
+struct confirm_metadata {
+  std::chrono::milliseconds patience{0};
+};
 
 /// From the follower, through the broker: the master keeps its metadata in the log, as its
 /// `log_description` says. Response: `metadata_taken`.

@@ -30,17 +30,29 @@ constexpr std::size_t members_max = 10'000;
 
 // -- members --------------------------------------------------------------------------------------
 
-/// All members of the broker name learn of its reign. A master that has restarted does not: its
-/// former life had that office.
+/// A master that has restarted hears of no reign: its former life was elected.
+void send_directives(controller_pointer self, const broker_name& broker) {
+  const auto& state = self->state;
+  for (auto one = state.members.lower_bound({broker, INT64_MIN});
+       one != state.members.end() && one->first.first == broker; ++one) {
+    const auto& [keeper, report, takes_directives] = one->second;
+    auto directive = state.course->directive_for(report, self->clock().now());
+    if (takes_directives) {
+      self->send(caf::actor_cast<directive_listener_handle>(keeper), std::move(directive));
+    } else if (directive.told.reign.epoch > 0) {
+      auto told = as_member_told(directive, report.member);
+      self->send(keeper, reign_changed{std::move(told.reign), std::move(directive.told.gone)});
+    }
+  }
+}
+
+/// All members of the broker name learn of its reign.
 void announce(controller_pointer self, const broker_name& broker) {
   auto& state = self->state;
   const auto* now_agreed = state.agreed.find(broker);
   if (now_agreed == nullptr) return;
   const auto& now = now_agreed->reign;
-  const auto gone = state.course->gone(broker, self->clock().now());
-  for (const auto& [key, one] : state.members)
-    if (key.first == broker && (key.second != now.master || one.life == now_agreed->master_life))
-      self->send(one.keeper, reign_changed{state.course->told_to(key.second, now), gone});
+  send_directives(self, broker);
   std::erase_if(state.promotions, [&](auto& one) {
     if (one.wish.broker != broker || now.epoch <= one.former_epoch) return false;
     if (now.master == one.wish.member)
@@ -77,6 +89,22 @@ void begin_due_reigns(controller_pointer self) {
   if (state.parts->clock) state.course->set_wall_time(state.parts->clock());
   for (const auto& next : state.course->due(self->clock().now()))
     begin(self, next, [](const caf::expected<reign>&) {});
+  for (const auto& [broker, order] : state.course->due_switchovers(self->clock().now()))
+    if (const auto master = state.members.find({broker, state.agreed.find(broker)->reign.master});
+        master != state.members.end())
+      self->send(master->second.keeper, order);
+  for (const auto& broker : state.course->take_changed())
+    send_directives(self, broker);
+}
+
+void record_replicas(controller_pointer self, const broker_name& broker) {
+  auto& state = self->state;
+  if (state.led_term == 0 || state.recording.contains(broker)) return;
+  const auto record = state.course->due_record(broker, self->clock().now());
+  if (!record) return;
+  state.recording.insert(broker);
+  state.node->propose(write_command(*record),
+                      [=](agreement, const std::string&) { self->state.recording.erase(broker); });
 }
 
 } // namespace
@@ -95,6 +123,7 @@ void look_after(controller_pointer self) {
   if (term == state.led_term) return;
   state.led_term = term;
   state.members.clear();
+  state.recording.clear();
   for (auto& one : std::exchange(state.promotions, {}))
     one.promise.deliver(not_leading(state));
   if (term == 0) return;
@@ -109,11 +138,12 @@ bool has_room(const controller_state& state, const report_member& report) {
          || state.members.contains({report.broker, report.member});
 }
 
-void note_member(controller_pointer self, const report_member& report) {
+void note_member(controller_pointer self, const report_member& report, bool takes_directives) {
   const auto sender = self->current_sender();
   if (!sender) return;
   auto& known = self->state.members[{report.broker, report.member}];
-  known.life = report.life;
+  known.report = report;
+  known.takes_directives = takes_directives;
   auto keeper = caf::actor_cast<duty_keeper_handle>(sender);
   if (known.keeper == keeper) return;
   if (known.keeper) self->demonitor(known.keeper.address());
@@ -121,7 +151,11 @@ void note_member(controller_pointer self, const report_member& report) {
   known.keeper = std::move(keeper);
 }
 
-caf::result<member_told> hear(controller_pointer self, const report_member& report) {
+/// `whole` is `report`, or a `report_replica` that contains it.
+template <class Response, class Report>
+caf::result<Response> hear(controller_pointer self, const report_member& report,
+                           const Report& whole) {
+  constexpr bool takes_directives = std::is_same_v<Response, replica_directive>;
   auto& state = self->state;
   look_after(self);
   tell_generation(self, report);
@@ -130,16 +164,19 @@ caf::result<member_told> hear(controller_pointer self, const report_member& repo
     return make_error(errc::invalid_parameter,
                       "more than " + std::to_string(members_max)
                         + " brokers report to these controllers; use others for the rest");
-  note_member(self, report);
-  state.course->hear(report, self->clock().now());
-  auto promise = self->make_response_promise<member_told>();
+  note_member(self, report, takes_directives);
+  state.course->hear(whole, self->clock().now());
+  auto promise = self->make_response_promise<Response>();
   state.node->prove([=](bool leads) mutable {
-    if (leads && !self->state.next)
-      promise.deliver(self->state.course->answer(report, self->clock().now()));
-    else
+    if (!leads || self->state.next)
       promise.deliver(not_leading(self->state));
+    else if constexpr (takes_directives)
+      promise.deliver(self->state.course->directive_for(report, self->clock().now()));
+    else
+      promise.deliver(self->state.course->answer(report, self->clock().now()));
   });
   begin_due_reigns(self);
+  record_replicas(self, report.broker);
   return promise;
 }
 
@@ -157,12 +194,13 @@ void lose(controller_pointer self, const caf::actor_addr& who) {
   begin_due_reigns(self);
 }
 
-caf::result<reign> change(controller_pointer self, const change_in_sync& wish) {
+caf::result<reign> change(controller_pointer self, const change_replica_set& request) {
+  const auto& wish = request.change;
   look_after(self);
   if (self->state.led_term == 0) return not_leading(self->state);
   auto promise = self->make_response_promise<reign>();
   self->state.node->propose(
-    write_command(wish), [=](agreement how, const std::string& result) mutable {
+    write_command(request), [=](agreement how, const std::string& result) mutable {
       if (how != agreement::reached) {
         promise.deliver(not_leading(self->state));
       } else if (!reign_register::was_done(result)) {
@@ -257,12 +295,17 @@ caf::result<reign> forget(controller_pointer self, const forget_reign& wish) {
   if (known == nullptr)
     return make_error(errc::broker_not_exist,
                       "the controllers do not know broker " + wish.broker.value);
-  if (!state.course->forget(wish.broker, self->clock().now()))
-    return make_error(errc::invalid_parameter,
-                      "a replica of " + wish.broker.value
-                        + " may be running; stop it, and repeat the command");
+  reign_command command = wish;
+  if (!state.course->forget(wish.broker, self->clock().now())) {
+    const auto running = state.course->without_stopped(wish.broker, self->clock().now());
+    if (!running)
+      return make_error(errc::invalid_parameter,
+                        "a replica of " + wish.broker.value
+                          + " may be running; stop it, and repeat the command");
+    command = *running;
+  }
   auto promise = self->make_response_promise<reign>();
-  state.node->propose(write_command(wish),
+  state.node->propose(write_command(command),
                       [=, last = known->reign](agreement how, const std::string&) mutable {
                         if (how == agreement::reached && !self->state.next)
                           promise.deliver(last);
@@ -303,6 +346,15 @@ controller_status report_status(controller_pointer self) {
     result.problems.push_back(std::move(own));
   else if (result.leader == 0)
     result.problems.push_back(missing_quorum(state));
+  return result;
+}
+
+caf::result<replica_listing> list(controller_pointer self) {
+  const auto& state = self->state;
+  if (state.led_term == 0) return not_leading(state);
+  replica_listing result;
+  for (const auto& [broker, one] : state.agreed.all())
+    result.brokers.push_back({one.reign, state.course->replicas(broker, self->clock().now())});
   return result;
 }
 
@@ -353,8 +405,15 @@ controller_actor(controller_pointer self, const controller_config& config, contr
   });
   start(self);
   return {
-    [=](const report_member& report) { return hear(self, report); },
-    [=](const change_in_sync& wish) { return change(self, wish); },
+    [=](const report_member& report) { return hear<member_told>(self, report, report); },
+    [=](const report_replica& report) {
+      return hear<replica_directive>(self, report.member, report);
+    },
+    [=](const change_in_sync& wish) {
+      return change(self, {wish, 0});
+    },
+    [=](const change_replica_set& request) { return change(self, request); },
+    [=](const list_replicas&) { return list(self); },
     [=](const promote_member& wish) { return promote(self, wish); },
     [=](const force_master& wish) { return force(self, wish); },
     [=](const resign& wish) { return replace(self, wish); },

@@ -12,7 +12,7 @@
 namespace cafmq {
 
 /// One set of controllers, with a Raft log of its own. The last command of a generation names the
-/// next one, which begins with the table as it was then (docs/decisions/0026).
+/// next one, which begins with the table as it was then (docs/internals/decisions/0026).
 struct controller_generation {
   std::uint64_t number = 0;               ///< 0: the set of the configuration
   std::vector<controller_member> members; ///< Raft numbers them by their places, from 1 on

@@ -19,10 +19,10 @@
 
 namespace cafmq::controlling {
 
-using controller_inbox =
-  extended_handle<controller_handle, void(controller_tick), reign(force_master),
-                  controller_set(get_controller_set), controller_set(change_controllers),
-                  reign(forget_reign), election_description(describe_election)>;
+using controller_inbox = extended_handle<
+  controller_handle, void(controller_tick), reign(force_master), controller_set(get_controller_set),
+  controller_set(change_controllers), reign(forget_reign), election_description(describe_election),
+  replica_directive(report_replica), reign(change_replica_set), replica_listing(list_replicas)>;
 using time_point = caf::actor_clock::time_point;
 
 struct controller_state {
@@ -36,7 +36,8 @@ struct controller_state {
   };
   struct member {
     duty_keeper_handle keeper;
-    std::string life;
+    report_member report{};        ///< its last one
+    bool takes_directives = false; ///< false: it runs an earlier release
   };
   struct promotion {
     promote_member wish;
@@ -51,6 +52,7 @@ struct controller_state {
   std::map<std::string, peer> peers; ///< by address
   std::map<member_key, member> members;
   std::vector<promotion> promotions;
+  std::set<broker_name> recording; ///< their `replica_record` is being agreed on
   std::vector<std::string> logged_problems;
 
   controller_generation generation;

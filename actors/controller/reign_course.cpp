@@ -70,6 +70,7 @@ void reign_course::begin(time_point now) {
   began_ = now;
   names_.clear();
   under_way_.clear();
+  changed_.clear();
 }
 
 void reign_course::note_running(time_point now) {
@@ -83,17 +84,38 @@ void reign_course::set_wall_time(wall_time_ms now) {
   used_epochs_ = std::max<std::int64_t>(0, (now - start_of_2024) / 1'000);
 }
 
+void reign_course::hear(const report_replica& report, time_point now) {
+  hear(member_state{report.member, now, now, report.standing, report.condition}, now);
+}
+
 void reign_course::hear(const report_member& report, time_point now) {
+  hear(member_state{report, now, now, standing_of(report), std::nullopt}, now);
+}
+
+void reign_course::hear(member_state one, time_point now) {
+  const auto report = one.report;
+  const auto condition = one.condition.value_or(replica_condition{});
   auto& name = names_.try_emplace(report.broker, name_state{{}, now, began_}).first->second;
   const auto known = name.members.find(report.member);
-  const bool goes_on = known != name.members.end() && known->second.report.life == report.life;
-  const auto since = goes_on ? known->second.since : now;
-  name.members.insert_or_assign(report.member,
-                                member_state{report, now, since, standing_of(report)});
+  if (known != name.members.end() && known->second.report.life == report.life)
+    one.since = known->second.since;
+  // When a replica or a link returns, the master gets the time to notice it, too.
+  if (name.faulty_since && known != name.members.end() && known->second.condition
+      && !std::ranges::includes(known->second.condition->reachable, condition.reachable))
+    name.faulty_since = std::max(*name.faulty_since, now);
+  name.members.insert_or_assign(report.member, std::move(one));
   const auto* agreed = agreed_.find(report.broker);
-  if (agreed != nullptr && agreed->reign.master == report.member
-      && agreed->master_life == report.life)
-    name.master_heard = now;
+  if (agreed == nullptr) return;
+  // An earlier leader has begun an election.
+  if (condition.fence.epoch == agreed->reign.epoch) open_fence(*agreed, name, now);
+  if (agreed->reign.master != report.member || agreed->master_life != report.life) return;
+  name.master_heard = now;
+  if (condition.fault == replica_fault::none) {
+    name.faulty_since.reset();
+  } else if (!name.faulty_since) {
+    name.faulty_since = now;
+    changed_.insert(report.broker);
+  }
 }
 
 void reign_course::lose(const broker_name& broker, std::int64_t member) {
@@ -115,39 +137,8 @@ std::vector<std::int64_t> reign_course::gone(const broker_name& broker, time_poi
   return result;
 }
 
-reign reign_course::told_to(std::int64_t member, reign agreed) const {
-  const auto name = names_.find(agreed.broker);
-  if (member != agreed.master || name == names_.end()) return agreed;
-  std::map<std::int64_t, std::string> peers;
-  for (const auto& [id, one] : name->second.members)
-    if (id != member) peers.emplace(id, one.report.address);
-  add_peers(agreed, peers);
-  return agreed;
-}
-
-member_told reign_course::answer(const report_member& report, time_point now) const {
-  member_told result;
-  result.reign.broker = report.broker;
-  result.lease = rules_.lease;
-  result.moment = now.time_since_epoch().count();
-  const auto* agreed = agreed_.find(report.broker);
-  if (agreed == nullptr) return result;
-  const bool is_master = agreed->reign.master == report.member;
-  if (is_master && agreed->master_life != report.life) return result;
-  result.reign = told_to(report.member, agreed->reign);
-  // A successor may get the office at any moment: no more time for this one.
-  const auto name = names_.find(report.broker);
-  const bool is_known = name != names_.end();
-  if (is_master && (under_way_.contains(report.broker) || (is_known && name->second.takeover)))
-    result.lease = milliseconds{0};
-  if (is_master)
-    result.gone = gone(report.broker, now);
-  else if (rules_.may_elect_unclean
-           || (is_known
-               && (name->second.forced_epoch == agreed->reign.epoch
-                   || name->second.succeeded.contains(report.member))))
-    allow_discarding(result, report.member);
-  return result;
+bool reign_course::is_intact(const registered_reign& agreed, const report_member& one) {
+  return is_in_sync_still(agreed, one);
 }
 
 /// Two clocks may run differently fast.
@@ -189,6 +180,31 @@ const reign_course::member_state* reign_course::best(const registered_reign* in_
   return result;
 }
 
+bool reign_course::is_unrelated(const member_state& one) const {
+  const auto& broker = one.report.broker;
+  const auto* agreed = agreed_.find(broker);
+  if (agreed == nullptr || has_its_disk(*agreed, one.report) || !one.condition) return false;
+  const auto recorded = agreed_.replicas_of(broker).log_id;
+  return !recorded.empty() && !one.condition->log_id.empty() && one.condition->log_id != recorded;
+}
+
+const reign_course::member_state* reign_course::longest_related(const name_state& name,
+                                                                time_point now) const {
+  const member_state* result = nullptr;
+  for (const auto& [id, one] : name.members)
+    if (lives(one, now) && !is_unrelated(one)
+        && (result == nullptr || is_longer(one.report, result->report)))
+      result = &one;
+  return result;
+}
+
+/// If the winner's store is an old copy, a replica that fell behind may still be ahead of it.
+const reign_course::member_state*
+reign_course::or_longer(const member_state* winner, const name_state& name, time_point now) const {
+  const auto* longest = longest_related(name, now);
+  return is_longer(longest->report, winner->report) ? longest : winner;
+}
+
 /// All that were in sync may have lost the ends of their logs. Together with the others they have
 /// what is left: when all are back, and have said how their logs are now, the longest goes on. Who
 /// is known to be missing gets more time than who may not exist.
@@ -217,7 +233,7 @@ const reign_course::member_state* reign_course::best_after_cut(const registered_
   const auto patience = !all_have_said ? missing_patience
                         : has_others   ? milliseconds{0}
                                        : rules_.lease;
-  return now < last + patience ? nullptr : best(nullptr, name, now);
+  return now < last + patience ? nullptr : longest_related(name, now);
 }
 
 const reign_course::member_state* reign_course::successor(const registered_reign& former,
@@ -226,11 +242,9 @@ const reign_course::member_state* reign_course::successor(const registered_reign
   const auto* result = best(&former, name, now);
   if (result != nullptr && !may_lack_end(former, result->report)) {
     if (!unheard_in_sync(former, name, now).empty()) return nullptr;
-    // If its store is an old copy, a replica that fell behind may still be ahead of it.
-    const auto* longest = best(nullptr, name, now);
-    const bool is_outdone =
-      !result->standing.is_verified && is_longer(longest->report, result->report);
-    return is_outdone ? longest : result;
+    // With a quorum, one member alone may lack acknowledged records.
+    if (former.quorum == 0)
+      return result->standing.is_verified ? result : or_longer(result, name, now);
   }
   if (result == nullptr && !former.waits_for_copies) return nullptr; // nobody in sync lives
   if (result != nullptr && result->standing.is_restored && !unheard_peers(name, now).empty())
@@ -256,7 +270,7 @@ void reign_course::keep_in_sync(const registered_reign& former, const name_state
 }
 
 begin_reign reign_course::reign_of(const member_state& master, const registered_reign* former,
-                                   const name_state& name) const {
+                                   const name_state& name, has_all complete) const {
   begin_reign result;
   auto& next = result.next;
   next.reign.broker = master.report.broker;
@@ -269,11 +283,19 @@ begin_reign reign_course::reign_of(const member_state& master, const registered_
     result.former_revision = former->reign.revision;
   }
   auto epoch = former != nullptr ? result.former_epoch : used_epochs_;
+  // D30: a log takes the master epoch as its own only if it lists no later one.
   for (const auto& [id, one] : name.members)
-    epoch = std::max({epoch, one.report.epoch, one.report.last_epoch.number});
+    epoch = std::max({epoch, one.report.epoch, one.report.last_epoch.number,
+                      one.condition ? one.condition->newest_epoch : 0});
   next.reign.in_sync = {next.reign.master};
   next.copy_ids = {master.report.copy_id};
-  if (former != nullptr && former->waits_for_copies) keep_in_sync(*former, name, next);
+  if (former != nullptr && former->quorum == 0 && former->waits_for_copies) {
+    keep_in_sync(*former, name, next);
+  } else if (former != nullptr && former->quorum > 0 && complete == has_all::certainly) {
+    next.reign.in_sync = former->reign.in_sync;
+    next.copy_ids = former->copy_ids;
+    next.quorum = former->quorum;
+  }
   next.reign.epoch = epoch + 1;
   return result;
 }
@@ -291,8 +313,15 @@ std::optional<begin_reign> reign_course::first_reign(const name_state& name, tim
 }
 
 std::optional<begin_reign> reign_course::next_reign(const registered_reign& former,
-                                                    const name_state& name, time_point now) const {
-  if (!is_vacant(former, name, now)) return std::nullopt;
+                                                    name_state& name, time_point now) {
+  if (former.waits_for_copies)
+    if (auto better = replacements(former, name, now); !better.empty())
+      return replacing_reign(former, std::move(better), name, now);
+  const bool is_fenced = name.fence.epoch == former.reign.epoch;
+  if (const auto* running = running_master(former, name, now); running != nullptr && is_fenced)
+    return reign_of(*running, &former, name, has_all::certainly);
+  if (!is_fenced && !is_vacant(former, name, now)) return std::nullopt;
+  if (can_vote(former, name, now)) return voted_reign(former, name, now);
   const auto* master = successor(former, name, now);
   if (master == nullptr && rules_.may_elect_unclean
       && now >= std::max(began_, name.master_heard) + 2 * rules_.lease)
@@ -319,7 +348,8 @@ std::vector<begin_reign> reign_course::due(time_point now) {
       name.succeeded.insert(former->reign.in_sync.begin(), former->reign.in_sync.end());
     else
       name.succeeded.clear();
-    if (former != nullptr && has_all_confirmed(*former, master.report, master.standing))
+    if (former != nullptr && has_all_confirmed(*former, master.report, master.standing)
+        && next->next.quorum == former->quorum)
       name.lossless_epoch = next->next.reign.epoch;
     under_way_.insert(broker);
     result.push_back(std::move(*next));
@@ -330,7 +360,10 @@ std::vector<begin_reign> reign_course::due(time_point now) {
 /// The new master has not reported in its reign yet, and has all its time.
 void reign_course::settle(const broker_name& broker, time_point now) {
   under_way_.erase(broker);
-  if (const auto name = names_.find(broker); name != names_.end()) name->second.master_heard = now;
+  const auto name = names_.find(broker);
+  if (name == names_.end()) return;
+  name->second.master_heard = now;
+  name->second.faulty_since.reset();
 }
 
 std::optional<begin_reign> reign_course::succession(const broker_name& broker,
@@ -343,7 +376,7 @@ std::optional<begin_reign> reign_course::succession(const broker_name& broker,
       || !is_in_sync_still(*former, found->second.report))
     return std::nullopt;
   under_way_.insert(broker);
-  auto next = reign_of(found->second, former, name->second);
+  auto next = reign_of(found->second, former, name->second, has_all::certainly);
   name->second.lossless_epoch = next.next.reign.epoch;
   return next;
 }
@@ -370,7 +403,8 @@ std::vector<std::string> reign_course::problems(time_point now) const {
   for (const auto& [broker, agreed] : agreed_.all()) {
     const auto name = names_.find(broker);
     if (name != names_.end()
-        && (!is_vacant(agreed, name->second, now) || successor(agreed, name->second, now)))
+        && (!is_vacant(agreed, name->second, now) || can_vote(agreed, name->second, now)
+            || successor(agreed, name->second, now)))
       continue;
     if (auto problem = name == names_.end() ? "" : waiting_problem(broker, name->second, now);
         !problem.empty()) {
@@ -396,9 +430,9 @@ std::vector<std::string> reign_course::problems(time_point now) const {
     }
     const bool others_live = name != names_.end() && best(nullptr, name->second, now) != nullptr;
     result.push_back(
-      broker.value
-      + " has no master, because no replica with all its messages is running. Start replica "
-      + list(missing) + " with its own disk"
+      broker.value + " has no master, because no replica with all its messages is "
+      + (agreed.quorum > 0 ? "known to be " : "") + "running. Start replica " + list(missing)
+      + " with its own disk"
       + (others_live ? ". If its disk is lost, promote a running replica with "
                          + force_command(broker.value, "ID")
                          + ", or with enableElectUncleanMaster on the controllers; the messages "

@@ -7,9 +7,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/controller/reign_register.hpp"
+#include "actors/rules/quorum.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "messages/metadata_log.hpp"
 
@@ -42,19 +44,31 @@ public:
   /// nobody could be heard in it.
   void note_running(time_point now);
 
+  void hear(const report_replica& report, time_point now);
+  /// From a replica of an earlier release.
   void hear(const report_member& report, time_point now);
   /// The member's process has ended, or the connection to it.
   void lose(const broker_name& broker, std::int64_t member);
   /// What a member that has reported is told, once it is proved that this controller leads.
+  replica_directive directive_for(const report_member& report, time_point now) const;
+  /// The same for a replica of an earlier release.
   member_told answer(const report_member& report, time_point now) const;
-  /// The reign as this member hears of it: its master also learns the other members.
-  reign told_to(std::int64_t member, reign agreed) const;
+  /// The broker names whose replicas should get their directives at once.
+  std::set<broker_name> take_changed();
+  /// Those that are recorded or have reported, sorted by id.
+  std::vector<known_replica> replicas(const broker_name& broker, time_point now) const;
+  /// nullopt: the register is up to date.
+  std::optional<replica_record> due_record(const broker_name& broker, time_point now) const;
+  /// Forgets the replicas that are neither running nor in sync. nullopt: there are none.
+  std::optional<replica_record> without_stopped(const broker_name& broker, time_point now);
   /// Who of those in sync is known not to live.
   std::vector<std::int64_t> gone(const broker_name& broker, time_point now) const;
 
   /// The reigns that have to begin now. Each counts as under way until `settle`.
   std::vector<begin_reign> due(time_point now);
   void settle(const broker_name& broker, time_point now);
+  /// The orders for asynchronous masters that have a fault.
+  std::vector<std::pair<broker_name, hand_over>> due_switchovers(time_point now);
   /// The reign in which `successor` follows the master, which agrees. nullopt: it is not in sync,
   /// or does not live.
   std::optional<begin_reign> succession(const broker_name& broker, std::int64_t successor,
@@ -77,6 +91,7 @@ private:
     time_point heard;
     time_point since; ///< heard first in this life
     replica_standing standing;
+    std::optional<replica_condition> condition; ///< nullopt: it runs an earlier release
     bool is_lost = false;
 
     /// Its report says how the log was after `moment`, however long it was on its way.
@@ -100,7 +115,25 @@ private:
     std::set<std::int64_t> succeeded{};
     std::int64_t forced_epoch = 0;   ///< of the last reign that an operator forced
     std::int64_t lossless_epoch = 0; ///< of the last one whose master had all that was confirmed
+    /// While it is of the agreed epoch, only a new epoch lets replicas follow again.
+    epoch_fence fence{};
+    std::optional<time_point> faulty_since{}; ///< the master has reported a fault since
   };
+  /// Whether a new master is known to have every acknowledged record. The replica set of a quorum
+  /// stays in force only then.
+  enum class has_all : std::uint8_t { perhaps, certainly };
+
+  void hear(member_state one, time_point now);
+  static replica_set set_of(const registered_reign& agreed) {
+    return {agreed.reign.in_sync, agreed.quorum};
+  }
+  /// It is in sync, and has lost nothing since it was added.
+  static bool is_intact(const registered_reign& agreed, const report_member& one);
+  /// A replica that is not in sync and has another log than the recorded one.
+  bool is_unrelated(const member_state& one) const;
+  const member_state* longest_related(const name_state& name, time_point now) const;
+  const member_state* or_longer(const member_state* winner, const name_state& name,
+                                time_point now) const;
 
   /// It reports four times in a lease.
   bool lives(const member_state& one, time_point now) const {
@@ -119,12 +152,34 @@ private:
   const member_state* best(const registered_reign* in_sync_of, const name_state& name,
                            time_point now) const;
   std::optional<begin_reign> first_reign(const name_state& name, time_point now) const;
-  std::optional<begin_reign> next_reign(const registered_reign& former, const name_state& name,
-                                        time_point now) const;
+  std::optional<begin_reign> next_reign(const registered_reign& former, name_state& name,
+                                        time_point now);
   static void keep_in_sync(const registered_reign& former, const name_state& name,
                            registered_reign& next);
   begin_reign reign_of(const member_state& master, const registered_reign* former,
-                       const name_state& name) const;
+                       const name_state& name, has_all complete = has_all::perhaps) const;
+
+  // reign_voting.cpp
+  const member_state* running_master(const registered_reign& agreed, const name_state& name,
+                                     time_point now) const;
+  /// Those that could vote, with their logs as last reported.
+  std::vector<vote> voters(const registered_reign& agreed, const name_state& name,
+                           time_point now) const;
+  bool can_vote(const registered_reign& agreed, const name_state& name, time_point now) const;
+  void open_fence(const registered_reign& agreed, name_state& name, time_point now);
+  /// Asks for votes, and returns who is electable by those that have come.
+  std::vector<std::int64_t> count_votes(const registered_reign& agreed, name_state& name,
+                                        time_point now);
+  /// Null if `ids` is empty.
+  static const member_state* fittest(const std::vector<std::int64_t>& ids, const name_state& name);
+  /// The replicas that could be elected, and would do better than a master that has a fault.
+  std::vector<std::int64_t> replacements(const registered_reign& agreed, const name_state& name,
+                                         time_point now) const;
+  std::optional<begin_reign> replacing_reign(const registered_reign& former,
+                                             std::vector<std::int64_t> candidates, name_state& name,
+                                             time_point now);
+  std::optional<begin_reign> voted_reign(const registered_reign& former, name_state& name,
+                                         time_point now);
 
   // reign_overruling.cpp
   /// Before the first reign: replicas that are not running, and that the others have known or that
@@ -149,6 +204,7 @@ private:
   std::int64_t used_epochs_ = 0; ///< earlier controllers may have given out this many
   std::map<broker_name, name_state> names_;
   std::set<broker_name> under_way_;
+  std::set<broker_name> changed_; ///< since `take_changed`
 };
 
 } // namespace cafmq

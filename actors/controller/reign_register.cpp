@@ -1,6 +1,7 @@
 #include "actors/controller/reign_register.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <utility>
 
@@ -10,23 +11,41 @@ namespace cafmq {
 
 namespace {
 
+// Controllers of release 1.2 must read the same log and snapshots, in a rolling upgrade or after a
+// downgrade. Their format has no room for further fields, so:
+//
+// - The quorum is a suffix of each copy id. They take it for a power failure of all members, and
+//   wait for all of them, which is safe.
+// - A `replica_record` is a command that they ignore. In a snapshot it is a reign of epoch 0, which
+//   they overwrite with the real one that follows.
+
 constexpr std::uint64_t element_bytes_min = 16;
+constexpr std::string_view quorum_mark = "/quorum=";
+enum command_kind : std::uint8_t { begins, changes, forgets, records };
 
 void add_members(field_writer& to, const std::vector<std::int64_t>& members,
-                 const std::vector<std::string>& copy_ids) {
+                 const std::vector<std::string>& copy_ids, std::int32_t quorum) {
+  const auto suffix = quorum > 0 ? std::string{quorum_mark} + std::to_string(quorum) : "";
   to.add(std::uint64_t{members.size()});
   for (std::size_t i = 0; i < members.size(); ++i) {
     to.add(members[i]);
-    to.add(i < copy_ids.size() ? std::string_view{copy_ids[i]} : std::string_view{});
+    to.add(std::string_view{(i < copy_ids.size() ? copy_ids[i] : "") + suffix});
   }
 }
 
-void read_members(field_reader& from, std::vector<std::int64_t>& members,
-                  std::vector<std::string>& copy_ids) {
+/// Returns the quorum.
+std::int32_t read_members(field_reader& from, std::vector<std::int64_t>& members,
+                          std::vector<std::string>& copy_ids) {
+  std::int32_t quorum = 0;
   for (auto count = from.count(element_bytes_min); count > 0; --count) {
     members.push_back(from.signed_number());
-    copy_ids.push_back(from.text());
+    auto& id = copy_ids.emplace_back(from.text());
+    if (const auto mark = id.rfind(quorum_mark); mark != std::string::npos) {
+      std::from_chars(id.data() + mark + quorum_mark.size(), id.data() + id.size(), quorum);
+      id.resize(mark);
+    }
   }
+  return quorum;
 }
 
 void add_reign(field_writer& to, const registered_reign& one) {
@@ -35,7 +54,7 @@ void add_reign(field_writer& to, const registered_reign& one) {
   to.add(one.reign.master);
   to.add(one.reign.address);
   to.add(one.reign.revision);
-  add_members(to, one.reign.in_sync, one.copy_ids);
+  add_members(to, one.reign.in_sync, one.copy_ids, one.quorum);
   to.add(one.master_life);
   to.add(one.waits_for_copies);
   to.add(std::uint64_t{one.former_members.size()});
@@ -50,12 +69,30 @@ registered_reign read_reign(field_reader& from) {
   one.reign.master = from.signed_number();
   one.reign.address = from.text();
   one.reign.revision = from.signed_number();
-  read_members(from, one.reign.in_sync, one.copy_ids);
+  one.quorum = read_members(from, one.reign.in_sync, one.copy_ids);
   one.master_life = from.text();
   one.waits_for_copies = from.flag();
   for (auto count = from.count(sizeof(std::int64_t)); count > 0; --count)
     one.former_members.push_back(from.signed_number());
   return one;
+}
+
+void add_record(field_writer& to, const replica_record& record) {
+  registered_reign entry;
+  entry.reign.broker = record.broker;
+  entry.reign.address = record.log_id;
+  for (const auto& [id, address] : record.addresses) {
+    entry.reign.in_sync.push_back(id);
+    entry.copy_ids.push_back(address);
+  }
+  add_reign(to, entry);
+}
+
+replica_record record_in(const registered_reign& entry) {
+  replica_record record{entry.reign.broker, entry.reign.address};
+  for (std::size_t i = 0; i < entry.copy_ids.size(); ++i)
+    record.addresses[entry.reign.in_sync[i]] = entry.copy_ids[i];
+  return record;
 }
 
 /// Those that were in sync before `now`, and are not any more.
@@ -76,19 +113,25 @@ bool is_sound(std::int64_t master, const std::vector<std::int64_t>& in_sync) {
 
 std::string write_command(const reign_command& command) {
   field_writer out;
-  out.add(std::uint64_t{command.index()});
   if (const auto* begin = std::get_if<begin_reign>(&command)) {
+    out.add(std::uint64_t{begins});
     out.add(begin->former_epoch);
     out.add(begin->former_revision);
     add_reign(out, begin->next);
   } else if (const auto* retired = std::get_if<forget_reign>(&command)) {
+    out.add(std::uint64_t{forgets});
     out.add(retired->broker.value);
+  } else if (const auto* record = std::get_if<replica_record>(&command)) {
+    out.add(std::uint64_t{records});
+    add_record(out, *record);
   } else {
-    const auto& change = std::get<change_in_sync>(command);
+    const auto* set = std::get_if<change_replica_set>(&command);
+    const auto& change = set != nullptr ? set->change : std::get<change_in_sync>(command);
+    out.add(std::uint64_t{changes});
     out.add(change.broker.value);
     out.add(change.epoch);
     out.add(change.revision);
-    add_members(out, change.in_sync, change.copy_ids);
+    add_members(out, change.in_sync, change.copy_ids, set != nullptr ? set->quorum : 0);
   }
   return out.take();
 }
@@ -96,22 +139,27 @@ std::string write_command(const reign_command& command) {
 std::string reign_register::apply(std::string_view command) {
   field_reader in{command};
   bool is_done = false;
-  if (const auto kind = in.number_in(0, 2); kind == 2) {
+  if (const auto kind = in.number_in(begins, records); kind == forgets) {
     const broker_name retired{in.text()};
     is_done = in.is_done() && reigns_.erase(retired) > 0;
-  } else if (kind == 0) {
+    if (is_done) replicas_.erase(retired);
+  } else if (kind == begins) {
     begin_reign begin;
     begin.former_epoch = in.signed_number();
     begin.former_revision = in.signed_number();
     begin.next = read_reign(in);
     is_done = in.is_done() && carry_out(std::move(begin));
+  } else if (kind == records) {
+    const auto record = record_in(read_reign(in));
+    is_done = in.is_done() && reigns_.contains(record.broker);
+    if (is_done) replicas_[record.broker] = record;
   } else {
     change_in_sync change;
     change.broker.value = in.text();
     change.epoch = in.signed_number();
     change.revision = in.signed_number();
-    read_members(in, change.in_sync, change.copy_ids);
-    is_done = in.is_done() && carry_out(std::move(change));
+    const auto quorum = read_members(in, change.in_sync, change.copy_ids);
+    is_done = in.is_done() && carry_out(std::move(change), quorum);
   }
   return is_done ? "done" : "";
 }
@@ -129,7 +177,7 @@ bool reign_register::carry_out(begin_reign command) {
   return true;
 }
 
-bool reign_register::carry_out(change_in_sync command) {
+bool reign_register::carry_out(change_in_sync command, std::int32_t quorum) {
   const auto found = reigns_.find(command.broker);
   if (found == reigns_.end()) return false;
   auto& now = found->second.reign;
@@ -138,6 +186,7 @@ bool reign_register::carry_out(change_in_sync command) {
   found->second.former_members = former_members(&found->second, command.in_sync);
   now.in_sync = std::move(command.in_sync);
   found->second.copy_ids = std::move(command.copy_ids);
+  found->second.quorum = quorum;
   ++now.revision;
   return true;
 }
@@ -147,9 +196,16 @@ const registered_reign* reign_register::find(const broker_name& broker) const {
   return found == reigns_.end() ? nullptr : &found->second;
 }
 
+replica_record reign_register::replicas_of(const broker_name& broker) const {
+  const auto found = replicas_.find(broker);
+  return found == replicas_.end() ? replica_record{broker} : found->second;
+}
+
 std::string reign_register::image() const {
   field_writer out;
-  out.add(std::uint64_t{reigns_.size()});
+  out.add(std::uint64_t{replicas_.size() + reigns_.size()});
+  for (const auto& [broker, record] : replicas_)
+    add_record(out, record);
   for (const auto& [broker, one] : reigns_)
     add_reign(out, one);
   return out.take();
@@ -157,13 +213,16 @@ std::string reign_register::image() const {
 
 bool reign_register::restore(std::string_view image) {
   field_reader in{image};
-  std::map<broker_name, registered_reign> read;
+  reign_register read;
   for (auto count = in.count(element_bytes_min); count > 0; --count) {
-    auto one = read_reign(in);
-    read.insert_or_assign(one.reign.broker, std::move(one));
+    const auto one = read_reign(in);
+    if (one.reign.epoch == 0)
+      read.replicas_[one.reign.broker] = record_in(one);
+    else
+      read.reigns_[one.reign.broker] = one;
   }
   if (!in.is_done()) return false;
-  reigns_ = std::move(read);
+  *this = std::move(read);
   return true;
 }
 

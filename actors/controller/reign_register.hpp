@@ -9,6 +9,7 @@
 
 #include "messages/controlling.hpp"
 #include "messages/operations.hpp"
+#include "messages/replica_state.hpp"
 
 namespace cafmq {
 
@@ -17,12 +18,23 @@ struct registered_reign {
   cafmq::reign reign;
   std::vector<std::string> copy_ids; ///< of those in sync, in the same order
   std::string master_life;           ///< of the process that became the master
-  bool waits_for_copies = false;     ///< all in sync have every message that was acknowledged
+  bool waits_for_copies = false; ///< a write quorum of those in sync has each acknowledged record
   /// Members that were in sync before: they may have what all that are now have lost. Kept by the
   /// register.
   std::vector<std::int64_t> former_members{};
+  std::int32_t quorum = 0; ///< as in `replica_set`
 
   bool operator==(const registered_reign&) const = default;
+};
+
+/// The replicas of a broker name, running or not, and which log they replicate. As a command it
+/// replaces the earlier record, and changes no epoch or revision.
+struct replica_record {
+  broker_name broker;
+  std::string log_id{};                            ///< empty: not known
+  std::map<std::int64_t, std::string> addresses{}; ///< by id
+
+  bool operator==(const replica_record&) const = default;
 };
 
 // The commands. Each says on what it counts: when that has changed meanwhile, it changes nothing.
@@ -36,7 +48,8 @@ struct begin_reign {
   bool operator==(const begin_reign&) const = default;
 };
 
-using reign_command = std::variant<begin_reign, change_in_sync, forget_reign>;
+using reign_command =
+  std::variant<begin_reign, change_in_sync, forget_reign, replica_record, change_replica_set>;
 
 std::string write_command(const reign_command& command);
 
@@ -51,6 +64,7 @@ public:
 
   /// Null: there was no reign yet.
   const registered_reign* find(const broker_name& broker) const;
+  replica_record replicas_of(const broker_name& broker) const;
   const std::map<broker_name, registered_reign>& all() const { return reigns_; }
 
   std::string image() const;
@@ -59,9 +73,10 @@ public:
 
 private:
   bool carry_out(begin_reign command);
-  bool carry_out(change_in_sync command);
+  bool carry_out(change_in_sync command, std::int32_t quorum);
 
   std::map<broker_name, registered_reign> reigns_;
+  std::map<broker_name, replica_record> replicas_; ///< only of names in `reigns_`
 };
 
 } // namespace cafmq

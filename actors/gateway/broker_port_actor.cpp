@@ -180,7 +180,9 @@ void broker_port::ensure_retry_topic(const principal& who, const group_name& gro
     forward(update_topic{std::move(config), true})
       .then([=](const topic_changed&) { done({}); },
             [=](const caf::error& why) {
-              done(code_of(why) == errc::topic_exist_already ? caf::error{} : why);
+              const bool exists =
+                code_of(why) == errc::topic_exist_already || code_of(why) == errc::outcome_unknown;
+              done(exists ? caf::error{} : why);
             });
   };
   consumer_settings(who, group, create, done);

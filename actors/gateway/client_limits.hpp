@@ -8,7 +8,7 @@
 #include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"
 
-// Limits that hold in every client protocol. docs/client-limits.md lists them.
+// Limits that hold in every client protocol. docs/internals/protocols.md lists them.
 
 namespace cafmq::gateway {
 

@@ -1,7 +1,10 @@
 #include "actors/rules/replica_standing.hpp"
 
+#include <algorithm>
 #include <charconv>
+#include <map>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace cafmq {
@@ -52,14 +55,30 @@ replica_standing standing_of(const report_member& report) {
   return {!has("unverified"), has("master"), peers_in(facts), has("restored")};
 }
 
-void add_peers(reign& told, const std::map<std::int64_t, std::string>& peers) {
-  append_peers(told.address, peers);
+/// A master finds its peers behind its own address. Only masters read `gone`, so a slave's own id
+/// there allows it to discard.
+member_told as_member_told(const replica_directive& directive, std::int64_t to) {
+  auto told = directive.told;
+  if (told.reign.master != to) {
+    told.gone.assign(directive.may_discard ? 1 : 0, to);
+    return told;
+  }
+  std::map<std::int64_t, std::string> peers;
+  for (const auto& one : directive.replicas)
+    if (one.id != to) peers.emplace(one.id, one.address);
+  append_peers(told.reign.address, peers);
+  return told;
 }
 
-std::map<std::int64_t, std::string> take_peers(reign& told) {
-  auto peers = peers_in(facts_in(told.address));
-  told.address.resize(std::min(told.address.find('\n'), told.address.size()));
-  return peers;
+replica_directive as_directive(member_told told, std::int64_t to) {
+  replica_directive result{std::move(told), -1};
+  auto& address = result.told.reign.address;
+  for (auto& [id, peer] : peers_in(facts_in(address)))
+    result.replicas.push_back({id, std::move(peer)});
+  address.resize(std::min(address.find('\n'), address.size()));
+  result.may_discard =
+    result.told.reign.master != to && std::ranges::count(result.told.gone, to) > 0;
+  return result;
 }
 
 } // namespace cafmq

@@ -99,7 +99,7 @@ bool uses_controllers(apache_file& file, const std::string& broker_role) {
 }
 
 /// Apache waits for `inSyncReplicas` copies, or with enableAutoInSyncReplicas for as many of them
-/// as there are. A SYNC_MASTER here waits for two, or for all that are in sync.
+/// as there are. A SYNC_MASTER here waits for at least two.
 void set_required_copies(apache_file& file, bool is_sync, bool has_controllers) {
   const auto wanted = file.number("inSyncReplicas", 1);
   auto least = file.number("minInSyncReplicas", 1);
@@ -110,6 +110,7 @@ void set_required_copies(apache_file& file, bool is_sync, bool has_controllers) 
                                   "here; turn that off, or use controllers");
   if (!adapts && !waits_for_all) least = std::max(least, wanted);
   file.set("broker.minInSyncReplicas", std::to_string(is_sync ? least : 1));
+  if (waits_for_all) file.set("broker.allAckInSyncStateSet", "true");
 }
 
 void set_replication(apache_file& file, store_place& store, const std::string& address) {

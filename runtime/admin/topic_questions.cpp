@@ -117,7 +117,12 @@ ensured_topic::on_broker ensure_on(const cluster_questions& cluster, const broke
   if (config != *known || (compacts && !is_compacted(config)))
     return {topic_outcome::differs, *known};
   mark_for(where, config);
-  if (config != *known) config = set_on(cluster, broker, config);
+  if (config != *known) return {topic_outcome::was_there, set_on(cluster, broker, config)};
+  // The command that created it may have ended before enough replicas had it.
+  if (const auto again =
+        cluster.try_broker<topic_changed>(broker, cafmq::update_topic{config, true});
+      !again && code_of(again.error()) == errc::outcome_unknown)
+    refuse(broker, again.error());
   return {topic_outcome::was_there, config};
 }
 

@@ -22,7 +22,7 @@ struct consume_outcome {
   consume_outcome(consume_status what, std::int32_t level = 0) : status(what), delay_level(level) {}
 
   consume_status status;
-  /// Concurrent: as long as delay level 1, 2 and so on says (docs/delays.md). 0: the broker
+  /// Concurrent: as long as delay level 1, 2 and so on says (docs/sending.md). 0: the broker
   /// decides. -1: they come no more, and go to the dead letters.
   std::int32_t delay_level = 0;
 };

@@ -40,7 +40,7 @@ public:
   push_consumer& operator=(push_consumer&&) noexcept;
 
   /// Before the start. `expression`: tags joined by ||, or * for all messages; with `sql92` a
-  /// condition on properties: docs/filters.md. Failures: invalid_parameter,
+  /// condition on properties: docs/consuming.md. Failures: invalid_parameter,
   /// subscription_parse_failed.
   result<done> subscribe(const std::string& topic, const std::string& expression = "*",
                          expression_type type = expression_type::tag);

@@ -42,7 +42,7 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
                      {*role->disk_, connector, system_random(), system_wall_clock()});
   if (auto problem = await_start(system, role->controller_)) return problem;
   const auto opened = publish(system, role->controller_, config.bind_address, config.listen_port,
-                              {{}, link}, {capability::elections});
+                              {{}, link}, {capability::elections, capability::quorums});
   if (opened) {
     role->port_ = *opened;
     return role;

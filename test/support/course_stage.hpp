@@ -63,6 +63,29 @@ struct course_stage {
     REQUIRE(reign_register::was_done(agreed.apply(write_command(
       change_in_sync{name, now_agreed.epoch, now_agreed.revision, std::move(members), disks}))));
   }
+  /// As replicas of this release report. All logs have messages of the present epoch.
+  report_replica replica(std::int64_t id, std::int64_t log_end,
+                         replica_fault fault = replica_fault::none) const {
+    const auto epoch = agreed.find(name)->reign.epoch;
+    report_replica report{
+      member(id, log_end, epoch), {}, {{epoch, {log_end}}, epoch, "log", fault, 2}};
+    report.member.log_seen = now.time_since_epoch().count();
+    return report;
+  }
+  /// It obeys the fence that it is told, and reports.
+  void vote(report_replica report) {
+    report.condition.fence = course.directive_for(report.member, now).fence;
+    course.hear(report, now);
+  }
+  /// As `begin_reign_of_1`, and two replicas suffice for an acknowledgement.
+  void begin_quorum_of_1() {
+    begin_reign_of_1();
+    const auto& last = agreed.find(name)->reign;
+    REQUIRE(reign_register::was_done(agreed.apply(write_command(change_replica_set{
+      {name, last.epoch, last.revision, {1, 2, 3}, {"disk 1", "disk 2", "disk 3"}}, 2}))));
+    for (std::int64_t id = 1; id <= 3; ++id)
+      course.hear(replica(id, 100), now);
+  }
   /// Member 1 is the master, 2 and 3 live, all are in sync.
   void begin_reign_of_1(bool waits_for_copies = true) {
     for (std::int64_t id = 1; id <= 3; ++id) {

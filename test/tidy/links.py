@@ -10,7 +10,6 @@ FENCED_CODE = re.compile(r"^ *```.*?^ *```", re.M | re.S)
 INLINE_CODE = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 NAMED_PAGE = re.compile(r"(?<![\w/])docs/[\w/-]+\.md")
-CPP_COMMENT = re.compile(r"(^|\s)//.*")
 # Released programs print these paths, or name them in their headers. Each stays, as a page or as a pointer to one.
 RELEASED_PAGES = (
     "authorization", "client-limits", "console", "delays", "durability", "events", "filters", "installing", "lanes", "light-queues",
@@ -49,8 +48,6 @@ def faults_of_page(root: Path, path: str) -> Iterator[str]:
 
 def faults_of_source(root: Path, path: str) -> Iterator[str]:
     text = (root / path).read_text(encoding="utf-8", errors="replace")
-    if path.endswith((".cpp", ".hpp")):
-        text = CPP_COMMENT.sub("", text)
     for named in sorted(set(NAMED_PAGE.findall(text))):
         if not (root / named).exists():
             yield f"{path}: names {named}, which does not exist: name the page that has the subject now"

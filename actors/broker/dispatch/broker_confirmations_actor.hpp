@@ -11,8 +11,9 @@ using confirmation = std::function<void(const caf::error&)>;
 /// D27: `then` gets no error if all that the log holds now is as safe as a message with SEND_OK.
 void confirm_records(pointer self, const confirmation& then);
 
-/// For a change of topics, groups or settings. It waits for the replicas like a send, but stands
-/// without them: an operator must be able to change a broker that lacks its slaves.
+/// For a change of topics, groups or settings. It waits for the replicas like a send. Without them
+/// the change stays in effect, so that an operator can repair the broker, and `then` gets
+/// outcome_unknown if a failover could undo it. A request that repeats a change must wait, too.
 void confirm_definitions(pointer self, const confirmation& then);
 
 /// Delivers `reply`, or the error.
@@ -24,6 +25,14 @@ confirmation deliver_if_confirmed(Promise promise, Reply reply) {
     else
       promise.deliver(std::move(reply));
   };
+}
+
+/// The response to a request that changes nothing, because an earlier one has.
+template <class Reply>
+caf::result<Reply> when_confirmed(pointer self, Reply reply) {
+  auto promise = self->make_response_promise<Reply>();
+  confirm_definitions(self, deliver_if_confirmed(promise, std::move(reply)));
+  return promise;
 }
 
 } // namespace cafmq::front_door

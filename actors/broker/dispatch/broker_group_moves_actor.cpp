@@ -29,6 +29,12 @@ group_settings settings_before(const state& broker, const update_group& change) 
   return parent == nullptr ? group_settings{} : settings_for_new_lane(*parent);
 }
 
+/// Tools and sessions also read the settings with this request.
+bool is_query(const update_group& change) {
+  return change.retry_times_max < 0 && change.consume_enable < 0 && change.consume_orderly < 0
+         && !change.settings && change.attributes.empty() && change.request_modes.empty();
+}
+
 } // namespace
 
 caf::result<group_updated> change_group(pointer self, const update_group& change) {
@@ -45,7 +51,8 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
   if (!settings) return settings.error();
   if (auto refused = check_lane_change(broker, change.group, *settings)) return refused;
   group_updated answer{*settings, known == nullptr};
-  if (known != nullptr && !is_writing && stored == *settings) return answer;
+  if (known != nullptr && !is_writing && stored == *settings)
+    return is_query(change) ? caf::result<group_updated>{answer} : when_confirmed(self, answer);
   audit::native_change(self->system(), self->current_sender(), change_text(change));
   auto& write = unsaved[change.group];
   write = {*settings, write.writes + 1};

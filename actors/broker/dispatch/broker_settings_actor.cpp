@@ -107,7 +107,8 @@ void share_settings(pointer self, const change_settings& wanted, const confirmat
       || !broker.learned_settings.empty())
     return then({});
   const auto append = [=](const shared_settings& now) {
-    if (std::exchange(self->state.shared_settings, now.values) == now.values) return then({});
+    if (std::exchange(self->state.shared_settings, now.values) == now.values)
+      return confirm_definitions(self, then);
     const auto confirm = [=](const auto&) { confirm_definitions(self, then); };
     make_request(self, history_of(self->state), caf::infinite, save_shared_settings{now})
       .then(confirm, confirm);

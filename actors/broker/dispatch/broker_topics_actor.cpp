@@ -119,11 +119,17 @@ void save_topics_when_due(pointer self) {
 caf::result<topic_changed> change_topic(pointer self, const update_topic& request) {
   audit::native_change(self->system(), self->current_sender(), change_text(request));
   auto promise = self->make_response_promise<topic_changed>();
-  auto done = [self, promise](const topic_journal::outcome& outcome) mutable {
+  // Consumers ask for their retry topics again and again.
+  const bool is_retries = is_retry_topic(request.config.topic);
+  auto done = [=](const topic_journal::outcome& outcome) mutable {
     if (outcome.topic)
       confirm_definitions(self, deliver_if_confirmed(promise, topic_changed{*outcome.topic}));
+    else if (const auto& refusal = outcome.topic.error();
+             code_of(refusal) != errc::topic_exist_already || is_retries)
+      promise.deliver(refusal);
     else
-      promise.deliver(outcome.topic.error());
+      confirm_definitions(
+        self, [=](const caf::error& why) mutable { promise.deliver(why ? why : refusal); });
   };
   if (!submit_change(self, set_topic{request.config, request.must_be_new, request.changes}, done))
     promise.deliver(busy_with_changes(self->state));

@@ -246,7 +246,7 @@ void refuse_early_followers(pointer self) {
     promise.deliver(make_error(errc::is_slave, "this replica is not the master"));
 }
 
-caf::result<send_receipt> confirm(pointer self) {
+caf::result<send_receipt> confirm(pointer self, std::chrono::milliseconds patience) {
   if (!self->state.parts.history.has_log()) return send_receipt{};
   auto promise = self->make_response_promise<send_receipt>();
   const auto ask_log = [=](const caf::error& problem) mutable {
@@ -257,7 +257,7 @@ caf::result<send_receipt> confirm(pointer self) {
                                  "the change is made, but the disk fails: " + sentence(problem)));
     else
       promise.delegate(writer_of(self),
-                       confirm_log{history.is_ahead() || self->state.is_handing_over});
+                       confirm_log{history.is_ahead() || self->state.is_handing_over, patience});
   };
   after_flush(self, ask_log);
   return promise;

@@ -223,7 +223,7 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const change_metadata_role& wanted) { return take_role(self, wanted.role); },
     [=](const save_topic_changes& request) { return save_topic_table(self, request.changes); },
     [=](const save_shared_settings& request) { return save_settings(self, request.settings); },
-    [=](confirm_metadata) { return confirm(self); },
+    [=](confirm_metadata request) { return confirm(self, request.patience); },
     [=](const follow_metadata_log& master) {
       parts->history.follow(master.snapshot);
       catch_up(self);

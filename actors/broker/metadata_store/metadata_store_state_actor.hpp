@@ -104,7 +104,7 @@ void apply_rest(pointer self);
 metadata_role_changed take_role(pointer self, metadata_role role);
 caf::result<log_description> describe(pointer self, const describe_log& request);
 void refuse_early_followers(pointer self);
-caf::result<send_receipt> confirm(pointer self);
+caf::result<send_receipt> confirm(pointer self, std::chrono::milliseconds patience);
 
 // -- checkpoint_writer_actor.cpp ------------------------------------------------------------------
 

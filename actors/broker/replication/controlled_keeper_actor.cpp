@@ -53,40 +53,14 @@ void change_to(
 
 // -- leading --------------------------------------------------------------------------------------
 
-void require_members(pointer self) {
-  const auto& state = self->state;
-  self->send(state.parts.source, require_copies{state.now.epoch, rule_of(state.config),
-                                                state.members.waited_for(), true});
-}
-
-/// A newcomer is waited for before anybody counts on it: the source has heard so when it answers.
-void settle_members(pointer self) {
-  auto& state = self->state;
-  if (state.duty != broker_duty::leading) return;
-  const auto wish = state.members.next_change(self->clock().now());
-  if (!wish) return;
-  require_members(self);
-  auto settle = [=] {
-    if (self->state.now.epoch == wish->epoch) self->state.members.settle();
-  };
-  make_request(self, state.parts.source, caf::infinite, get_copies{})
-    .then(
-      [=](const copies_status&) {
-        ask_controller(self, *wish, [=](const caf::expected<reign>& agreed) {
-          settle();
-          if (agreed) take_reign(self, *agreed);
-        });
-      },
-      [=](const caf::error&) { settle(); });
-}
-
 void lead_log_now(pointer self) {
   const auto& state = self->state;
   make_request(self, state.parts.commit_log, caf::infinite,
                lead_log{state.now.epoch, rule_of(state.config)})
     .then(
-      [=, epoch = state.now.epoch](const log_extent&) {
+      [=, epoch = state.now.epoch](const log_extent& log) {
         if (self->state.now.epoch != epoch) return;
+        self->state.epoch_start = log.end;
         self->state.is_verified = true;
         self->send(self->state.parts.metadata_store, log_completed{});
         require_members(self);
@@ -105,7 +79,7 @@ void ask_about_election(pointer self, const countdown& open) {
   auto& state = self->state;
   state.election = {state.is_verified && rule_of(state.config) == copy_rule::all_copies};
   const auto& to = state.controllers[state.leading];
-  if (!to.handle || !to.describes_elections) return open.finish();
+  if (!to.handle || !to.has(capability::elections)) return open.finish();
   make_request(self, caf::actor_cast<election_handle>(to.handle), state.lease / 4,
                describe_election{state.now.broker, state.now.epoch})
     .then(
@@ -117,9 +91,13 @@ void ask_about_election(pointer self, const countdown& open) {
 }
 
 /// Other members may have what is damaged at the end of this log.
-void lead(pointer self, std::map<std::int64_t, std::string> peers) {
+void lead(pointer self, std::int32_t quorum) {
   auto& state = self->state;
-  state.members.begin(state.now, state.parts.identity.copy_id(), self->clock().now() + state.lease);
+  std::map<std::int64_t, std::string> peers;
+  for (const auto& one : state.replicas)
+    if (one.id != state.config.broker_id) peers.emplace(one.id, one.address);
+  state.members.begin(state.now, quorum, state.parts.identity.copy_id(),
+                      self->clock().now() + state.lease);
   state.duty = broker_duty::joining;
   self->send(state.follower, stop_following{});
   const countdown open{2, [=, epoch = state.now.epoch](const caf::error&) {
@@ -134,6 +112,7 @@ void lead(pointer self, std::map<std::int64_t, std::string> peers) {
 
 void order_following(pointer self) {
   const auto& state = self->state;
+  if (state.now.epoch <= state.fence.epoch) return;
   self->send(state.follower, follow_member{state.now.address, state.now.epoch, follow_mode::follow,
                                            state.may_discard});
 }
@@ -146,8 +125,7 @@ void follow(pointer self) {
   change_to(self, broker_duty::following, [=] { order_following(self); });
 }
 
-} // namespace
-
+/// The operator has decided for the present master.
 void discard_and_follow(pointer self) {
   auto& state = self->state;
   // A follower that has refused belongs to this reign, so the broker has stopped leading.
@@ -155,12 +133,13 @@ void discard_and_follow(pointer self) {
   if (state.followed.state == follow_state::refused) order_following(self);
 }
 
-void take_reign(pointer self, reign told) {
+} // namespace
+
+void take_reign(pointer self, const reign& told, std::int32_t quorum) {
   auto& state = self->state;
-  auto peers = take_peers(told);
   if (told.broker.value != state.config.broker_name || told.epoch < state.now.epoch) return;
   if (told.epoch == state.now.epoch) {
-    if (!is_master(state) || !state.members.learn(told)) return;
+    if (!is_master(state) || !state.members.learn(told, quorum)) return;
     state.now = told;
     if (state.duty != broker_duty::joining) require_members(self);
     settle_members(self);
@@ -180,15 +159,26 @@ void take_reign(pointer self, reign told) {
   log::info("new-master", "replica ", told.master, " is the master of ", told.broker,
             " in master epoch ", told.epoch);
   if (is_master(state))
-    lead(self, std::move(peers));
+    lead(self, quorum);
   else
     follow(self);
 }
 
-void miss_members(pointer self, const reign& told, const std::vector<std::int64_t>& gone) {
+void take_directive(pointer self, const replica_directive& directive) {
   auto& state = self->state;
-  if (told.epoch != state.now.epoch || !is_master(state)) return;
-  state.members.miss(gone);
+  const auto& told = directive.told;
+  if (told.reign.broker.value != state.config.broker_name) return;
+  if (told.reign.epoch >= state.now.epoch && told.reign.epoch > 0)
+    state.replicas = directive.replicas;
+  take_reign(self, told.reign, directive.quorum);
+  obey_fence(self, directive.fence);
+  if (told.reign.epoch != state.now.epoch) return;
+  probe_peers(self, directive.wants_probes);
+  if (directive.quorum >= 0 && (state.log_id.empty() || state.log_id != directive.log_id))
+    read_log_id(self);
+  if (directive.may_discard) discard_and_follow(self);
+  if (!is_master(state)) return;
+  state.members.miss(told.gone);
   settle_members(self);
 }
 
@@ -217,7 +207,7 @@ void resign_now(pointer self) {
     self,
     resign{state.now.broker, state.now.epoch, is_late ? state.config.broker_id : state.successor},
     [=](const caf::expected<reign>& agreed) {
-      if (agreed) take_reign(self, *agreed);
+      if (agreed) take_reign(self, *agreed, -1);
     });
 }
 
@@ -394,9 +384,15 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
       settle_members(self);
     },
     [=](const reign_changed& news) {
-      take_reign(self, news.reign);
-      miss_members(self, news.reign, news.gone);
+      // Only a response can allow a slave to discard.
+      auto directive = as_directive({news.reign, {}, news.gone}, self->state.config.broker_id);
+      directive.may_discard = false;
+      take_directive(self, directive);
       report(self); // a new master has no lease yet
+    },
+    [=](const replica_directive& directive) {
+      take_directive(self, directive);
+      report(self);
     },
     [=](const controllers_changed& news) { take_controllers(self, news); },
     [=](const hand_over& order) { begin_hand_over(self, order); },

@@ -4,18 +4,22 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
+#include "actors/broker/replication/disk_watch.hpp"
 #include "actors/broker/replication/sync_members.hpp"
+#include "actors/broker/replication_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq {
 
 // The inside of the keeper of a broker with controllers. controlled_keeper_actor.cpp leads, follows
-// and hands over; controller_reports_actor.cpp speaks to the controllers.
+// and hands over; in_sync_changes_actor.cpp changes the in-sync set; controller_reports_actor.cpp
+// reports to the controllers, and replica_health_actor.cpp finds out what they ask.
 
 struct controlled_keeper_state {
   using time_point = caf::actor_clock::time_point;
@@ -28,7 +32,14 @@ struct controlled_keeper_state {
     std::int64_t moment = 0;   ///< of its last answer
     std::int64_t log_seen = 0; ///< the same, when `log` was asked for
     bool is_removed = false;   ///< it keeps its place, because responses name controllers by it
-    bool describes_elections = false;
+    std::optional<capability_set> capabilities{}; ///< of its last link
+
+    bool has(capability one) const { return capabilities && capabilities->has(one); }
+  };
+  struct peer_probes {
+    std::set<std::int64_t> open{};
+    std::set<std::int64_t> reachable{};
+    time_point next{};
   };
 
   broker_config config;
@@ -41,8 +52,17 @@ struct controlled_keeper_state {
   std::string life;
   std::chrono::milliseconds lease{2'000}; ///< as the controllers have told last
 
-  std::optional<log_extent> log;       ///< as it was when the last report went out
-  std::optional<time_point> log_asked; ///< the commit log has not answered since
+  std::optional<log_extent> log; ///< as it was when the last report went out
+  disk_watch disk;
+  std::optional<time_point> hiding_since; ///< as in `log_health::hides_deliveries`
+  std::string log_id;
+  bool reads_log_id = false;
+  std::vector<known_replica> replicas; ///< as the controllers have told last
+  peer_probes probes;
+  epoch_fence fence;        ///< it follows no master of this epoch or an earlier one
+  epoch_fence obeyed_fence; ///< `log` is from after it stopped following
+
+  log_position epoch_start; ///< while it leads
   broker_duty duty = broker_duty::joining;
   reign now;    ///< that this broker obeys
   reign former; ///< before that; epoch 0: not known
@@ -66,12 +86,17 @@ struct controlled_keeper_state {
 
 namespace controlled_keeper {
 
-using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(controllers_changed)>;
+using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(controllers_changed),
+                              void(replica_directive)>;
 using pointer = inbox::stateful_pointer<controlled_keeper_state>;
 
 inline copy_rule rule_of(const broker_config& config) {
   return config.broker_role == broker_role_type::sync_master ? copy_rule::all_copies
                                                              : copy_rule::none;
+}
+
+inline std::int32_t replicas_needed(const broker_config& config) {
+  return rule_of(config) == copy_rule::all_copies ? config.min_in_sync_replicas : 1;
 }
 
 inline bool is_master(const controlled_keeper_state& state) {
@@ -85,18 +110,29 @@ inline void stop_acknowledging(controlled_keeper_state& state) {
 /// Another member may be the master: what is stored now would be truncated after consumers read it.
 inline void stop_storing(controlled_keeper_state& state) { state.parts.lease->revoke(); }
 
-/// There may be a new reign, or news of the present one.
-void take_reign(pointer self, reign told);
+/// There may be a new reign, or news of the present one. It grants no lease.
+void take_directive(pointer self, const replica_directive& directive);
+/// `quorum`: as in `replica_directive`.
+void take_reign(pointer self, const reign& told, std::int32_t quorum);
 
-/// Of those in sync by `told` these do not live, as the controllers know: a master does not wait
-/// for them any more as soon as the controllers have agreed.
-void miss_members(pointer self, const reign& told, const std::vector<std::int64_t>& gone);
-
-/// The operator has decided for the present master.
-void discard_and_follow(pointer self);
+/// Tells the log source whom an acknowledgement waits for.
+void require_members(pointer self);
+/// Asks the controllers for the next change of the in-sync set, if one is due.
+void settle_members(pointer self);
 
 /// All controllers hear that this broker lives, and the leading one answers.
 void report(pointer self);
+/// The same without a new look at the log.
+void report_now(pointer self);
+
+/// Pre: `log` is known.
+replica_condition condition_of(pointer self);
+void take_health(pointer self, const log_health& health);
+void probe_peers(pointer self, bool is_wanted);
+void read_log_id(pointer self);
+/// D30: stops following the master of the fence's epoch for good, and reports the log as it is
+/// then.
+void obey_fence(pointer self, const epoch_fence& fence);
 
 /// Reports to these controllers from now on.
 void use_controllers(controlled_keeper_state& state, const std::vector<std::string>& addresses);
@@ -111,7 +147,7 @@ void ask_controller(pointer self, const Wish& wish,
   const auto& state = self->state;
   const auto& to = state.controllers[state.leading].handle;
   if (!to) return then(make_error(errc::request_timeout, "no controller leader is reachable"));
-  make_request(self, to, state.lease, wish)
+  make_request(self, caf::actor_cast<typed_handle<reign(Wish)>>(to), state.lease, wish)
     .then([=](const reign& agreed) { then(agreed); }, [=](caf::error& why) { then(why); });
 }
 

@@ -31,22 +31,28 @@ report_member make_report(const controlled_keeper_state& state, std::size_t to) 
   report.waits_for_copies = rule_of(config) == copy_rule::all_copies;
   report.life = state.life;
   report.log_seen = state.controllers[to].log_seen;
-  add_standing(report, {state.is_verified, is_master(state), state.parts.identity.members,
-                        state.parts.identity.is_replaced && !state.is_verified});
   return report;
 }
 
-void take_answer(pointer self, std::size_t from, const member_told& told,
+replica_standing own_standing(const controlled_keeper_state& state) {
+  return {state.is_verified, is_master(state), state.parts.identity.members,
+          state.parts.identity.is_replaced && !state.is_verified};
+}
+
+/// A replica whose disk hangs reports no more, which also controllers of earlier releases notice.
+bool hangs(pointer self) {
+  return self->state.disk.waited(self->clock().now()) > 2 * self->state.lease;
+}
+
+void take_answer(pointer self, std::size_t from, const replica_directive& directive,
                  caf::actor_clock::time_point sent) {
   auto& state = self->state;
+  const auto& told = directive.told;
   state.leading = from;
   state.controllers[from].moment = told.moment;
   state.answered = self->clock().now();
   if (told.lease.count() > 0) state.lease = told.lease;
-  take_reign(self, told.reign);
-  miss_members(self, told.reign, told.gone);
-  if (told.reign.epoch == state.now.epoch && allows_discarding(told, state.config.broker_id))
-    discard_and_follow(self);
+  take_directive(self, directive);
   if (state.parts.counters && told.reign.epoch == state.now.epoch)
     state.parts.counters->is_in_sync =
       std::ranges::count(told.reign.in_sync, state.config.broker_id) > 0;
@@ -59,13 +65,27 @@ void take_answer(pointer self, std::size_t from, const member_told& told,
 
 void report_to(pointer self, std::size_t to) {
   const auto& state = self->state;
-  if (state.controllers[to].is_removed || !state.controllers[to].handle || !state.log
-      || !state.problem.empty())
+  const auto& controller = state.controllers[to];
+  if (controller.is_removed || !controller.handle || !state.log || !state.problem.empty()
+      || hangs(self))
     return;
-  make_request(self, state.controllers[to].handle, state.lease, make_report(state, to))
-    .then([=, sent = self->clock().now()](
-            const member_told& told) { take_answer(self, to, told, sent); },
-          [](const caf::error&) {}); // it does not lead
+  auto report = make_report(state, to);
+  const auto sent = self->clock().now();
+  const auto ignore = [](const caf::error&) {}; // it does not lead
+  if (controller.has(capability::quorums)) {
+    make_request(self, caf::actor_cast<quorum_handle>(controller.handle), state.lease,
+                 report_replica{std::move(report), own_standing(state), condition_of(self)})
+      .then([=](const replica_directive& directive) { take_answer(self, to, directive, sent); },
+            ignore);
+    return;
+  }
+  add_standing(report, own_standing(state));
+  make_request(self, controller.handle, state.lease, std::move(report))
+    .then(
+      [=](const member_told& told) {
+        take_answer(self, to, as_directive(told, self->state.config.broker_id), sent);
+      },
+      ignore);
 }
 
 void link(pointer self, std::size_t to) {
@@ -78,7 +98,7 @@ void link(pointer self, std::size_t to) {
         linked = {.address = linked.address,
                   .handle = found.handle,
                   .is_removed = linked.is_removed,
-                  .describes_elections = found.capabilities.has(capability::elections)};
+                  .capabilities = found.capabilities};
         self->monitor(found.handle);
         report_to(self, to);
       },
@@ -113,32 +133,40 @@ void take_controllers(pointer self, const controllers_changed& news) {
           });
 }
 
-/// A broker whose disk hangs reports no more: another member can do better.
+void report_now(pointer self) {
+  for (std::size_t to = 0; to < self->state.controllers.size(); ++to)
+    report_to(self, to);
+}
+
 void report(pointer self) {
   auto& state = self->state;
-  if (state.parts.live.has_news()) use_controllers(state, state.parts.live.take().controller_addr);
-  const auto now = self->clock().now();
-  const bool hangs = state.log_asked && now - *state.log_asked > 2 * state.lease;
-  for (std::size_t to = 0; to < state.controllers.size(); ++to) {
-    link(self, to);
-    if (!hangs) report_to(self, to);
+  if (state.parts.live.has_news()) {
+    const auto live = state.parts.live.take();
+    state.config.min_in_sync_replicas = live.min_in_sync_replicas;
+    use_controllers(state, live.controller_addr);
   }
-  if (state.log_asked) return;
-  state.log_asked = now;
+  for (std::size_t to = 0; to < state.controllers.size(); ++to)
+    link(self, to);
+  report_now(self);
+  if (!state.disk.begin_query(self->clock().now())) return;
   std::vector<std::int64_t> moments;
   for (const auto& one : state.controllers)
     moments.push_back(one.moment);
-  make_request(self, state.parts.commit_log, caf::infinite, get_log_extent{})
+  const auto end_query = [=](bool refuses) {
+    self->state.disk.end_query(self->clock().now(), self->state.lease, refuses);
+  };
+  make_request(self, caf::actor_cast<log_health_handle>(state.parts.commit_log), caf::infinite,
+               get_log_health{})
     .then(
-      [=](const log_extent& log) {
-        self->state.log_asked.reset();
+      [=](const log_health& health) {
+        end_query(health.refuses);
         for (std::size_t to = 0; to < moments.size(); ++to)
           self->state.controllers[to].log_seen = moments[to];
-        const bool is_first = !std::exchange(self->state.log, log);
-        for (std::size_t to = 0; is_first && to < self->state.controllers.size(); ++to)
-          report_to(self, to);
+        const bool is_first = !self->state.log;
+        take_health(self, health);
+        if (is_first) report_now(self);
       },
-      [=](const caf::error&) { self->state.log_asked.reset(); });
+      [=](const caf::error&) { end_query(true); });
 }
 
 } // namespace cafmq::controlled_keeper

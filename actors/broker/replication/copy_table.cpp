@@ -3,11 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/rules/quorum.hpp"
+
 namespace cafmq {
 
-void copy_table::require(copy_rule rule, const std::vector<std::int64_t>& members) {
-  rule_ = rule;
-  required_ = {members.begin(), members.end()};
+void copy_table::require(require_copies order, std::int64_t master) {
+  order_ = std::move(order);
+  master_ = master;
+  // A raised minInSyncReplicas holds before the controllers have recorded it.
+  for (auto& set : order_.sets)
+    if (set.quorum > 0) set.quorum = std::max(set.quorum, replicas_min_);
 }
 
 void copy_table::follow(std::int64_t member, std::string address, std::string copy_id,
@@ -29,7 +34,7 @@ bool copy_table::hear(std::int64_t member, log_position position, log_position l
   auto& one = found->second;
   if (position >= log_end) {
     one.caught_up = now;
-    if (!std::exchange(one.has_caught_up, true)) newcomers_.push_back(member);
+    one.has_caught_up = true;
   } else if (one.has_caught_up && position >= one.end_then) {
     one.caught_up = one.then;
   }
@@ -42,7 +47,6 @@ bool copy_table::hear(std::int64_t member, log_position position, log_position l
     one.end_then = log_end;
     one.then = now;
   }
-  if (one.needed && position >= *one.needed) one.is_in_sync = true;
   return true;
 }
 
@@ -59,10 +63,7 @@ void copy_table::drop_slow(time_point now) {
   for (auto& [member, one] : copies_) {
     if (one.served && was_halted) one.served = now;
     one.hangs = one.served && now - *one.served > limits_.answer;
-    if (!one.hangs && now - one.caught_up <= limits_.catch_up) continue;
-    one.has_caught_up = false;
-    one.needed.reset();
-    one.is_in_sync = false;
+    if (one.hangs || now - one.caught_up > limits_.catch_up) one.has_caught_up = false;
   }
 }
 
@@ -76,7 +77,7 @@ std::vector<std::int64_t> copy_table::expire(time_point now) {
 }
 
 copies_advanced copy_table::progress(log_position log_end) const {
-  if (rule_ == copy_rule::one_copy) {
+  if (order_.rule == copy_rule::one_copy) {
     copies_advanced best;
     for (const auto& [member, one] : copies_) {
       if (!one.has_begun) continue;
@@ -89,40 +90,29 @@ copies_advanced copy_table::progress(log_position log_end) const {
     best.has_copies = best.replicas > 1;
     return best;
   }
-  auto waited_for = required_;
-  for (const auto& [member, one] : copies_)
-    if (one.has_caught_up) waited_for.insert(member);
   copies_advanced least{{INT64_MAX}, false};
-  if (rule_ == copy_rule::none) return least;
-  for (const auto member : waited_for) {
-    const auto found = copies_.find(member);
-    least.copied =
-      std::min(least.copied, found == copies_.end() ? log_position{} : found->second.position);
-    least.has_copies = true;
-    ++least.replicas;
+  if (order_.rule == copy_rule::none) return least;
+  for (const auto& set : order_.sets) {
+    least.copied = std::min(least.copied, committed_in(set));
+    least.has_copies |= set.members.size() > 1;
   }
+  least.replicas += static_cast<std::int32_t>(order_.members.size());
   return least;
 }
 
-std::vector<std::int64_t> copy_table::take_newcomers() { return std::exchange(newcomers_, {}); }
-
-void copy_table::admit(std::int64_t member, log_position end) {
-  const auto found = copies_.find(member);
-  if (found == copies_.end()) return;
-  found->second.needed = end;
-  if (found->second.position >= end) found->second.is_in_sync = true;
+log_position copy_table::committed_in(const replica_set& set) const {
+  return committed_position(set, order_.epoch_start, [this](std::int64_t member) {
+    if (member == master_) return log_position{INT64_MAX};
+    const auto found = copies_.find(member);
+    return found == copies_.end() ? log_position{} : found->second.position;
+  });
 }
 
 std::vector<std::int64_t> copy_table::in_sync(time_point now) const {
   std::vector<std::int64_t> result;
   for (const auto& [member, one] : copies_)
-    if (one.is_in_sync && now - one.caught_up <= limits_.catch_up) result.push_back(member);
+    if (one.has_caught_up && now - one.caught_up <= limits_.catch_up) result.push_back(member);
   return result;
-}
-
-bool copy_table::has_all(std::int64_t member, log_position log_end) const {
-  const auto found = copies_.find(member);
-  return found != copies_.end() && found->second.position >= log_end;
 }
 
 std::vector<copy_status> copy_table::all(log_position log_end, time_point now) const {

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -14,9 +13,7 @@ namespace cafmq {
 
 /// How far each slave has copied the master's log, and what that means for waiting sends.
 ///
-/// A slave counts as in sync when it has caught up within a limit. One that gets there is waited
-/// for from that moment on, before anybody hears that it is in sync: so everything that was ever
-/// acknowledged is in every log that is in sync.
+/// A slave counts as in sync when it has caught up within a limit.
 ///
 /// A slave that works asks for the next piece as soon as it has one. When it does not, no send
 /// waits for it much longer: its controllers would not make it the master either.
@@ -35,10 +32,12 @@ public:
   explicit copy_table(time_limits limits, std::int32_t replicas_min = 1)
       : limits_(limits), replicas_min_(replicas_min) {}
 
-  void require(copy_rule rule, const std::vector<std::int64_t>& members);
+  /// `master`: this replica's id in the sets of `order`.
+  void require(require_copies order, std::int64_t master);
   void set_limits(time_limits limits, std::int32_t replicas_min) {
     limits_ = limits;
     replicas_min_ = replicas_min;
+    require(order_, master_);
   }
 
   void follow(std::int64_t member, std::string address, std::string copy_id, time_point now);
@@ -56,14 +55,11 @@ public:
   std::vector<std::int64_t> expire(time_point now);
 
   copies_advanced progress(log_position log_end) const;
-  /// A slave that has caught up is waited for since now. It is in sync once it has `end`, which is
-  /// where the log was after the commit log had heard of it.
-  std::vector<std::int64_t> take_newcomers();
-  void admit(std::int64_t member, log_position end);
+  /// How much of the log is on the write quorum of `set`.
+  log_position committed_in(const replica_set& set) const;
   std::vector<std::int64_t> in_sync(time_point now) const;
   const std::string& copy_id_of(std::int64_t member) const { return copies_.at(member).copy_id; }
 
-  bool has_all(std::int64_t member, log_position log_end) const;
   bool follows(std::int64_t member) const { return copies_.contains(member); }
   /// It follows, and has not asked for anything yet.
   bool is_new(std::int64_t member) const {
@@ -85,16 +81,13 @@ private:
     bool hangs = false;
     bool has_begun = false; ///< it copies; one that follows may still find that it cannot
     bool has_caught_up = false;
-    std::optional<log_position> needed{}; ///< to be in sync; nullopt: not known yet
-    bool is_in_sync = false;
   };
 
   time_limits limits_;
   std::int32_t replicas_min_ = 1; ///< minInSyncReplicas
-  copy_rule rule_ = copy_rule::none;
-  std::set<std::int64_t> required_; ///< by the duty keeper
+  require_copies order_;
+  std::int64_t master_ = 0;
   std::map<std::int64_t, copy> copies_;
-  std::vector<std::int64_t> newcomers_;
   time_point last_look_{};
 };
 

@@ -12,6 +12,7 @@
 
 #include "actors/broker/replication/copy_table.hpp"
 #include "actors/broker/replication/piece_end.hpp"
+#include "actors/broker/replication_messages.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -32,7 +33,8 @@ namespace cafmq {
 namespace {
 
 using copying::source_tick;
-using source_inbox = extended_handle<log_source_handle, void(source_tick)>;
+using source_inbox =
+  extended_handle<log_source_handle, void(source_tick), copy_complete(await_replica_set)>;
 
 constexpr std::chrono::milliseconds source_tick_interval{250};
 /// It copies only while it starts, and then leaves without a word.
@@ -65,9 +67,10 @@ struct log_source_state {
     copy_table::time_point deadline;
   };
   struct waiting_end {
-    std::int64_t member = 0;
+    replica_set holders;
     std::optional<log_position> needed; ///< nullopt: the whole log
     caf::typed_response_promise<copy_complete> promise;
+    bool is_required = false; ///< it ends when `order` no longer has the set
   };
 
   broker_config config;
@@ -105,14 +108,6 @@ void tell_progress(source_pointer self) {
   if (state.parts.live.has_news()) use_settings(state, state.parts.live.take());
   if (state.order.rule != copy_rule::none)
     self->send(state.parts.commit_log, state.copies.progress(state.log_end));
-  for (const auto member : state.copies.take_newcomers())
-    make_request(self, state.parts.commit_log, caf::infinite, get_log_extent{})
-      .then(
-        [=](const log_extent& log) {
-          self->state.copies.admit(member, log.end);
-          tell_progress(self);
-        },
-        [](const caf::error&) {});
   auto in_sync = state.copies.in_sync(self->clock().now());
   if (in_sync == state.told_in_sync || !state.keeper) return;
   state.told_in_sync = in_sync;
@@ -125,15 +120,33 @@ void tell_progress(source_pointer self) {
 void settle_ends(source_pointer self) {
   auto& state = self->state;
   std::erase_if(state.waiting_ends, [&](auto& one) {
-    if (!state.copies.follows(one.member)) {
-      one.promise.deliver(make_error(errc::broker_not_exist, "replica " + std::to_string(one.member)
+    const auto& members = one.holders.members;
+    const auto absent = std::ranges::find_if(members, [&](std::int64_t member) {
+      return member != state.config.broker_id && !state.copies.follows(member);
+    });
+    if (absent != members.end())
+      one.promise.deliver(make_error(errc::broker_not_exist, "replica " + std::to_string(*absent)
                                                                + " is not replicating this log"));
-      return true;
-    }
-    if (!state.copies.has_all(one.member, one.needed.value_or(state.log_end))) return false;
-    one.promise.deliver(copy_complete{});
-    return true;
+    else if (one.is_required && std::ranges::count(state.order.sets, one.holders) == 0)
+      one.promise.deliver(make_error(errc::broker_not_exist, "the replica set has changed"));
+    else if (state.copies.committed_in(one.holders) >= one.needed.value_or(state.log_end))
+      one.promise.deliver(copy_complete{});
+    return !one.promise.pending();
   });
+}
+
+/// The commit log has heard of the set before this query, so what it acknowledged without it lies
+/// before the end that it reports.
+caf::result<copy_complete> await_set(source_pointer self, const replica_set& set) {
+  auto promise = self->make_response_promise<copy_complete>();
+  make_request(self, self->state.parts.commit_log, caf::infinite, get_log_extent{})
+    .then(
+      [=](const log_extent& log) {
+        self->state.waiting_ends.push_back({set, log.end, promise, true});
+        settle_ends(self);
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
 }
 
 void report_lost(const log_source_state& state, std::int64_t member, const char* why) {
@@ -372,11 +385,12 @@ void obey(source_pointer self, const require_copies& order) {
   state.keeper = caf::actor_cast<duty_keeper_handle>(self->current_sender());
   const bool is_other_reign = order.reign != state.order.reign || !order.may_serve;
   state.order = order;
-  state.copies.require(order.rule, order.members);
+  state.copies.require(order, state.config.broker_id);
   if (is_other_reign) // they have to ask the master of this reign, whoever that is
     for (const auto& [member, follower] : std::map{state.followers})
       lose(self, member);
   settle_early_followers(self);
+  settle_ends(self);
   tell_progress(self);
 }
 
@@ -450,10 +464,11 @@ source_inbox::behavior_type log_source_actor(source_pointer self, const broker_c
       auto promise = self->make_response_promise<copy_complete>();
       std::optional<log_position> needed;
       if (wish.is_rehearsal) needed = self->state.log_end;
-      self->state.waiting_ends.push_back({wish.member, needed, promise});
+      self->state.waiting_ends.push_back({{{wish.member}}, needed, promise});
       settle_ends(self);
       return promise;
     },
+    [=](const await_replica_set& request) { return await_set(self, request.set); },
     [=](const get_copies&) {
       return copies_status{self->state.copies.all(self->state.log_end, self->clock().now())};
     },

@@ -7,48 +7,66 @@
 #include <string>
 #include <vector>
 
-#include "messages/controlling.hpp"
 #include "messages/copying.hpp"
+#include "messages/replica_state.hpp"
 
 namespace cafmq {
 
-/// Which members a master under controllers waits for, and what it asks the controllers to change.
+/// Which replicas a master with controllers waits for, and what it asks the controllers to change.
 ///
-/// A member that may count as in sync is waited for: before the controllers are asked to add it,
-/// and after they are asked to drop it, until they have agreed. So each that could become the
-/// master has everything that was acknowledged.
+/// An acknowledgement needs the write quorum of each replica set that the controllers may have: the
+/// agreed one, and those that were proposed since. A set is proposed only when it has all earlier
+/// acknowledged records. So an election finds them, whichever set it counts on.
 class sync_members {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
+  struct policy {
+    std::int32_t quorum = 0; ///< for a larger set; 0: wait for all members
+    /// No member is dropped from a set that would then be smaller. The master acknowledges nothing
+    /// while it lacks them, so they stay electable.
+    std::size_t members_min = 1;
+    /// `members_min` does not hold for members that are not running.
+    bool drops_stopped = false;
+  };
+
   /// This broker leads in `now_agreed`. Members that are in sync by it get `patience` to come.
-  void begin(reign now_agreed, std::string own_copy_id, time_point patience);
+  /// `quorum`: as in `replica_directive`.
+  void begin(reign now_agreed, std::int32_t quorum, std::string own_copy_id, time_point patience);
   /// The controllers tell what they have agreed on. True: it is news.
-  bool learn(const reign& now_agreed);
+  bool learn(const reign& now_agreed, std::int32_t quorum);
   /// The controllers tell who of them does not live: nobody has patience with these.
   void miss(std::vector<std::int64_t> gone) { gone_ = {gone.begin(), gone.end()}; }
   /// The log source tells who has caught up.
   void see(copies_changed news) { copies_ = std::move(news); }
 
-  /// What the controllers have to be asked for. `waited_for` must be in force before.
-  std::optional<change_in_sync> next_change(time_point now);
-  /// That question was answered, or will not be.
-  void settle() { is_asking_ = false; }
+  /// The change to prepare. `required` then includes its set, and must be in force first.
+  std::optional<change_replica_set> next_change(time_point now, const policy& wanted);
+  /// The set has all acknowledged records, and the change is about to be sent. False: it is
+  /// outdated.
+  bool propose();
+  /// The change was answered, will not be, or was not sent.
+  void settle();
 
-  /// Without the master, sorted.
-  std::vector<std::int64_t> waited_for() const;
+  /// The sets whose write quorums an acknowledgement needs.
+  std::vector<replica_set> required() const;
+  /// Their slaves, sorted, without those that stay only because of `members_min`.
+  std::vector<std::int64_t> available() const;
   const reign& agreed() const { return agreed_; }
 
 private:
+  change_replica_set wanted_set(const policy& wanted) const;
+
   reign agreed_;
+  std::int32_t quorum_ = 0;
   std::string own_copy_id_;
   time_point patience_{};
   std::set<std::int64_t> gone_;
   copies_changed copies_;
-  bool is_asking_ = false;
-  /// A change that was asked for, and may have been agreed on: these may be in sync by it.
-  std::set<std::int64_t> maybe_;
-  change_in_sync asked_{};
+  std::vector<std::int64_t> missing_;         ///< of `agreed_`
+  std::optional<change_replica_set> pending_; ///< between `next_change` and `settle`
+  /// Were sent at this revision. The controllers may still accept any one of them.
+  std::vector<change_replica_set> proposed_;
   /// The disks by which the members in sync are known. Empty: not known in this reign yet.
   std::vector<std::string> agreed_copy_ids_;
 };

@@ -53,6 +53,7 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
     return receipt.error();
   }
   if (earlier) *receipt = earlier->receipt;
+  if (batch.was_accepted) deliveries_end = store().burst_end();
   auto promise = self->make_response_promise<send_receipt>();
   sends.add(
     store().burst_end(), wants_sync ? log_safety::synced : log_safety::written,
@@ -348,6 +349,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
     [=](const copies_advanced& news) { self->state.advance_copies(news); },
     [=](const watch_log&) { self->state.let_copy(); },
     [=](const get_log_extent&) { return self->state.store().extent(); },
+    [=](get_log_health) { return self->state.health(); },
     [=](const heal_log& gift) { return self->state.heal(gift); },
     [=](const expire_copies&) {
       self->state.expiry_due = false;

@@ -38,16 +38,22 @@ std::optional<std::string> commit_log_state::replica_shortage() const {
          + " required replicas (minInSyncReplicas) in sync; start the missing replicas";
 }
 
+log_health commit_log_state::health() {
+  return {store().extent(), store().refusal().has_value(),
+          has_led && deliveries_end > store().view()->confirmed_end()};
+}
+
 /// Answers a send that is stored, once it has the copies that it needs.
-void commit_log_state::acknowledge(waiting_send send) {
+void commit_log_state::acknowledge(waiting_send send, std::chrono::milliseconds patience) {
   const bool has_lease = !parts.lease || parts.lease->holds(now());
   const bool waits_for_none =
     copies.rule() == copy_rule::none || !send.wants_copy || planted(bug::acknowledge_before_copy);
-  const auto verdict =
-    waits_for_none && has_lease ? copy_verdict::acknowledge : copies.judge(send.end, {}, has_lease);
+  const auto verdict = waits_for_none && has_lease
+                         ? copy_verdict::acknowledge
+                         : copies.judge(send.end, {}, has_lease, patience);
   if (verdict != copy_verdict::wait) return answer(send, verdict);
   send.stored = now();
-  copies.add(send.end, *send.stored, std::move(send));
+  copies.add(send.end, *send.stored, std::move(send), patience);
   watch_copies();
 }
 
@@ -153,6 +159,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
                                    "are set aside in the store's directory truncated");
     is_copy = true;
     has_led = false;
+    deliveries_end = {};
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
     return caf::unit;

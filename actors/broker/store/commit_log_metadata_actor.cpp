@@ -39,7 +39,7 @@ caf::result<send_receipt> commit_log_state::confirm_all(const confirm_log& reque
   waiting_send waiter{self->make_response_promise<send_receipt>(), {}, store().end(), true, now()};
   waiter.is_send = false;
   auto promise = waiter.promise;
-  acknowledge(std::move(waiter));
+  acknowledge(std::move(waiter), request.patience);
   return promise;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/broker/metadata_messages.hpp"
+#include "actors/broker/replication_messages.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
@@ -29,11 +30,12 @@ CAFMQ_LOCAL_MESSAGE(cafmq::writing::continue_cleaning)
 
 namespace cafmq::writing {
 
-using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
-                              void(clean_store), void(expire_copies), void(continue_cleaning),
-                              void(use_position_source), copy_appended(append_retained),
-                              retention_done(run_retention), metadata_saved(append_metadata),
-                              send_receipt(confirm_log), metadata_saved(catalog_change)>;
+using inbox =
+  extended_handle<commit_log_handle, void(commit_burst), void(flush_store), void(clean_store),
+                  void(expire_copies), void(continue_cleaning), void(use_position_source),
+                  copy_appended(append_retained), retention_done(run_retention),
+                  metadata_saved(append_metadata), send_receipt(confirm_log),
+                  metadata_saved(catalog_change), log_health(get_log_health)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -79,11 +81,12 @@ struct commit_log_state {
   std::shared_ptr<topic_meter> meter;
   std::map<local_queue, message_queue_handle> watchers;
   slow_requests slow_sends;
-  bool is_copy = false;                           // of a master's log
-  bool has_led = false;                           // since it was a copy last, or since the start
-  copy_waiters<waiting_send> copies;              // sends that are stored, and not acknowledged yet
-  bool expiry_due = false;                        // a reminder is under way
-  log_source_handle source;                       // lets slaves copy; null: there are none
+  bool is_copy = false;              // of a master's log
+  bool has_led = false;              // since it was a copy last, or since the start
+  copy_waiters<waiting_send> copies; // sends that are stored, and not acknowledged yet
+  bool expiry_due = false;           // a reminder is under way
+  log_position deliveries_end;       // behind the last message that had waited in this broker
+  log_source_handle source;          // lets slaves copy; null: there are none
   std::vector<std::function<void()>> log_changes; // they wait for the flusher and the sealer
 
   std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
@@ -195,7 +198,8 @@ struct commit_log_state {
   bool is_only_copy() const {
     return copies.rule() == copy_rule::all_copies && copies.lacks_replicas();
   }
-  void acknowledge(waiting_send send);
+  void acknowledge(waiting_send send, std::chrono::milliseconds patience = {});
+  log_health health();
   void answer(waiting_send& send, copy_verdict verdict);
   void settle_copies();
   void watch_copies();

@@ -59,8 +59,11 @@ public:
     return !lacks_replicas() && (rule_ != copy_rule::one_copy || has_copies_);
   }
 
-  /// `has_lease`: nobody else can be the master now.
-  copy_verdict judge(log_position end, std::chrono::nanoseconds waited, bool has_lease) const {
+  /// `has_lease`: nobody else can be the master now. `patience`: how long missing replicas are
+  /// waited for.
+  copy_verdict judge(log_position end, std::chrono::nanoseconds waited, bool has_lease,
+                     std::chrono::milliseconds patience = {}) const {
+    if (lacks_replicas() && waited < std::min(patience, limit_)) return copy_verdict::wait;
     if (lacks_replicas()) return has_lease ? copy_verdict::no_copy : copy_verdict::unknown;
     const bool is_late = waited >= limit_;
     switch (rule_) {
@@ -82,15 +85,16 @@ public:
     return is_late ? copy_verdict::unknown : copy_verdict::wait;
   }
 
-  void add(log_position end, time_point now, Ticket ticket) {
-    waiting_.push_back({end, now, std::move(ticket)});
+  void add(log_position end, time_point now, Ticket ticket,
+           std::chrono::milliseconds patience = {}) {
+    waiting_.push_back({end, now, patience, std::move(ticket)});
   }
   /// Calls `tell(ticket, verdict)` for each who need not wait any more, in the order in which they
   /// came.
   template <class Tell>
   void settle(time_point now, bool has_lease, Tell&& tell) {
     std::erase_if(waiting_, [&](waiter& one) {
-      const auto verdict = judge(one.end, now - one.since, has_lease);
+      const auto verdict = judge(one.end, now - one.since, has_lease, one.patience);
       if (verdict == copy_verdict::wait) return false;
       tell(one.ticket, verdict);
       return true;
@@ -112,6 +116,7 @@ private:
   struct waiter {
     log_position end;
     time_point since;
+    std::chrono::milliseconds patience;
     Ticket ticket;
   };
 

@@ -1,15 +1,19 @@
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
 #include <doctest/doctest.h>
 #include <string_view>
 #include <unordered_set>
+#include <vector>
+
+#include "actors/rules/quorum.hpp"
 
 namespace reign_model_test {
 
-// The two arguments of docs/decisions/0016-one-master-acknowledges.md, as models small enough to
-// look at everything that can happen. Without any one of the rules the search finds the fault, so
-// the rules are needed, and the search looks where it should.
+// The arguments of the decisions 0016 (leases) and 0034 (quorums), as models small enough to look
+// at everything that can happen. Without any one of the rules the search finds the fault, so the
+// rules are needed, and the search looks where it should.
 
 namespace {
 
@@ -138,152 +142,217 @@ struct lease_world {
   }
 };
 
-// -- copies: three members, one message, no clock -------------------------------------------------
+// -- quorums: three replicas, no clock ------------------------------------------------------------
 
-enum class copy_rule : byte {
+enum class quorum_rule : byte {
   all,
-  drops_at_once,     ///< a slave that is behind is not waited for, though it may become the master
-  adds_late,         ///< a newcomer is waited for only once the controllers have agreed
-  takes_old_changes, ///< the controllers take a change that counts on what was before
-  names_anybody,     ///< a member that is not in sync becomes the master
+  without_fence,     ///< a replica goes on following after it has voted
+  one_vote,          ///< an election does not wait for its quorum
+  counts_old_epochs, ///< a record of an earlier epoch needs only the write quorum
+  proposes_early,    ///< a set is proposed before it has all acknowledged records
+  drops_at_once,     ///< the agreed set is not waited for once another is proposed
+  adds_late,         ///< a proposed set is waited for only once it is agreed
+  takes_old_changes, ///< the controllers take a change that counts on an earlier revision
 };
 
-/// Sets of members are masks.
-struct copy_world {
-  static constexpr byte members = 3;
-  static constexpr byte reigns = 3;
-  static constexpr byte changes_max = 2; ///< so that there is an end
+/// It acknowledges and elects by the product's own `committed_position` and `electable`. Messages
+/// can be late or lost, and a master can be replaced at any moment without knowing it.
+struct quorum_world {
+  static constexpr byte replicas = 3, records = 2, epochs_max = 4;
+  /// A mask of members, and this bit for a quorum of two. 0: none.
+  static constexpr byte two_suffice = 8, everybody = 7;
+  /// The epoch of each record, from 1 on; 0 behind the end.
+  using log = std::array<byte, records>;
   struct master_view {
-    byte in_sync = 0, revision = 0; ///< as the controllers have told it
-    byte maybe = 0;                 ///< was asked for, and may have been agreed on
-    byte caught_up = 0;
-    byte confirmed = 0; ///< who has said that it has the message
+    byte agreed = 0, proposed = 0, revision = 0, epoch_start = 0;
+    std::array<byte, replicas> confirmed{};
     bool operator==(const master_view&) const = default;
   };
 
-  copy_rule rule{};
-  byte epoch = 0, in_sync = 0b011, revision = 0;
-  std::array<byte, reigns> master{};
-  std::array<byte, members> knows{}; ///< the epoch that each member knows
-  byte has = 0;                      ///< the message is in these logs
-  byte was_written = 0, was_acknowledged = 0;
-  std::array<master_view, members> view{{{0b011, 0, 0, 0, 0}, {}, {}}};
-  byte is_asked = 0, asked_epoch = 0, asked_revision = 0, asked_in_sync = 0;
+  quorum_rule rule{};
+  byte epochs = 0, changes_left = 0; ///< so that there is an end
+  byte epoch = 1, set = everybody | two_suffice, revision = 0;
+  std::array<byte, epochs_max + 1> master{};
+  std::array<byte, replicas> knows{1, 1, 1};
+  std::array<byte, replicas> fenced{}; ///< 1: in the epoch that it knows
+  std::array<byte, replicas> voted{};  ///< 1 + its tip, in the present epoch
+  std::array<log, replicas> logs{};
+  std::array<master_view, replicas> view{{{everybody | two_suffice}, {}, {}}};
+  log acknowledged{};
+  byte has_conflict = 0;
+  byte sent = 0, sent_epoch = 0, sent_revision = 0; ///< a change on its way to the controllers
 
-  bool operator==(const copy_world&) const = default;
+  bool operator==(const quorum_world&) const = default;
 
-  static byte mask(byte who) { return static_cast<byte>(1 << who); }
-  bool leads(byte who) const { return master[knows[who]] == who; }
-  bool is_safe() const {
-    const auto now = master[epoch];
-    return !was_acknowledged || knows[now] != epoch || (has & mask(now)) != 0;
+  static bool has(byte mask, byte who) { return ((mask >> who) & 1) != 0; }
+  static byte length(const log& of) { return byte(std::ranges::find(of, 0) - of.begin()); }
+  static const cafmq::replica_set& set_of(byte mask) {
+    static const auto all = [] {
+      std::array<cafmq::replica_set, 16> sets;
+      for (byte one = 0; one < sets.size(); ++one) {
+        for (byte who = 0; who < replicas; ++who)
+          if (has(one, who)) sets[one].members.push_back(who);
+        sets[one].quorum = (one & two_suffice) != 0 ? 2 : 0;
+      }
+      return sets;
+    }();
+    return all[mask];
   }
 
-  byte waited_for(const master_view& by) const {
-    return rule == copy_rule::adds_late ? by.in_sync : by.in_sync | by.maybe | by.caught_up;
+  bool leads(byte who) const { return master[knows[who]] == who; }
+  bool is_safe() const {
+    const auto& own = logs[master[epoch]];
+    return !has_conflict
+           && std::equal(acknowledged.begin(), acknowledged.begin() + length(acknowledged),
+                         own.begin());
+  }
+
+  byte committed(byte who, byte mask) const {
+    const auto& by = view[who];
+    const cafmq::log_position start{rule == quorum_rule::counts_old_epochs ? 0 : by.epoch_start};
+    return byte(cafmq::committed_position(set_of(mask), start, [&](std::int64_t id) {
+                  return cafmq::log_position{id == who ? length(logs[who]) : by.confirmed[id]};
+                }).value);
+  }
+
+  /// Every master acknowledges all that it may, at once.
+  quorum_world settled() const {
+    auto next = *this;
+    for (byte who = 0; who < replicas; ++who) {
+      if (!leads(who)) continue;
+      const auto& by = view[who];
+      byte end = records;
+      if (by.proposed == 0 || rule != quorum_rule::drops_at_once) end = committed(who, by.agreed);
+      if (by.proposed != 0 && rule != quorum_rule::adds_late)
+        end = std::min(end, committed(who, by.proposed));
+      for (byte i = 0; i < end; ++i) {
+        next.has_conflict |= next.acknowledged[i] != 0 && next.acknowledged[i] != logs[who][i];
+        next.acknowledged[i] = logs[who][i];
+      }
+    }
+    return next;
   }
 
   template <class Emit>
   void each_next(Emit emit) const {
-    for (byte who = 0; who < members; ++who) {
-      if (leads(who)) each_of_master(who, emit);
-      if (knows[who] < epoch) emit(after_news(who));
+    const auto settle = [&](const quorum_world& next) { emit(next.settled()); };
+    for (byte who = 0; who < replicas; ++who) {
+      if (leads(who)) each_of_master(who, settle);
+      if (knows[who] < epoch) settle(after_news(who));
     }
-    if (is_asked) {
+    if (sent != 0) {
       auto next = *this;
-      next.is_asked = next.asked_epoch = next.asked_revision = next.asked_in_sync = 0;
+      next.sent = next.sent_epoch = next.sent_revision = 0;
       emit(next); // lost
-      if (rule == copy_rule::takes_old_changes
-          || (asked_epoch == epoch && asked_revision == revision)) {
-        next.in_sync = asked_in_sync;
+      if (rule == quorum_rule::takes_old_changes
+          || (sent_epoch == epoch && sent_revision == revision)) {
+        next.set = sent;
         ++next.revision;
         emit(next);
       }
     }
-    if (epoch + 1 < reigns) each_reign(emit);
+    if (epoch < epochs) each_of_election(emit);
   }
 
-  /// The connection to a master may close at any moment, and it may live all the same.
-  template <class Emit>
-  void each_reign(Emit emit) const {
-    for (byte who = 0; who < members; ++who) {
-      if (who == master[epoch]) continue;
-      if ((in_sync & mask(who)) == 0 && rule != copy_rule::names_anybody) continue;
-      auto next = *this;
-      ++next.epoch;
-      ++next.revision;
-      next.master[next.epoch] = who;
-      next.in_sync |= mask(who);
-      emit(next);
-      next.in_sync = mask(who);
-      emit(next);
-    }
-  }
-
-  copy_world after_news(byte who) const {
+  quorum_world after_news(byte who) const {
     auto next = *this;
     next.knows[who] = epoch;
+    next.fenced[who] = 0;
     next.view[who] = {};
-    if (master[epoch] == who) next.view[who] = {in_sync, revision, 0, 0, byte(has & mask(who))};
+    if (master[epoch] == who) next.view[who] = {set, 0, revision, length(logs[who])};
     return next;
+  }
+
+  template <class Emit>
+  void each_of_election(Emit emit) const {
+    const bool needs_votes = (set & two_suffice) != 0 && rule != quorum_rule::one_vote;
+    std::vector<cafmq::vote> votes;
+    for (byte who = 0; who < replicas; ++who) {
+      if (!has(set, who)) continue;
+      if (voted[who] != 0) votes.push_back({who, {(voted[who] - 1) / 4, {(voted[who] - 1) % 4}}});
+      if (!needs_votes || who == master[epoch]) emit(after_election(who));
+      if (needs_votes && voted[who] == 0 && knows[who] == epoch) emit(after_vote(who));
+    }
+    if (needs_votes)
+      for (const auto winner : cafmq::electable(set_of(set), votes))
+        emit(after_election(byte(winner)));
+  }
+
+  /// A master votes only after a restart, which ends its leading.
+  quorum_world after_vote(byte who) const {
+    auto next = *this;
+    const auto end = length(logs[who]);
+    next.voted[who] = byte(4 * (end == 0 ? 0 : logs[who][end - 1]) + end + 1);
+    next.fenced[who] = rule != quorum_rule::without_fence;
+    return next;
+  }
+
+  quorum_world after_election(byte who) const {
+    auto next = *this;
+    next.master[++next.epoch] = who;
+    next.voted = {};
+    next.revision = 0;
+    // The winner's earlier epoch ends with the news; its log no longer changes before that.
+    return next.after_news(who).settled();
   }
 
   template <class Emit>
   void each_of_master(byte who, Emit emit) const {
+    if (fenced[who]) return;
     const auto& by = view[who];
-    auto next = *this;
-    if (!was_written) {
-      next.was_written = 1;
-      next.has |= mask(who);
-      next.view[who].confirmed = mask(who);
+    if (const auto end = length(logs[who]); end < records) {
+      auto next = *this;
+      next.logs[who][end] = knows[who];
       emit(next);
     }
-    const byte needed = waited_for(by) | mask(who);
-    if ((has & mask(who)) != 0 && (by.confirmed & needed) == needed) {
-      next = *this;
-      next.was_acknowledged = 1;
-      emit(next);
-    }
-    for (byte slave = 0; slave < members; ++slave)
-      if (slave != who && knows[slave] == knows[who]) each_copy(who, slave, emit);
-    if (!is_asked && revision < changes_max) emit(after_question(who));
+    for (byte slave = 0; slave < replicas; ++slave)
+      if (slave != who && knows[slave] == knows[who] && !fenced[slave])
+        emit(after_copy(who, slave));
     if (knows[who] == epoch && by.revision < revision) {
-      next = *this;
-      next.view[who].in_sync = in_sync;
+      auto next = *this;
+      next.view[who].agreed = set;
       next.view[who].revision = revision;
-      next.view[who].maybe = 0;
+      next.view[who].proposed = 0;
       emit(next);
     }
+    if (changes_left == 0 || sent != 0 || by.proposed != 0) return;
+    for (const byte wanted : {1, 2, 3, 4, 5, 6, 7, 15})
+      if (has(wanted, who) && wanted != by.agreed
+          && (committed(who, wanted) == length(logs[who]) || rule == quorum_rule::proposes_early))
+        emit(after_proposal(who, wanted));
   }
 
-  template <class Emit>
-  void each_copy(byte who, byte slave, Emit emit) const {
+  /// The slave truncates what differs, and otherwise takes one more record.
+  quorum_world after_copy(byte who, byte slave) const {
     auto next = *this;
-    next.view[who].caught_up |= mask(slave);
-    if ((has & mask(who)) != 0) {
-      next.has |= mask(slave);
-      next.view[who].confirmed |= mask(slave);
-    } else {
-      next.has &= static_cast<byte>(~mask(slave)); // the master does not have it: cut off
-    }
-    emit(next);
-    next = *this;
-    next.view[who].caught_up &= static_cast<byte>(~mask(slave)); // it is gone
-    emit(next);
+    auto& copy = next.logs[slave];
+    auto common = byte(std::ranges::mismatch(copy, logs[who]).in1 - copy.begin());
+    common = std::min(common, length(copy));
+    if (common < length(copy))
+      std::fill(copy.begin() + common, copy.end(), 0);
+    else if (common < length(logs[who]) && view[who].confirmed[slave] == common)
+      copy[common] = logs[who][common];
+    next.view[who].confirmed[slave] = length(copy);
+    return next;
   }
 
-  copy_world after_question(byte who) const {
+  quorum_world after_proposal(byte who, byte wanted) const {
     auto next = *this;
-    auto& by = next.view[who];
-    next.is_asked = 1;
-    next.asked_epoch = knows[who];
-    next.asked_revision = by.revision;
-    next.asked_in_sync = by.caught_up | mask(who);
-    by.maybe |= next.asked_in_sync;
-    if (rule == copy_rule::drops_at_once) by.in_sync = next.asked_in_sync;
+    --next.changes_left;
+    next.sent = next.view[who].proposed = wanted;
+    next.sent_epoch = knows[who];
+    next.sent_revision = view[who].revision;
     return next;
   }
 };
+
+quorum_world bounded(byte last_epoch, byte changes, quorum_rule rule = quorum_rule::all) {
+  quorum_world world;
+  world.rule = rule;
+  world.epochs = last_epoch;
+  world.changes_left = changes;
+  return world;
+}
 
 } // namespace
 
@@ -300,16 +369,21 @@ TEST_CASE("reign_model: two members never hold a lease at once, and each rule is
   }
 }
 
-TEST_CASE("reign_model: a master that waits for copies can be replaced at any moment") {
-  const auto sound = explore(copy_world{});
-  CHECK(sound.is_safe);
-  CHECK(sound.states > 1'000);
-  for (const auto missing : {copy_rule::drops_at_once, copy_rule::adds_late,
-                             copy_rule::takes_old_changes, copy_rule::names_anybody}) {
+TEST_CASE("D30 reign_model: every elected master has all acknowledged records") {
+  for (const auto& world : {bounded(4, 0), bounded(3, 1), bounded(2, 3)}) {
+    const auto sound = explore(world);
+    CHECK(sound.is_safe);
+    CHECK(sound.states > 10'000);
+  }
+}
+
+TEST_CASE("D30 reign_model: each rule of the quorums is needed") {
+  using enum quorum_rule;
+  CHECK_FALSE(explore(bounded(4, 0, counts_old_epochs)).is_safe);
+  for (const auto missing :
+       {without_fence, one_vote, proposes_early, drops_at_once, adds_late, takes_old_changes}) {
     CAPTURE(static_cast<int>(missing));
-    copy_world world;
-    world.rule = missing;
-    CHECK_FALSE(explore(world).is_safe);
+    CHECK_FALSE(explore(bounded(3, 1, missing)).is_safe);
   }
 }
 

@@ -47,19 +47,20 @@ TEST_CASE("replica_standing: it survives a report, and earlier releases count as
   CHECK(standing_of(report) == standing);
 }
 
-TEST_CASE("D24: only the master is told the other replicas") {
+TEST_CASE("D24: of an earlier release, only the master is told the other replicas") {
   course_stage stage;
   stage.begin_reign_of_1();
   const auto agreed = stage.agreed.find(name)->reign;
   const auto slave = course_stage::member(2, 100, 1);
   CHECK(stage.course.answer(slave, stage.now).reign == agreed);
-  auto told = stage.course.answer(course_stage::member(1, 100, 1), stage.now).reign;
-  CHECK(take_peers(told)
-        == std::map<std::int64_t, std::string>{{2, slave.address},
-                                               {3, course_stage::member(3).address}});
-  CHECK(told == agreed);
-  CHECK(take_peers(told).empty()); // as from a controller of an earlier release
-  CHECK(told == agreed);
+  const auto told =
+    as_directive(stage.course.answer(course_stage::member(1, 100, 1), stage.now), 1);
+  CHECK(told.replicas
+        == std::vector<known_replica>{{2, slave.address}, {3, course_stage::member(3).address}});
+  CHECK(told.told.reign == agreed);
+  const auto plain = as_directive(told.told, 1); // as from a controller of release 1.0
+  CHECK(plain.replicas.empty());
+  CHECK(plain.told.reign == agreed);
 }
 
 TEST_CASE("D24: a restored master that was alone in sync waits for the others") {
@@ -122,14 +123,14 @@ TEST_CASE("D24: a forced master begins after the lease, and only then may others
   stage.begin_reign_of_1();
   const std::vector all{stage.member(1, 900, 1), stage.member(2, 100, 1)};
   REQUIRE(run(stage, all, 2s) == 0);
-  CHECK_FALSE(allows_discarding(stage.course.answer(all[1], stage.now), 2));
+  CHECK_FALSE(as_directive(stage.course.answer(all[1], stage.now), 2).may_discard);
   CHECK(stage.course.force(name, 3, stage.now));
   REQUIRE_FALSE(stage.course.force(name, 2, stage.now));
   CHECK(stage.course.answer(all[0], stage.now).lease == 0ms);
   CHECK(run(stage, all, 2s) == 0);
   CHECK(run(stage, all, 1s) == 2);
   CHECK(stage.agreed.find(name)->reign.in_sync == std::vector<std::int64_t>{2});
-  CHECK(allows_discarding(stage.course.answer(all[0], stage.now), 1));
+  CHECK(as_directive(stage.course.answer(all[0], stage.now), 1).may_discard);
 }
 
 } // namespace reign_overruling_test

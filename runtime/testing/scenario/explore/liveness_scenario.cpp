@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 using names = std::vector<std::string>;
 
-/// What docs/production.md promises, beyond the check interval of a load balancer.
+/// What docs/guarantees.md promises, beyond the check interval of a load balancer.
 constexpr auto promised_pause = 5s;
 
 class liveness_generator {

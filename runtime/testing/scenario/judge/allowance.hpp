@@ -10,8 +10,8 @@
 
 namespace cafmq::scenario {
 
-/// A reason for which a checker accepts what would otherwise be a violation. docs/durability.md
-/// states the conditions of each.
+/// A reason for which a checker accepts what would otherwise be a violation.
+/// docs/internals/allowances.md states the conditions of each.
 enum class allowance : std::uint8_t {
   // Something that was confirmed is lost or skipped.
   unflushed,
@@ -74,7 +74,7 @@ struct allowance_row {
   bool excuses_loss = false; ///< of a confirmed record, or a skipped message; off if strict
 };
 
-/// In the order of the enum. test/tidy compares it with docs/durability.md.
+/// In the order of the enum. test/tidy compares it with docs/internals/allowances.md.
 inline constexpr std::array allowance_table{
   allowance_row{allowance::unflushed, "unflushed", true},
   allowance_row{allowance::lost_disk, "lost-disk", true},

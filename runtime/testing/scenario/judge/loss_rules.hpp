@@ -11,7 +11,7 @@
 namespace cafmq::scenario {
 
 /// Decides which acknowledged messages may be missing. Each rule is as tight as the store's own
-/// promise: docs/durability.md. `evidence` must outlive it.
+/// promise: docs/internals/allowances.md. `evidence` must outlive it.
 class loss_rules {
 public:
   explicit loss_rules(const evidence& seen);

@@ -5,8 +5,8 @@
 
 namespace cafmq::scenario {
 
-// The general promises, each as a check of a whole run. See docs/invariants.md for their numbers,
-// and docs/durability.md for what may be missing after which fault.
+// The general promises, each as a check of a whole run. See docs/internals/invariants.md for their
+// numbers, and docs/internals/allowances.md for what may be missing after which fault.
 
 // -- messages, message_promises.cpp ---------------------------------------------------------------
 

@@ -7,7 +7,7 @@
 namespace cafmq::scenario {
 
 // What the remoting protocol cannot guarantee. These are the only exceptions that the checkers make
-// for it, and none applies to native clients alone. docs/durability.md lists them for users.
+// for it, and none applies to native clients alone. docs/internals/allowances.md lists them.
 
 /// The exits and failovers of brokers and proxies while the send was in flight. A remoting resend
 /// looks like a first send, so each can leave a copy.

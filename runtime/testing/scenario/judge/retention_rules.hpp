@@ -8,7 +8,7 @@
 
 namespace cafmq::scenario {
 
-/// When docs/retention.md lets a message expire. Scenario and history must outlive it.
+/// When docs/storage.md lets a message expire. Scenario and history must outlive it.
 class retention_rules {
 public:
   retention_rules(const story& of, const chronicle& run);

@@ -84,6 +84,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       records_.will_copy(cluster_.system.scheduler().name_of(to));
     else if (what.match_elements<member_told>())
       note_reign(what.get_as<member_told>(0).reign);
+    else if (what.match_elements<replica_directive>())
+      note_reign(what.get_as<replica_directive>(0).told.reign);
     else if (what.match_elements<reign_changed>())
       note_reign(what.get_as<reign_changed>(0).reign);
     for (const auto& receipt : receipts_in(what)) {

@@ -14,6 +14,13 @@ struct table_stage {
   copy_table table{{20s, 15s, 1000}};
   copy_table::time_point now{100s};
 
+  /// Replica 9 is the master.
+  void require(copy_rule rule, const std::vector<std::int64_t>& slaves, std::int32_t quorum = 0,
+               log_position epoch_start = {}) {
+    replica_set set{slaves, quorum};
+    set.members.push_back(9);
+    table.require({1, rule, slaves, true, {set}, epoch_start}, 9);
+  }
   void follow(std::int64_t member) {
     table.follow(member, "10.0.0." + std::to_string(member) + ":1", "disk", now);
   }
@@ -36,7 +43,7 @@ followed_log other_log(log_extent log, std::int64_t common_end) {
 } // namespace
 
 TEST_CASE_FIXTURE(table_stage, "D6: a synchronous master counts the slave that is the furthest") {
-  table.require(copy_rule::one_copy, {});
+  require(copy_rule::one_copy, {});
   CHECK_FALSE(table.progress({500}).has_copies);
   follow(1);
   follow(2);
@@ -49,7 +56,7 @@ TEST_CASE_FIXTURE(table_stage, "D6: a synchronous master counts the slave that i
 
 TEST_CASE_FIXTURE(table_stage,
                   "a synchronous master does not wait for a slave that refuses its log") {
-  table.require(copy_rule::one_copy, {});
+  require(copy_rule::one_copy, {});
   follow(1); // and finds that its own log is another one
   CHECK_FALSE(table.progress({500}).has_copies);
   hear(1, 0, 500);
@@ -58,7 +65,7 @@ TEST_CASE_FIXTURE(table_stage,
 
 TEST_CASE_FIXTURE(table_stage,
                   "D18: with controllers every member in sync has what was confirmed") {
-  table.require(copy_rule::all_copies, {1, 2});
+  require(copy_rule::all_copies, {1, 2});
   follow(1);
   hear(1, 500, 500);
   CHECK(table.progress({500}).copied.value == 0); // member 2 may be the next master, and lacks it
@@ -67,25 +74,24 @@ TEST_CASE_FIXTURE(table_stage,
   CHECK(table.progress({500}).copied.value == 400);
 }
 
-TEST_CASE_FIXTURE(table_stage,
-                  "D18: a slave is in sync only with all that was confirmed before it was waited "
-                  "for") {
-  table.require(copy_rule::all_copies, {});
+TEST_CASE_FIXTURE(table_stage, "D30: a quorum does not wait for the slowest slave") {
+  require(copy_rule::all_copies, {1, 2}, 2, {300});
   follow(1);
+  follow(2);
+  hear(1, 300, 500);
+  hear(2, 100, 500);
+  CHECK(table.progress({500}).copied.value == 100); // nothing of this epoch is on a quorum
   hear(1, 500, 500);
-  CHECK(table.take_newcomers() == std::vector<std::int64_t>{1});
-  CHECK(table.in_sync(now).empty());
-  table.admit(1, {700}); // the log had grown before anybody waited for it
-  CHECK(table.in_sync(now).empty());
-  hear(1, 700, 700);
-  CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
+  CHECK(table.progress({500}).copied.value == 500);
+  CHECK(table.committed_in({{2, 9}}).value == 100); // not ready to replace the set
+  table.set_limits({}, 3);
+  CHECK(table.progress({500}).copied.value == 100);
 }
 
 TEST_CASE_FIXTURE(table_stage,
                   "a slave under load stays in sync though it never has the very end") {
   follow(1);
   hear(1, 100, 100);
-  table.admit(1, {100});
   for (int i = 2; i < 100; ++i) {
     now += 1s;
     hear(1, i * 100 - 100, i * 100);
@@ -106,8 +112,6 @@ TEST_CASE_FIXTURE(table_stage, "a slave that hangs is not waited for until it ha
   };
   follow(1);
   hear(1, 100, 100);
-  table.take_newcomers();
-  table.admit(1, {100});
   pass(4s); // it waits for news
   CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
   table.serve(1, now);
@@ -115,20 +119,19 @@ TEST_CASE_FIXTURE(table_stage, "a slave that hangs is not waited for until it ha
   CHECK(table.in_sync(now).size() == 1);
   pass(500ms);
   CHECK(table.in_sync(now).empty());
-  table.require(copy_rule::one_copy, {});
+  require(copy_rule::one_copy, {});
   CHECK_FALSE(table.progress({200}).has_copies);
-  table.require(copy_rule::all_copies, {1}); // the controllers have not agreed yet
+  require(copy_rule::all_copies, {1}); // the controllers have not agreed yet
   CHECK(table.progress({200}).copied.value == 100);
-  table.require(copy_rule::all_copies, {});
+  require(copy_rule::all_copies, {});
   CHECK_FALSE(table.progress({200}).has_copies);
   hear(1, 200, 200);
-  CHECK(table.take_newcomers() == std::vector<std::int64_t>{1});
+  CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
 }
 
 TEST_CASE_FIXTURE(table_stage, "a master that was halted itself gives its slaves another chance") {
   follow(1);
   hear(1, 100, 100);
-  table.admit(1, {100});
   table.drop_slow(now);
   table.serve(1, now);
   now += 10s;
@@ -165,10 +168,9 @@ TEST_CASE("a master that returns takes what continues its log, and nothing else"
 
 TEST_CASE_FIXTURE(table_stage, "copy_table: a slave with pieces in flight stays in sync under "
                                "load, until it stops acknowledging them") {
-  table.require(copy_rule::all_copies, {});
+  require(copy_rule::all_copies, {});
   follow(1);
   hear(1, 100, 100);
-  table.admit(1, {100});
   for (std::int64_t position = 100; position < 700; ++position) {
     now += 100ms;
     table.hear(1, {position}, {position + 3}, now, {position + 2});

@@ -30,7 +30,7 @@ struct source_stage {
     return answer;
   }
   void lead(std::int64_t reign) {
-    system.send(source, require_copies{reign, copy_rule::all_copies, {2}, true});
+    system.send(source, require_copies{reign, copy_rule::all_copies, {2}, true, {{{0, 2}}}});
   }
 
   test::store_stage<test::faulty_directory> store;

@@ -1,0 +1,93 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+
+#include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+
+// A master keeps the controllers' in-sync set up to date.
+
+namespace cafmq::controlled_keeper {
+
+namespace {
+
+/// How long due timers and committed transactions wait for stopped slaves, which are then dropped
+/// from the in-sync set and can no longer be elected.
+constexpr std::chrono::seconds delivery_patience{10};
+
+/// A quorum needs replicas that obey fences, and controllers that count votes.
+sync_members::policy policy_of(pointer self) {
+  const auto& state = self->state;
+  sync_members::policy result;
+  if (rule_of(state.config) != copy_rule::all_copies) return result;
+  const bool has_earlier_release = std::ranges::any_of(state.controllers,
+                                                       [](const auto& one) {
+                                                         return !one.is_removed && one.capabilities
+                                                                && !one.has(capability::quorums);
+                                                       })
+                                   || std::ranges::any_of(state.replicas, [](const auto& one) {
+                                        return one.is_running && !one.obeys_fences;
+                                      });
+  if (!state.config.all_ack_in_sync_state_set && !has_earlier_release)
+    result.quorum = std::max(state.config.min_in_sync_replicas, 2);
+  const auto slaves = std::ranges::count_if(
+    state.replicas, [&](const auto& one) { return one.id != state.config.broker_id; });
+  if (slaves > 1) result.members_min = static_cast<std::size_t>(state.config.min_in_sync_replicas);
+  result.drops_stopped =
+    state.hiding_since && self->clock().now() - *state.hiding_since >= delivery_patience;
+  return result;
+}
+
+void propose(pointer self, const change_replica_set& next, const std::function<void()>& settle) {
+  const auto then = [=](const caf::expected<reign>& agreed) {
+    settle();
+    // A later revision than the proposed one may have another quorum.
+    if (agreed)
+      take_reign(self, *agreed, agreed->revision == next.change.revision + 1 ? next.quorum : -1);
+    if (agreed) settle_members(self);
+  };
+  if (next.quorum > 0)
+    ask_controller(self, next, then);
+  else
+    ask_controller(self, next.change, then);
+}
+
+} // namespace
+
+void require_members(pointer self) {
+  const auto& state = self->state;
+  self->send(state.parts.source,
+             require_copies{state.now.epoch, rule_of(state.config), state.members.available(), true,
+                            state.members.required(), state.epoch_start});
+}
+
+/// D30: a new set is waited for, and has every acknowledged record, before the controllers hear of
+/// it.
+void settle_members(pointer self) {
+  auto& state = self->state;
+  if (state.duty != broker_duty::leading) return;
+  const auto available = state.members.available();
+  const auto next = state.members.next_change(self->clock().now(), policy_of(self));
+  if (next || available != state.members.available()) require_members(self);
+  if (!next) {
+    if (available != state.members.available()) report_now(self);
+    return;
+  }
+  const auto is_current = [=] { return self->state.now.epoch == next->change.epoch; };
+  const auto settle = [=] {
+    if (!is_current()) return;
+    self->state.members.settle();
+    require_members(self);
+  };
+  if (rule_of(state.config) == copy_rule::none) {
+    if (state.members.propose()) propose(self, *next, settle);
+    return;
+  }
+  make_request(self, caf::actor_cast<replica_set_handle>(state.parts.source), state.lease / 2,
+               await_replica_set{{next->change.in_sync, next->quorum}})
+    .then(
+      [=](const copy_complete&) {
+        is_current() && self->state.members.propose() ? propose(self, *next, settle) : settle();
+      },
+      [=](const caf::error&) { settle(); });
+}
+
+} // namespace cafmq::controlled_keeper

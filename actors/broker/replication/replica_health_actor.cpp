@@ -1,0 +1,122 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+#include "actors/support/log.hpp"
+
+// What a replica finds out about itself for the controllers.
+
+namespace cafmq::controlled_keeper {
+
+namespace {
+
+replica_fault fault_of(const controlled_keeper_state& state, caf::actor_clock::time_point now) {
+  const auto disk = state.disk.fault(now, state.lease);
+  const bool lacks_quorum =
+    state.duty == broker_duty::leading
+    && 1 + std::ssize(state.members.available()) < replicas_needed(state.config);
+  const bool disk_works = disk == replica_fault::none || disk == replica_fault::slow_disk;
+  return lacks_quorum && disk_works ? replica_fault::no_quorum : disk;
+}
+
+void probe(pointer self, std::int64_t id, const std::string& address) {
+  if (!self->state.probes.open.insert(id).second) return;
+  const auto limit = self->state.lease / 2;
+  const auto finish = [=](bool has_answered) {
+    auto& probes = self->state.probes;
+    if (probes.open.erase(id) == 0) return;
+    if (has_answered ? probes.reachable.insert(id).second : probes.reachable.erase(id) > 0)
+      report_now(self);
+  };
+  const auto fail = [=](const caf::error&) { finish(false); };
+  make_request(self, self->state.parts.connector, limit, connect_broker{address})
+    .then(
+      [=](const broker_link& link) {
+        if (!link.capabilities.has(capability::metadata_log)) return finish(false);
+        make_request(self, caf::actor_cast<metadata_log_handle>(link.handle), limit, describe_log{})
+          .then([=](const log_description&) { finish(true); }, fail);
+      },
+      fail);
+}
+
+} // namespace
+
+replica_condition condition_of(pointer self) {
+  const auto& state = self->state;
+  replica_condition result;
+  result.tip.end = state.log->end;
+  for (const auto& epoch : state.log->epochs) {
+    if (epoch.start < state.log->end) result.tip.epoch = epoch.number;
+    result.newest_epoch = epoch.number;
+  }
+  result.log_id = state.log_id;
+  result.fault = fault_of(state, self->clock().now());
+  result.replicas_min = replicas_needed(state.config);
+  result.reachable.assign(state.probes.reachable.begin(), state.probes.reachable.end());
+  result.fence = state.obeyed_fence;
+  return result;
+}
+
+void take_health(pointer self, const log_health& health) {
+  auto& state = self->state;
+  state.log = health.log;
+  if (!health.hides_deliveries)
+    state.hiding_since.reset();
+  else if (!state.hiding_since)
+    state.hiding_since = self->clock().now();
+}
+
+void probe_peers(pointer self, bool is_wanted) {
+  auto& state = self->state;
+  if (!is_wanted) {
+    state.probes = {};
+    return;
+  }
+  const auto now = self->clock().now();
+  if (now < state.probes.next) return;
+  state.probes.next = now + state.lease / 8;
+  for (const auto& one : state.replicas)
+    if (one.id != state.config.broker_id) probe(self, one.id, one.address);
+}
+
+void read_log_id(pointer self) {
+  auto& state = self->state;
+  if (std::exchange(state.reads_log_id, true)) return;
+  make_request(self, caf::actor_cast<metadata_log_handle>(state.parts.metadata_store),
+               caf::infinite, describe_log{})
+    .then(
+      [=](const log_description& own) {
+        self->state.reads_log_id = false;
+        self->state.log_id = own.log_id;
+      },
+      [=](const caf::error&) { self->state.reads_log_id = false; });
+}
+
+/// The follower answers after it has stopped, and the commit log after the last piece that the
+/// follower has acknowledged.
+void obey_fence(pointer self, const epoch_fence& fence) {
+  auto& state = self->state;
+  if (fence.epoch == 0 || fence.epoch < state.now.epoch || fence.epoch < state.fence.epoch
+      || fence == state.fence)
+    return;
+  state.fence = fence;
+  const auto fail = [=](const caf::error&) { self->state.fence.token = 0; }; // it is sent again
+  const auto vote = [=](const log_health& health) {
+    take_health(self, health);
+    if (self->state.fence != fence) return;
+    self->state.obeyed_fence = fence;
+    report_now(self);
+  };
+  self->send(state.follower, stop_following{});
+  make_request(self, state.follower, caf::infinite, get_follow_state{})
+    .then(
+      [=](const follow_news&) {
+        make_request(self, caf::actor_cast<log_health_handle>(self->state.parts.commit_log),
+                     caf::infinite, get_log_health{})
+          .then(vote, fail);
+      },
+      fail);
+}
+
+} // namespace cafmq::controlled_keeper

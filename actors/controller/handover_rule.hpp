@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "messages/replica_state.hpp"
+
+namespace cafmq {
+
+/// Lower is better. All faults that stop sends are equal.
+int severity_of(replica_fault fault);
+
+/// D31: the replicas that would do the job better than `master`, by what the `running` ones have
+/// reported. A handover strictly improves something, so equally faulty replicas never take turns.
+/// Whether they have all acknowledged records is not considered here.
+std::vector<std::int64_t> better_masters(std::int64_t master,
+                                         const std::map<std::int64_t, replica_condition>& running);
+
+} // namespace cafmq

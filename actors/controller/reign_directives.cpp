@@ -1,0 +1,102 @@
+#include <algorithm>
+#include <utility>
+
+#include "actors/controller/reign_course.hpp"
+
+// What the controller leader tells replicas and tools, and records about replicas.
+
+namespace cafmq {
+
+namespace {
+
+/// As many as a master admits.
+constexpr std::size_t recorded_replicas_max = 100;
+
+} // namespace
+
+std::vector<known_replica> reign_course::replicas(const broker_name& broker, time_point now) const {
+  std::map<std::int64_t, known_replica> all;
+  for (const auto& [id, address] : agreed_.replicas_of(broker).addresses)
+    all[id] = {id, address};
+  if (const auto name = names_.find(broker); name != names_.end())
+    for (const auto& [id, one] : name->second.members)
+      all[id] = {id, one.report.address, lives(one, now), one.condition.has_value(),
+                 one.condition ? one.condition->fault : replica_fault::none};
+  std::vector<known_replica> result;
+  result.reserve(all.size());
+  for (auto& [id, one] : all)
+    result.push_back(std::move(one));
+  return result;
+}
+
+replica_directive reign_course::directive_for(const report_member& report, time_point now) const {
+  replica_directive result;
+  auto& told = result.told;
+  told.reign.broker = report.broker;
+  told.lease = rules_.lease;
+  told.moment = now.time_since_epoch().count();
+  const auto* agreed = agreed_.find(report.broker);
+  if (agreed == nullptr) return result;
+  static const name_state unheard{};
+  const auto found = names_.find(report.broker);
+  const auto& name = found != names_.end() ? found->second : unheard;
+  const auto epoch = agreed->reign.epoch;
+  const bool is_master = agreed->reign.master == report.member;
+  const bool has_restarted = is_master && agreed->master_life != report.life;
+  if (name.fence.epoch == epoch && (!is_master || has_restarted)) result.fence = name.fence;
+  if (has_restarted) return result;
+  told.reign = agreed->reign;
+  result.quorum = agreed->quorum;
+  result.replicas = replicas(report.broker, now);
+  result.log_id = agreed_.replicas_of(report.broker).log_id;
+  result.wants_probes = name.faulty_since.has_value();
+  // A successor may be elected at any moment: no more time for this one.
+  if (is_master && (under_way_.contains(report.broker) || name.takeover))
+    told.lease = milliseconds{0};
+  if (is_master)
+    told.gone = gone(report.broker, now);
+  else
+    result.may_discard = rules_.may_elect_unclean || name.forced_epoch == epoch
+                         || name.succeeded.contains(report.member);
+  return result;
+}
+
+member_told reign_course::answer(const report_member& report, time_point now) const {
+  return as_member_told(directive_for(report, now), report.member);
+}
+
+std::set<broker_name> reign_course::take_changed() { return std::exchange(changed_, {}); }
+
+std::optional<replica_record> reign_course::due_record(const broker_name& broker,
+                                                       time_point now) const {
+  const auto* agreed = agreed_.find(broker);
+  const auto name = names_.find(broker);
+  if (agreed == nullptr || name == names_.end()) return std::nullopt;
+  const auto recorded = agreed_.replicas_of(broker);
+  auto record = recorded;
+  for (const auto& [id, one] : name->second.members)
+    if (record.addresses.size() < recorded_replicas_max || record.addresses.contains(id))
+      record.addresses[id] = one.report.address;
+  const auto* master = running_master(*agreed, name->second, now);
+  if (master != nullptr && master->condition && !master->condition->log_id.empty())
+    record.log_id = master->condition->log_id;
+  return record == recorded ? std::nullopt : std::optional{record};
+}
+
+std::optional<replica_record> reign_course::without_stopped(const broker_name& broker,
+                                                            time_point now) {
+  const auto name = names_.find(broker);
+  if (now - began_ < rules_.lease || name == names_.end() || name->second.takeover)
+    return std::nullopt;
+  auto record = agreed_.replicas_of(broker);
+  bool has_stopped = false;
+  for (const auto& one : replicas(broker, now)) {
+    if (one.is_running || is_in_sync(broker, one.id)) continue;
+    record.addresses.erase(one.id);
+    name->second.members.erase(one.id);
+    has_stopped = true;
+  }
+  return has_stopped ? std::optional{record} : std::nullopt;
+}
+
+} // namespace cafmq

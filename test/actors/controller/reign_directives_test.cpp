@@ -1,0 +1,89 @@
+#include <doctest/doctest.h>
+
+#include "actors/controller/raft/raft_codec.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "support/course_stage.hpp"
+
+namespace reign_directives_test {
+
+using namespace cafmq;
+using namespace cafmq::test::elections;
+using namespace std::chrono_literals;
+
+struct recorded_stage : course_stage {
+  recorded_stage() {
+    begin_quorum_of_1();
+    record(course.due_record(name, now));
+  }
+  void record(const std::optional<replica_record>& next) {
+    REQUIRE(next);
+    REQUIRE(reign_register::was_done(agreed.apply(write_command(*next))));
+  }
+};
+
+TEST_CASE_FIXTURE(recorded_stage, "directives: a new leader knows the replicas and their log") {
+  CHECK_FALSE(course.due_record(name, now));
+  reign_register restored;
+  REQUIRE(restored.restore(agreed.image()));
+  CHECK(restored.all() == agreed.all());
+  reign_course next{restored, {}};
+  next.begin(now);
+  next.hear(replica(1, 100), now);
+  const auto directive = next.directive_for(member(1), now);
+  CHECK(directive.quorum == 2);
+  CHECK(directive.log_id == "log");
+  CHECK(directive.replicas
+        == std::vector<known_replica>{{1, "1:1", true, true}, {2, "2:1"}, {3, "3:1"}});
+}
+
+TEST_CASE_FIXTURE(recorded_stage, "directives: only a stopped replica out of sync is forgotten") {
+  now += 10s;
+  course.hear(replica(1, 100), now);
+  CHECK_FALSE(course.without_stopped(name, now));
+  set_in_sync({1, 2});
+  record(course.without_stopped(name, now));
+  CHECK(course.replicas(name, now).size() == 2);
+  CHECK_FALSE(course.due_record(name, now));
+}
+
+TEST_CASE_FIXTURE(recorded_stage, "D24 directives: a longer log with another id does not win") {
+  set_in_sync({1, 2});
+  now += 10s;
+  for (const std::int64_t id : {1, 2, 3}) {
+    auto report = replica(id, id * 100);
+    report.member.life = "another life";
+    report.standing.is_verified = false;
+    if (id == 3) report.condition.log_id = "another log";
+    course.hear(report, now);
+  }
+  CHECK(settle() == 2);
+}
+
+TEST_CASE_FIXTURE(recorded_stage, "directives: release 1.2 reads a quorum as a power failure") {
+  // Its format: the last entry of a name counts, and a copy id is compared as a whole.
+  const auto image = agreed.image();
+  field_reader in{image};
+  std::int64_t epoch = 0;
+  std::vector<std::string> copy_ids;
+  for (auto entries = in.number(); entries > 0; --entries) {
+    CHECK(in.text() == name.value);
+    epoch = in.signed_number();
+    in.signed_number();
+    in.text();
+    in.signed_number();
+    copy_ids.resize(in.number());
+    for (auto& id : copy_ids) {
+      in.signed_number();
+      id = in.text();
+    }
+    in.text();
+    in.flag();
+    CHECK(in.number() == 0);
+  }
+  REQUIRE(in.is_done());
+  CHECK(epoch == agreed.find(name)->reign.epoch);
+  CHECK(copy_ids.at(1) != "disk 2");
+  CHECK(is_same_store(copy_ids.at(1), "disk 2"));
+}
+
+} // namespace reign_directives_test

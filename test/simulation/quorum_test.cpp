@@ -1,0 +1,211 @@
+#include <doctest/doctest.h>
+
+#include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
+
+namespace cafmq::quorum_test {
+
+using namespace std::chrono_literals;
+using std::chrono::milliseconds;
+
+/// The replicas "1", "2" and "3" of broker "a", with a controller. "1" is the master.
+struct three_replicas : simulation::simulated_cluster {
+  explicit three_replicas(const std::function<void(broker_config&)>& adjust = {},
+                          bool has_old_controller = false) {
+    add_name_server("names");
+    add_controller("controller");
+    if (has_old_controller) network.earlier_releases.insert(address("controller"));
+    REQUIRE_FALSE(start("names"));
+    REQUIRE_FALSE(start("controller"));
+    broker_config config;
+    config.store = simulation::small_store();
+    config.broker_name = "a";
+    config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 2;
+    if (adjust) adjust(config);
+    for (config.broker_id = 1; config.broker_id <= 3; ++config.broker_id) {
+      add_broker(std::to_string(config.broker_id), config);
+      REQUIRE_FALSE(start(std::to_string(config.broker_id)));
+      system.advance(5s);
+    }
+    REQUIRE(agreed().in_sync.size() == 3);
+    REQUIRE(is_acknowledged());
+  }
+
+  reign agreed() {
+    return system.ask<controller_status>(controller("controller"), get_controller_status{})
+      ->reigns.at(0);
+  }
+  std::string master() { return std::to_string(agreed().master); }
+
+  template <class Response, class Request>
+  caf::expected<Response> within(milliseconds limit, Request request) {
+    if (!runs(master())) {
+      system.advance(limit);
+      return make_error(errc::broker_not_exist, "the master is not running");
+    }
+    const auto pending = system.request<Response>(broker(master()), std::move(request));
+    system.advance(limit);
+    return pending.done() ? pending.get() : make_error(errc::request_timeout, "no response");
+  }
+  bool is_acknowledged(milliseconds limit = 100ms) {
+    byte_block::bytes drafts;
+    encode_draft(drafts, {.topic = "orders", .body = "body", .properties = {}});
+    send_batch batch;
+    batch.topic.value = "orders";
+    batch.drafts = byte_block{std::move(drafts)};
+    const auto receipt = within<send_receipt>(limit, batch);
+    const bool is_ok = receipt && receipt->status == send_status::send_ok;
+    acknowledged += is_ok ? 1 : 0;
+    return is_ok;
+  }
+  /// A producer tries again and again.
+  bool resumes_within(milliseconds limit) {
+    for (; limit > 0ms; limit -= 100ms)
+      if (is_acknowledged()) return true;
+    return false;
+  }
+  bool has_all_acknowledged() {
+    return within<queue_bounds>(100ms, get_queue_bounds{{"orders"}, {0}})->max.value
+           >= acknowledged;
+  }
+  void cut(const std::string& one, const std::string& other, bool is_cut = true) {
+    change_link(one, other, [=](auto& link) { link.is_cut = is_cut; });
+    change_link(other, one, [=](auto& link) { link.is_cut = is_cut; });
+  }
+
+  std::int64_t acknowledged = 0;
+};
+
+TEST_CASE("D30: a frozen slave delays no send, unless all must be waited for") {
+  const auto delays_sends = [](three_replicas&& s) {
+    s.freeze("3");
+    return !s.is_acknowledged();
+  };
+  CHECK_FALSE(delays_sends(three_replicas{}));
+  CHECK_FALSE(delays_sends(three_replicas{[](auto& one) { one.min_in_sync_replicas = 1; }}));
+  CHECK(delays_sends(three_replicas{[](auto& one) { one.min_in_sync_replicas = 3; }}));
+  CHECK(delays_sends(three_replicas{[](auto& one) { one.all_ack_in_sync_state_set = true; }}));
+  CHECK(delays_sends(three_replicas{{}, true}));
+}
+
+TEST_CASE("D30: the slave that has the acknowledged messages is elected") {
+  for (const std::string lagging : {"2", "3"}) {
+    three_replicas s;
+    s.cut("1", lagging);
+    for (int i = 0; i < 5; ++i)
+      REQUIRE(s.is_acknowledged());
+    s.kill("1");
+    s.system.advance(100ms);
+    CHECK(s.master() == (lagging == "2" ? "3" : "2"));
+    CHECK(s.resumes_within(500ms));
+    CHECK(s.has_all_acknowledged());
+  }
+}
+
+TEST_CASE("D30: one slave alone is not elected while the other may have more") {
+  three_replicas s;
+  s.cut("1", "3");
+  REQUIRE(s.is_acknowledged());
+  s.freeze("2");
+  s.kill("1");
+  s.system.advance(60s);
+  CHECK(s.master() == "1");
+  s.freeze("2", false);
+  CHECK(s.resumes_within(2s));
+  CHECK(s.master() == "2");
+}
+
+TEST_CASE("D31: slaves that were both away can be elected without their master") {
+  for (const auto away : {4s, 120s}) {
+    three_replicas s;
+    s.freeze("2");
+    s.freeze("3");
+    CHECK_FALSE(s.is_acknowledged(away));
+    s.kill("1");
+    s.freeze("2", false);
+    s.freeze("3", false);
+    CHECK(s.resumes_within(3s));
+    CHECK(s.has_all_acknowledged());
+  }
+}
+
+TEST_CASE("D31: a master that cannot do its job is replaced once, within five seconds") {
+  three_replicas s;
+  SUBCASE("no slaves") {
+    s.cut("1", "2");
+    s.cut("1", "3");
+  }
+  SUBCASE("a full disk") { s.disk("1").now.bytes_left = 0; }
+  SUBCASE("a stalled disk") { s.stall_disk("1", 1h); }
+  s.is_acknowledged(); // it may meet the fault only now
+  CHECK(s.resumes_within(4'500ms));
+  const auto elected = s.agreed();
+  CHECK(elected.master != 1);
+  s.system.advance(60s);
+  CHECK(s.agreed().epoch == elected.epoch);
+  CHECK(s.is_acknowledged());
+  CHECK(s.has_all_acknowledged());
+}
+
+TEST_CASE("D31: an asynchronous master with a full disk hands over, and loses nothing") {
+  three_replicas s{[](auto& one) {
+    one.broker_role = broker_role_type::async_master;
+    one.min_in_sync_replicas = 1;
+  }};
+  s.disk("1").now.used_percent = 99;
+  s.system.advance(20s);
+  CHECK(s.master() != "1");
+  CHECK(s.is_acknowledged());
+  CHECK(s.has_all_acknowledged());
+}
+
+TEST_CASE("D31: equally faulty replicas do not take turns") {
+  three_replicas s;
+  const auto before = s.agreed().epoch;
+  SUBCASE("no replica reaches another") {
+    s.cut("1", "2");
+    s.cut("1", "3");
+    s.cut("2", "3");
+  }
+  SUBCASE("all disks are full") {
+    for (const auto* one : {"2", "3", "1"}) {
+      s.disk(one).now.used_percent = 99;
+      s.system.advance(15s);
+    }
+  }
+  CHECK_FALSE(s.resumes_within(30s));
+  CHECK(s.agreed().epoch == before);
+}
+
+TEST_CASE("D32: a change without a quorum takes effect, and is not confirmed until it has one") {
+  three_replicas s;
+  s.kill("2");
+  s.kill("3");
+  s.system.advance(5s);
+  topic_config topic;
+  topic.topic.value = "prices";
+  const auto outcomes = [&] {
+    const auto code = [](const auto& result) {
+      return result ? errc::none : code_of(result.error());
+    };
+    const change_settings settings{{"store.fileReservedTime=2160"}};
+    const auto changed = s.system.request<settings_changed>(
+      caf::actor_cast<operations_handle>(s.broker("1")), settings);
+    return std::vector{code(s.within<topic_changed>(2s, update_topic{topic})),
+                       code(s.within<group_updated>(2s, update_group{{"billing"}, 3})),
+                       code(changed.get())};
+  };
+  CHECK(outcomes() == std::vector(3, errc::outcome_unknown));
+  CHECK(outcomes() == std::vector(3, errc::outcome_unknown)); // although nothing changes now
+  CHECK(code_of(s.within<topic_changed>(2s, update_topic{topic, true}).error())
+        == errc::outcome_unknown);
+  CHECK(s.within<group_updated>(10ms, update_group{{"billing"}})->settings.retry_times_max == 3);
+  REQUIRE_FALSE(s.start("2"));
+  s.system.advance(5s);
+  CHECK(outcomes() == std::vector(3, errc::none));
+}
+
+} // namespace cafmq::quorum_test
