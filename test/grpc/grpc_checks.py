@@ -57,12 +57,16 @@ def fetch_python() -> pathlib.Path:
     return CACHE / "python"
 
 
-def fetch() -> None:
-    """Each SDK is downloaded once."""
+def fetch_java() -> None:
     for folder, artifacts in JARS.items():
         for artifact in artifacts:
             if not (CACHE / folder / f"{'-'.join(artifact.split(':')[1:])}.jar").exists():
                 call("mvn", "-q", "-B", "dependency:copy", f"-Dartifact={artifact}", f"-DoutputDirectory={CACHE / folder}")
+
+
+def fetch() -> None:
+    """Each SDK is downloaded once."""
+    fetch_java()
     if not (CACHE / "node/node_modules").is_dir():
         call("npm", "install", "--silent", "--prefix", CACHE / "node", "rocketmq-client-nodejs@1.0.8")
     fetch_python()

@@ -1,0 +1,216 @@
+"""The recommended deployment on three machines, each with a network namespace and a file system of its own, behind HAProxy.
+
+Machine N runs name-server-N, with its controller and proxies, and broker-a-N. The balancer, the clients and the operator are in the
+caller's namespace, which must have private mounts.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import time
+import urllib.request
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+sys.path += [str(HERE.parent / "security"), str(HERE.parent / "grpc")]
+
+import grpc_checks  # noqa: E402
+import secured_cluster  # noqa: E402
+from grpc_checks import call  # noqa: E402
+from secured_cluster import BROKER, CONSOLE, NAMES, PROXY, expect  # noqa: E402
+
+secured_cluster.PROGRAM = os.path.abspath(grpc_checks.PROGRAM)
+
+MACHINES = (1, 2, 3)
+OUTSIDE = 100  # the balancer's place in the network
+CONTROLLER, BROKER_CONSOLE = 9886, 9881
+CHECK_INTERVAL_SECONDS = 1
+# A machine's two processes have one address. Their packets carry a mark, by the group that each runs as.
+ROLES = {"name-server": 10, "broker-a": 20}
+
+
+def address(machine: int) -> str:
+    return f"10.77.0.{machine}"
+
+
+def others(machine: int) -> list[int]:
+    return [one for one in MACHINES if one != machine]
+
+
+def await_true(condition: Callable[[], object], what: str, seconds: float = 90) -> None:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        expect(time.monotonic() < deadline, f"timed out: {what}")
+        time.sleep(0.25)
+
+
+def node_settings() -> dict[str, dict[str, Any]]:
+    """config/defaults/three-replicas, with a machine's address in place of a port of its own."""
+    defaults = secured_cluster.ROOT / "config/defaults/three-replicas"
+    controllers = [f"{address(one)}:{CONTROLLER}" for one in MACHINES]
+    result = {}
+    for machine in MACHINES:
+        here = {"bindAddress": address(machine)}
+        server, broker = (json.loads((defaults / f"{role}-{machine}.json").read_text()) for role in ROLES)
+        server["namesrv"] |= here | {"listenPort": NAMES, "proxyListenPort": PROXY, "proxyAdvertisedAddress": f"{address(OUTSIDE)}:{PROXY}"}
+        server["controller"] |= here | {"listenPort": CONTROLLER, "controllerPeers": controllers,
+                                        "controllerStorePath": f"disk-{machine}/controller"}
+        broker["broker"] |= here | {"listenPort": BROKER, "brokerIP1": address(machine), "controllerAddr": controllers,
+                                    "namesrvAddr": [f"{address(one)}:{NAMES}" for one in MACHINES]}
+        broker["store"] |= secured_cluster.STORE | {"storePathRootDir": f"disk-{machine}/store", "mappedFileSizeCommitLog": 1 << 22}
+        result[f"name-server-{machine}"] = server | {"console": here | {"listenPort": CONSOLE}}
+        result[f"broker-a-{machine}"] = broker | {"console": here | {"listenPort": BROKER_CONSOLE}}
+    return result
+
+
+class Machines(secured_cluster.Cluster):
+    def __init__(self) -> None:
+        super().__init__(node_settings())
+
+    def boot(self, has_false_clocks: bool) -> None:
+        """Afterwards machine 1 has the master, and all replicas are in sync."""
+        call("ip", "link", "add", "switch", "type", "bridge")
+        self.callback(call, "ip", "link", "delete", "switch")
+        call("ip", "address", "add", f"{address(OUTSIDE)}/24", "dev", "switch")
+        call("ip", "link", "set", "switch", "up")
+        for machine in MACHINES:
+            self._connect(machine)
+            self._mount(machine)
+            self.set_clock(machine, "+0")
+        for role, mark in ROLES.items():
+            for machine in MACHINES:
+                self.start(f"{role}-{machine}", *self._inside(machine), "setpriv", f"--regid={mark}", "--clear-groups", "env",
+                           *(self._false_clock(machine) if has_false_clocks else []))
+        await_true(self.is_in_sync, "three replicas in sync")
+        self.cafmq("cluster promote broker-a 1")
+        await_true(lambda: self.is_in_sync() and self.master() == 1, "the master on machine 1")
+
+    def spawn(self, *command: str, **options: Any) -> "subprocess.Popen[bytes]":
+        process = self.enter_context(subprocess.Popen(command, cwd=self.work, **options))
+        self.callback(process.kill)
+        return process
+
+    def start_balancer(self, first: int) -> None:
+        """All clients go to machine `first` while it is ready, so that a fault there hits them."""
+        servers = "".join(f"  server machine-{one} {address(one)}:{PROXY} {'' if one == first else 'backup'}\n" for one in MACHINES)
+        (self.work / "haproxy.cfg").write_text(f"""global
+  maxconn 100
+  log stderr format iso local0 notice
+listen cafmq
+  log global
+  bind {address(OUTSIDE)}:{PROXY}
+  timeout connect 1s
+  timeout client 1h
+  timeout server 1h
+  option redispatch 1
+  option httpchk GET /ready
+  default-server check port {CONSOLE} inter {CHECK_INTERVAL_SECONDS}s fall 1 rise 2 on-marked-down shutdown-sessions
+{servers}""")
+        with self.log.open("ab") as log:
+            self.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-f", "haproxy.cfg", stderr=log)
+
+    # -- what the operator sees
+
+    def _leading_controller(self) -> dict[str, Any]:
+        lines = map(json.loads, self.cafmq("cluster show --json", check=False).splitlines())
+        return max((one for one in lines if one.get("leads") and one["masters"]), key=lambda one: one["term"], default={})
+
+    def is_in_sync(self) -> bool:
+        return [len(one["inSync"]) for one in self._leading_controller().get("masters", [])] == [3]
+
+    def master(self) -> int:
+        return int(self._leading_controller()["masters"][0]["master"])
+
+    def leader(self) -> int:
+        return int(self._leading_controller()["id"])
+
+    # -- the network
+
+    @staticmethod
+    def _inside(machine: int) -> list[str]:
+        return ["ip", "netns", "exec", f"machine-{machine}"]
+
+    def _nft(self, machine: int, *words: str) -> str:
+        return call(*self._inside(machine), "nft", *words)
+
+    def _connect(self, machine: int) -> None:
+        name = f"machine-{machine}"
+        call("ip", "netns", "add", name)
+        self.callback(call, "ip", "netns", "delete", name)
+        call("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name)
+        self.callback(call, "ip", "link", "delete", name)
+        call("ip", "link", "set", name, "master", "switch", "up")
+        for line in ("link set lo up", f"address add {address(machine)}/24 dev eth0", "link set eth0 up"):
+            call("ip", "-n", name, *line.split())
+        marks = "".join(f"meta skgid {mark} ip dscp set {mark}; " for mark in ROLES.values())
+        self._nft(machine, f"table ip faults {{ chain marks {{ type filter hook output priority 0; {marks}}}; "
+                           "chain drops { type filter hook input priority 0; }; }")
+
+    def drop(self, sources: Iterable[int], targets: Iterable[int], role: str = "", ports: Iterable[int] = ()) -> None:
+        """In one direction, and on arrival, so that the sender learns nothing. `role` is the sender's, and `ports` the receiver's."""
+        rule = f"ip saddr {{ {', '.join(map(address, sources))} }}" + (f" ip dscp {ROLES[role]}" if role else "")
+        if listed := ", ".join(map(str, ports)):
+            rule += f" tcp dport {{ {listed} }}"
+        for target in targets:
+            self._nft(target, f"add rule ip faults drops {rule} counter drop")
+
+    def cut(self, some: list[int], rest: list[int], role: str = "", ports: Iterable[int] = ()) -> None:
+        self.drop(some, rest, role, ports)
+        self.drop(rest, some, role, ports)
+
+    def dropped_packets(self) -> int:
+        rules = (one.get("rule", {}) for machine in MACHINES for one in json.loads(self._nft(machine, "-j", "list", "ruleset"))["nftables"])
+        return sum(part["counter"]["packets"] for rule in rules for part in rule.get("expr", []) if "counter" in part)
+
+    def heal(self) -> None:
+        for machine in MACHINES:
+            self._nft(machine, "flush chain ip faults drops")
+
+    # -- disks and clocks
+
+    def disk(self, machine: int) -> Path:
+        return Path(self.work / f"disk-{machine}")
+
+    def _mount(self, machine: int) -> None:
+        image = self.work / f"disk-{machine}.img"
+        call("mkfs.ext4", "-q", "-m", "0", "-E", "lazy_journal_init", image, "256M")
+        self.disk(machine).mkdir()
+        call("mount", "-o", "loop", image, self.disk(machine))
+        self.callback(call, "umount", "--lazy", self.disk(machine))
+
+    def fill_disk(self, machine: int) -> None:
+        subprocess.run(["dd", "if=/dev/zero", f"of={self.disk(machine)}/filler", "bs=64k"], capture_output=True, check=False)
+        expect(shutil.disk_usage(self.disk(machine)).free < 1 << 20, "the disk is not full")
+
+    def freeze_disk(self, machine: int, seconds: float) -> None:
+        """Again and again, so that each write waits up to `seconds`. It ends with this process, however that exits."""
+        expect(self.disk(machine).is_mount(), "the machine has no file system of its own")
+        script = f"""trap '' PIPE
+            until [ "$status" = 1 ]; do # the end of its input
+              fsfreeze --freeze "$0" || exit
+              echo 2>/dev/null; read -rt {seconds}; status=$?
+              fsfreeze --unfreeze "$0"; sleep 0.02
+            done"""
+        freezer = self.enter_context(subprocess.Popen(["bash", "-c", script, self.disk(machine)], stdin=subprocess.PIPE,
+                                                      stdout=subprocess.PIPE, start_new_session=True))
+        expect(freezer.stdout and freezer.stdout.readline(), "the file system cannot be frozen")
+
+    def _false_clock(self, machine: int) -> list[str]:
+        library = call("faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD").strip()
+        return [f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={self.work}/clock-{machine}", "FAKETIME_CACHE_DURATION=1",
+                "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"]
+
+    def set_clock(self, machine: int, offset: str) -> None:
+        """In seconds, with a sign. It needs `has_false_clocks`."""
+        (self.work / "clock").write_text(offset)
+        (self.work / "clock").rename(self.work / f"clock-{machine}")
+
+    def clock_offset(self, machine: int) -> float:
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"http://{address(machine)}:{BROKER_CONSOLE}/metrics", timeout=5) as page:
+            lines = page.read().decode().splitlines()
+        return next(float(line.split()[-1]) for line in lines if line.startswith("cafmq_clock_seconds")) - time.time()
