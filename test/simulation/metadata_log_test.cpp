@@ -149,11 +149,15 @@ TEST_CASE("D28: progress that a failover truncates is undone on the former maste
 
 TEST_CASE("D28: consumers commit on a full disk, and the log gets it when there is room") {
   replicas s{true};
+  s.disk("b").now.used_percent = 99; // or it would take over
+  s.system.advance(15s);
   s.disk("a").now.bytes_left = 0;
   s.commit("a", 5);
   s.commit("a", 6);
   CHECK(s.committed("a") == 6);
   s.disk("a").now.bytes_left = -1;
+  s.system.advance(15s);
+  s.disk("b").now.used_percent = 0;
   s.system.advance(30s);
   s.kill("a");
   s.system.advance(10s);

@@ -173,6 +173,7 @@ TEST_CASE("D24: a new master repairs its log from a slave that it has never know
     s.damage("a");
     s.damage("b");
     s.kill("c");
+    s.system.advance(100ms); // it leaves the in-sync set, so one vote elects
     if (has_controller) s.kill("a");
     s.system.advance(10s);
     s.send(master, "bills"); // "c" has the only sound copy of the first message, and a shorter log
