@@ -159,6 +159,7 @@ caf::result<Response> hear(controller_pointer self, const report_member& report,
   auto& state = self->state;
   look_after(self);
   tell_generation(self, report);
+  state.tally.hear(report.broker, report.member, self->clock().now());
   if (state.led_term == 0) return not_leading(state);
   if (!has_room(state, report))
     return make_error(errc::invalid_parameter,

@@ -70,6 +70,37 @@ void announce_generation(controller_pointer self) {
       post(self, one.address, write_generation(state.generation));
 }
 
+void post_tally(controller_pointer self, const std::string& address, std::uint64_t count) {
+  post(self, address, write_packet({self->state.generation.number, write_tally(count)}));
+}
+
+void compare_tallies(controller_pointer self) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  const auto lease = state.config.master_lease;
+  if (state.led_term == 0 || now < state.next_comparison || !state.course->misses_master(now))
+    return;
+  state.next_comparison = now + lease / 10;
+  for (const auto& one : state.generation.members)
+    if (one.id != state.config.controller_id)
+      post_tally(self, one.address, state.tally.count(true, lease, now));
+}
+
+/// A follower answers only if it hears more, and the leader then makes way.
+void take_tally(controller_pointer self, std::uint64_t place, std::uint64_t count) {
+  auto& state = self->state;
+  const auto now = self->clock().now();
+  const auto lease = state.config.master_lease;
+  const auto own = state.tally.count(state.led_term != 0, lease, now);
+  if (state.led_term == 0) {
+    if (own > count && place == state.node->leader())
+      post_tally(self, state.generation.members[place - 1].address, own);
+  } else if (count > own && now >= state.next_transfer) {
+    state.next_transfer = now + 5 * lease;
+    state.node->resign(place);
+  }
+}
+
 /// The file is the decision: the controller never acts in the former generation again.
 void store_next(controller_state& state, controller_generation next) {
   auto& directory = state.parts->disk;
@@ -265,6 +296,7 @@ void tick_generation(controller_pointer self) {
   announce_generation(self);
   if (state.node) state.node->tick(raft_now(self));
   campaign(self);
+  compare_tallies(self);
 }
 
 void take_packet(controller_pointer self, const controller_packet& packet) {
@@ -291,7 +323,9 @@ void take_packet(controller_pointer self, const controller_packet& packet) {
     link_peer(self, address, sender); // a new set has no time to dial
     state.peers[address].generation = now.number;
   }
-  if (state.node && !read.letter.empty()) state.node->receive(place, read.letter, raft_now(self));
+  if (!state.node || read.letter.empty()) return;
+  if (const auto count = read_tally(read.letter)) return take_tally(self, place, *count);
+  state.node->receive(place, read.letter, raft_now(self));
 }
 
 void lose_peer(controller_state& state, const caf::actor_addr& who) {

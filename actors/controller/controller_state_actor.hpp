@@ -12,6 +12,7 @@
 #include "actors/controller/controller_generation.hpp"
 #include "actors/controller/raft/raft_node.hpp"
 #include "actors/controller/reign_course.hpp"
+#include "actors/controller/report_tally.hpp"
 #include "messages/type_ids.hpp"
 
 // The inside of a controller. controller_actor.cpp elects masters, and controller_set_actor.cpp
@@ -54,6 +55,9 @@ struct controller_state {
   std::vector<promotion> promotions;
   std::set<broker_name> recording; ///< their `replica_record` is being agreed on
   std::vector<std::string> logged_problems;
+  report_tally tally;
+  time_point next_comparison{}; ///< of the tallies
+  time_point next_transfer{};   ///< of the leadership; it holds up all proposals
 
   controller_generation generation;
   std::optional<controller_generation> next; ///< is on disk; the node must end first

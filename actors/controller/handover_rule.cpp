@@ -30,8 +30,11 @@ int severity_of(replica_fault fault) {
 std::vector<std::int64_t> better_masters(std::int64_t master,
                                          const std::map<std::int64_t, replica_condition>& running) {
   const auto fault = running.at(master).fault;
-  // Slaves that it reaches are catching up, or would not follow another master either.
-  if (fault == replica_fault::no_quorum && reaches_quorum(master, running)) return {};
+  // Slaves that it reaches are catching up, or would not follow another master either. A master
+  // that does not hear the controllers probes nobody.
+  if (fault == replica_fault::no_quorum && !running.at(master).reachable.empty()
+      && reaches_quorum(master, running))
+    return {};
   if (planted(bug::keep_faulty_master)) return {};
   std::vector<std::int64_t> result;
   for (const auto& [id, one] : running)

@@ -18,6 +18,13 @@ const reign_course::member_state* reign_course::running_master(const registered_
   return runs ? &found->second : nullptr;
 }
 
+bool reign_course::misses_master(time_point now) const {
+  return std::ranges::any_of(agreed_.all(), [&](const auto& one) {
+    const auto name = names_.find(one.first);
+    return name == names_.end() || running_master(one.second, name->second, now) == nullptr;
+  });
+}
+
 /// The process that leads does not vote, because it could go on acknowledging.
 std::vector<vote> reign_course::voters(const registered_reign& agreed, const name_state& name,
                                        time_point now) const {

@@ -138,6 +138,10 @@ TEST_CASE("D31: a master that cannot do its job is replaced once, within five se
     s.cut("1", "2");
     s.cut("1", "3");
   }
+  SUBCASE("no responses of the controllers") {
+    s.change_link("controller", "1", [](auto& link) { link.is_cut = true; });
+    s.system.advance(2s); // its lease
+  }
   SUBCASE("a full disk") { s.disk("1").now.bytes_left = 0; }
   SUBCASE("a stalled disk") { s.stall_disk("1", 1h); }
   s.is_acknowledged(); // it may meet the fault only now
@@ -178,6 +182,34 @@ TEST_CASE("D31: equally faulty replicas do not take turns") {
   }
   CHECK_FALSE(s.resumes_within(30s));
   CHECK(s.agreed().epoch == before);
+}
+
+TEST_CASE("D31: a controller leader that hears no replica makes way for one that does") {
+  simulation::simulated_cluster s;
+  const std::vector<std::string> controllers{"c1", "c2", "c3"};
+  for (const auto& one : controllers)
+    s.add_controller(one);
+  s.add_name_server("names");
+  broker_config config;
+  config.store = simulation::small_store();
+  config.broker_name = "a";
+  config.broker_id = 1;
+  s.add_broker("a", config);
+  for (const auto* one : {"c1", "c2", "c3", "names", "a"})
+    REQUIRE_FALSE(s.start(one));
+  s.system.advance(10s);
+  const auto status = [&] {
+    return *s.system.ask<controller_status>(s.controller("c1"), get_controller_status{});
+  };
+  const auto before = status();
+  s.change_link("a", "c" + std::to_string(before.leader), [](auto& link) { link.is_cut = true; });
+  s.system.advance(2s);
+  const auto after = status();
+  CHECK(after.leader != before.leader);
+  s.system.advance(60s);
+  CHECK(status().term == after.term);
+  CHECK(status().reigns == before.reigns);
+  CHECK(s.system.ask<broker_status>(s.broker("a"), get_broker_status{})->store.accepts_messages);
 }
 
 TEST_CASE("D32: a change without a quorum takes effect, and is not confirmed until it has one") {

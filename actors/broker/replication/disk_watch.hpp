@@ -24,11 +24,8 @@ public:
 
   void end_query(time_point now, milliseconds lease, bool refuses) {
     refuses_ = refuses;
-    if (waited(now) > lease / 2) {
-      // One long pause is no slow disk.
-      if (last_slow_ && now - *last_slow_ < memory(lease)) slow_until_ = now + memory(lease);
-      last_slow_ = now;
-    }
+    if (is_slow_again(now, lease)) slow_until_ = now + memory(lease);
+    if (waited(now) > lease / 2) last_slow_ = now;
     asked_.reset();
   }
 
@@ -40,12 +37,19 @@ public:
   replica_fault fault(time_point now, milliseconds lease) const {
     if (waited(now) >= lease) return replica_fault::stalled_disk;
     if (refuses_) return replica_fault::disk_refuses;
-    return now < slow_until_ ? replica_fault::slow_disk : replica_fault::none;
+    return now < slow_until_ || is_slow_again(now, lease) || waited(now) > lease / 2
+             ? replica_fault::slow_disk
+             : replica_fault::none;
   }
 
 private:
   /// A slow disk looks healthy between two writes.
   static milliseconds memory(milliseconds lease) { return 5 * lease; }
+
+  /// One long pause is forgotten when it ends.
+  bool is_slow_again(time_point now, milliseconds lease) const {
+    return waited(now) > lease / 4 && last_slow_ && now - *last_slow_ < memory(lease);
+  }
 
   std::optional<time_point> asked_;
   std::optional<time_point> last_slow_;

@@ -13,9 +13,11 @@ namespace {
 
 replica_fault fault_of(const controlled_keeper_state& state, caf::actor_clock::time_point now) {
   const auto disk = state.disk.fault(now, state.lease);
+  // The controllers may still hear a master that does not hear them, and so has no lease.
+  const bool is_unanswered = state.answered && now - *state.answered > state.lease * 3 / 4;
   const bool lacks_quorum =
     state.duty == broker_duty::leading
-    && 1 + std::ssize(state.members.available()) < replicas_needed(state.config);
+    && (is_unanswered || 1 + std::ssize(state.members.available()) < replicas_needed(state.config));
   const bool disk_works = disk == replica_fault::none || disk == replica_fault::slow_disk;
   return lacks_quorum && disk_works ? replica_fault::no_quorum : disk;
 }

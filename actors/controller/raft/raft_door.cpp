@@ -102,9 +102,9 @@ void raft_door::propose(std::string command, answer then) {
   enter([] {});
 }
 
-void raft_door::resign() {
+void raft_door::resign(std::uint64_t successor) {
   if (!leads() || settings_.members == 1) return;
-  enter([this] { raft_transfer(&raft_, &transfer_, 0, nullptr); });
+  enter([&] { raft_transfer(&raft_, &transfer_, successor, nullptr); });
 }
 
 void raft_door::campaign(milliseconds now) {

@@ -35,7 +35,7 @@ public:
   void tick(milliseconds now);
   void receive(std::uint64_t from, const raft_letter& letter, milliseconds now);
   void propose(std::string command, answer then);
-  void resign();
+  void resign(std::uint64_t successor);
   void campaign(milliseconds now);
 
   bool leads() const;

@@ -59,8 +59,8 @@ void raft_node::prove(std::function<void(bool)> then) {
   settle_proofs();
 }
 
-void raft_node::resign() {
-  if (has_joined()) door_->resign();
+void raft_node::resign(std::uint64_t successor) {
+  if (has_joined()) door_->resign(successor);
 }
 
 void raft_node::campaign(milliseconds now) {

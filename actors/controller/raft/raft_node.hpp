@@ -77,8 +77,8 @@ public:
   /// Does this controller lead for sure? One that was cut off believes it for a while, though
   /// another one was elected. True: it still led after this call.
   void prove(std::function<void(bool)> then);
-  /// A planned stop: another controller leads at once.
-  void resign();
+  /// Another controller leads at once: `successor`, or with 0 the one that has the most.
+  void resign(std::uint64_t successor = 0);
   /// Asks for votes now, without waiting for the election timeout.
   void campaign(milliseconds now);
 

@@ -24,7 +24,8 @@ TEST_CASE("D31 disk_watch: a disk is stalled, refusing or slow by its responses"
   CHECK(query(0ms) == replica_fault::none);
   REQUIRE(disk.begin_query(now));
   CHECK_FALSE(disk.begin_query(now + 1s));
-  CHECK(disk.fault(now + 1'999ms, 2s) == replica_fault::none);
+  CHECK(disk.fault(now + 1s, 2s) == replica_fault::none);
+  CHECK(disk.fault(now + 1'999ms, 2s) == replica_fault::slow_disk);
   CHECK(disk.fault(now + 2s, 2s) == replica_fault::stalled_disk);
 }
 

@@ -1,0 +1,43 @@
+#include "actors/controller/report_tally.hpp"
+
+#include <algorithm>
+
+#include "actors/controller/raft/raft_codec.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr std::uint64_t tally_mark = 0x7461'6C6C'79; // no kind of Raft message
+/// As many as a leader serves.
+constexpr std::size_t heard_max = 10'000;
+
+} // namespace
+
+void report_tally::hear(const broker_name& broker, std::int64_t member, time_point now) {
+  if (heard_.size() < heard_max || heard_.contains({broker, member}))
+    heard_[{broker, member}] = now;
+}
+
+std::uint64_t report_tally::count(bool as_leader, std::chrono::milliseconds lease, time_point now) {
+  std::erase_if(heard_, [&](const auto& one) { return now - one.second >= lease / 2; });
+  if (as_leader) return heard_.size();
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+    heard_, [&](const auto& one) { return now - one.second < lease * 3 / 8; }));
+}
+
+std::string write_tally(std::uint64_t count) {
+  field_writer out;
+  out.add(tally_mark);
+  out.add(count);
+  return out.take();
+}
+
+std::optional<std::uint64_t> read_tally(std::string_view bytes) {
+  field_reader in{bytes};
+  if (in.number() != tally_mark) return std::nullopt;
+  const auto count = in.number();
+  return in.is_done() ? std::optional{count} : std::nullopt;
+}
+
+} // namespace cafmq

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "messages/ids.hpp"
+
+namespace cafmq {
+
+/// Which replicas a controller hears, whether it leads or not. A leader that has lost a master
+/// compares its count with the others', and passes the leadership to one that hears more. So a
+/// partition between the leader and the replicas costs no master its lease.
+class report_tally {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  void hear(const broker_name& broker, std::int64_t member, time_point now);
+  /// Replicas report four times in a lease. The leader counts over a longer time than the others,
+  /// so that a replica which has stopped is never missed by the leader first.
+  std::uint64_t count(bool as_leader, std::chrono::milliseconds lease, time_point now);
+
+private:
+  std::map<std::pair<broker_name, std::int64_t>, time_point> heard_;
+};
+
+/// A count as it travels between controllers. Earlier releases ignore it as an unknown message.
+std::string write_tally(std::uint64_t count);
+/// nullopt: the bytes are something else.
+std::optional<std::uint64_t> read_tally(std::string_view bytes);
+
+} // namespace cafmq

@@ -1,0 +1,32 @@
+#include <doctest/doctest.h>
+
+#include "actors/controller/raft/raft_codec.hpp"
+#include "actors/controller/report_tally.hpp"
+
+namespace report_tally_test {
+
+using namespace cafmq;
+using namespace std::chrono_literals;
+
+TEST_CASE("report_tally: a follower misses a stopped replica before the leader does") {
+  report_tally tally;
+  const report_tally::time_point start{1h};
+  tally.hear({"a"}, 1, start);
+  tally.hear({"a"}, 2, start);
+  tally.hear({"a"}, 2, start + 500ms);
+  CHECK(tally.count(false, 2s, start + 700ms) == 2);
+  CHECK(tally.count(false, 2s, start + 800ms) == 1);
+  CHECK(tally.count(true, 2s, start + 800ms) == 2);
+  CHECK(tally.count(true, 2s, start + 1s) == 1);
+}
+
+TEST_CASE("report_tally: a count is no Raft message, and no part of it is a count") {
+  const auto bytes = write_tally(7);
+  CHECK(read_tally(bytes) == 7);
+  CHECK_FALSE(read_letter(bytes));
+  CHECK_FALSE(read_tally(bytes + "x"));
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    CHECK_FALSE(read_tally(bytes.substr(0, size)));
+}
+
+} // namespace report_tally_test
