@@ -76,7 +76,10 @@ std::optional<earlier_send> batch_at(const store_contents& contents, const send_
     if (result && at == log_end) return result;
     const auto sent = check_record(drafts);
     const auto found = check_record(stored, body_check::crc); // a damaged one is to be sent again
-    if (sent.kind != record_kind::valid || found.kind != record_kind::valid) return std::nullopt;
+    // No checksum covers torn properties, but reads skip what recovery has listed as damaged.
+    if (sent.kind != record_kind::valid || found.kind != record_kind::valid
+        || contents.damage.covers(at))
+      return std::nullopt;
     const auto& record = found.record;
     // What has waited here goes to another queue if the topic's queues have changed meanwhile.
     const bool is_in_place = record.queue == batch.queue || batch.was_accepted;

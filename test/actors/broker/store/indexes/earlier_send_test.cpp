@@ -88,6 +88,13 @@ TEST_CASE("D13: a repetition waits for the replicas of the stored record, whatev
   CHECK(found->end == s.store->end());
 }
 
+TEST_CASE("D13: a record that is listed as damaged is stored again, whatever its checksum") {
+  test::store_stage<memory_directory> s;
+  const auto first = s.send(repeated_batch(0, {"a"}));
+  s.store->damage().add({first.first_position, s.store->end()});
+  CHECK_FALSE(s.store->find_earlier(repeated_batch(0, {"a"})));
+}
+
 TEST_CASE("D13: a message that waited in a broker for hours is found, too") {
   test::store_stage<memory_directory> s;
   const auto delivered = s.send(repeated_batch(0, {"a"}));
