@@ -6,6 +6,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/broker/clock_check/clock_check_actor.hpp"
 #include "actors/broker/cluster_sync/cluster_sync_actor.hpp"
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
 #include "actors/broker/deferred/delay/delay_actor.hpp"
@@ -25,6 +26,7 @@
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
@@ -318,16 +320,33 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   // From here on nothing fails.
   auto metadata = open_metadata(std::move(*loaded), *store, in_force);
   metadata.is_new_identity = is_new;
+  broker_assembly made;
+  auto time = ports.clock();
+  if (!in_force.controller_addr.empty() && in_force.min_in_sync_replicas > 1) {
+    made.use_replica_clocks(system, ports);
+    store->distrust_file_times();
+    time = unconfirmed_retention_time(time, metadata.tables.expiry().time);
+  }
   store->find_starts(consumer_positions{metadata.tables.progress(), metadata.tables.retentions(),
                                         metadata.tables.expiry(),
                                         metadata.tables.compacted_topics()},
-                     ports.clock());
-  broker_assembly made;
+                     time);
   made.live_ = std::make_shared<live_config>(in_force);
   made.settings_keeper_ = spawn_settings_keeper(
     system, ports.where, {std::move(*stored), ports.metadata, made.live_, ports.on_change});
   made.start(system, store, metadata, ports);
   return made;
+}
+
+void broker_assembly::use_replica_clocks(caf::actor_system& system, broker_ports& ports) {
+  clocks_ = std::make_shared<replica_clocks>();
+  machine_clock_ = ports.clock;
+  ports.clock = [clocks = clocks_, own = machine_clock_, steady = &system.clock()] {
+    return clocks->corrected(own(), steady->now());
+  };
+  confirmed_clock_ = [clocks = clocks_, own = machine_clock_, steady = &system.clock()] {
+    return clocks->confirmed(own(), steady->now());
+  };
 }
 
 void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<message_store>& store,
@@ -346,7 +365,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
                      {store, counters, ports.clock, ports.local_hour, ports.log, lease,
                       config.slave_timeout, config.slow_request, config.min_in_sync_replicas, live,
                       ports.tier, loaded.identity.id + ports.new_store_id,
-                      [view] { return metadata_snapshot(view); }, cold_reader_});
+                      [view] { return metadata_snapshot(view); }, cold_reader_, confirmed_clock_});
   loaded.files = ports.metadata;
   loaded.clock = ports.clock;
   loaded.commit_log = commit_log_;
@@ -401,6 +420,14 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   broker_ = spawn_broker(system, config, std::move(parts));
   healer_ = spawn_log_healer(
     system, {view, commit_log_, ports.connector, cold_reader_, broker_, loaded.identity.members});
+  if (clocks_)
+    clock_check_ = spawn_clock_check(system, {clocks_,
+                                              machine_clock_,
+                                              broker_,
+                                              ports.connector,
+                                              {config.broker_name},
+                                              config.broker_id,
+                                              loaded.identity.members});
   if (config.cluster_sync_interval.count() > 0)
     cluster_sync_ = spawn_cluster_sync(system, {config, broker_, ports.connector, counters});
 }
@@ -414,6 +441,7 @@ bool broker_assembly::stop(const end_one& end) {
     if (handle) ended = end(caf::actor_cast<caf::actor>(handle), name) && ended;
   };
   finish(std::exchange(cluster_sync_, nullptr), "cluster sync actor");
+  finish(std::exchange(clock_check_, nullptr), "clock check actor");
   finish(healer_, "log repair actor");
   finish(broker_, "broker");
   for (const auto& address : std::exchange(*owned_, {}))

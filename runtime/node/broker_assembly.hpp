@@ -29,6 +29,7 @@ namespace cafmq {
 
 class log_home;
 class message_store;
+class replica_clocks;
 
 /// Ask a broker this before a clean stop, and wait for the answer up to the limit: all groups let
 /// their members commit first, so that whoever gets their queues afterwards repeats nothing.
@@ -76,6 +77,7 @@ public:
 
   /// The front door.
   const broker_handle& broker() const { return broker_; }
+  const metadata_store_handle& metadata_store() const { return metadata_store_; }
   std::shared_ptr<const live_config> config() const { return live_; }
 
   /// Asks one actor to end; returns whether it has ended.
@@ -87,6 +89,12 @@ public:
 private:
   void start(caf::actor_system& system, const std::shared_ptr<message_store>& store,
              metadata_store_parts& loaded, broker_ports& ports);
+  void use_replica_clocks(caf::actor_system& system, broker_ports& ports);
+
+  std::shared_ptr<replica_clocks> clocks_; ///< null: this machine's clock counts alone
+  wall_clock machine_clock_;
+  std::function<std::optional<wall_time_ms>()> confirmed_clock_;
+  caf::actor clock_check_;
   commit_log_handle commit_log_;
   cold_reader_handle cold_reader_;
   std::shared_ptr<const pull_readers> readers_; ///< null: there are none

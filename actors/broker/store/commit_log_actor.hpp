@@ -41,6 +41,8 @@ struct commit_log_parts {
   /// For any thread: the metadata as the log has it, encoded; nullopt: it has no snapshot.
   std::function<std::optional<std::string>()> metadata_snapshot{};
   cold_reader_handle cold_reader{}; ///< needed with a tier
+  /// As `replica_clocks::confirmed`; null: `clock` needs no confirmation.
+  std::function<std::optional<wall_time_ms>()> confirmed_clock{};
 };
 
 /// Starts the only writer of a store, with a flusher that ends before it. An exit message is the

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/duration_text.hpp"
@@ -46,10 +47,19 @@ void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin,
 
 } // namespace
 
+/// A master that may work alone cannot wait for a second clock.
+std::optional<wall_time_ms> commit_log_state::confirmed_time() const {
+  return parts.confirmed_clock && parts.replicas_min > 1 ? parts.confirmed_clock() : parts.clock();
+}
+
+wall_time_ms commit_log_state::retention_time() const {
+  return confirmed_time().value_or(unconfirmed_retention_time(parts.clock(), master_expiry.time));
+}
+
 get_consumer_positions commit_log_state::positions_query() {
   if (!has_led) return {};
-  const auto time = parts.clock();
-  return {store().next_begin(time, cleans_at_any_hour ? any_delete_hour : parts.local_hour(time))};
+  return {store().next_begin(
+    retention_time(), cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock()))};
 }
 
 void commit_log_state::request_facts(const std::function<void(const caf::error&)>& then) {
@@ -57,14 +67,14 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
   const auto epoch = has_led ? store().view()->log_epoch() : -1;
   make_request(self, position_source, caf::infinite, positions_query())
     .then(
-      [=, this, time = parts.clock(), end = store().end()](retention_facts& facts) {
+      [=, this, time = confirmed_time(), end = store().end()](retention_facts& facts) {
         consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics),
                                        facts.expiry, std::move(facts.compacted)};
         master_expiry = facts.expiry;
-        if (parts.tier && facts.is_leading && epoch == store().view()->log_epoch()
+        if (parts.tier && time && facts.is_leading && epoch == store().view()->log_epoch()
             && !was_suspended())
           tier_facts = std::make_shared<tier_policy>(
-            tier_policy{consumers, config, store().jumps(), time, end, facts.log_id});
+            tier_policy{consumers, config, store().jumps(), *time, end, facts.log_id});
         then({});
         if (!parts.tier) return;
         advance_tier();
@@ -112,7 +122,9 @@ void commit_log_state::start_cleaning() {
 }
 
 void commit_log_state::watch_clock() {
-  if (const auto jump = store().observe_clock(parts.clock(), now()))
+  const auto time = confirmed_time();
+  if (!time) return;
+  if (const auto jump = store().observe_clock(*time, now()))
     log::warn("clock-jumped", "the wall clock jumped forward by ", (jump->to - jump->from) / 1'000,
               " s; retention does not count that time");
 }
@@ -137,8 +149,8 @@ void commit_log_state::clean() {
   is_clean_due = sealing || !log_changes.empty() || ending;
   if (is_clean_due) return;
   watch_clock();
-  const auto time = parts.clock();
-  const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(time);
+  const auto time = retention_time();
+  const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock());
   // D23: only the master knows all pops, so only it decides what expires.
   const bool decides = has_led || !position_source;
   const auto job = store().begin_clean(time, hour, consumers,

@@ -153,6 +153,8 @@ struct commit_log_state {
   void flusher_ended(const caf::error& why);
 
   // Retention: commit_log_retention_actor.cpp.
+  std::optional<wall_time_ms> confirmed_time() const;
+  wall_time_ms retention_time() const;
   get_consumer_positions positions_query();
   void request_facts(const std::function<void(const caf::error&)>& then);
   void fetch_positions(bool then_clean);

@@ -191,6 +191,9 @@ public:
   /// Tells retention what both clocks show. Returns a jump of the wall clock since the last call.
   std::optional<clock_jump> observe_clock(wall_time_ms wall,
                                           std::chrono::steady_clock::time_point steady);
+  /// Retention is given the replicas' time, while files are dated by this machine's clock. From now
+  /// on, the store times in the log say how old a segment is at least.
+  void distrust_file_times() { trusts_file_times_ = false; }
   /// As `find_stalls`, and records that were set aside.
   std::vector<store_alert> stalls(const consumer_positions& consumers, wall_time_ms now,
                                   wall_time_ms next_timer) const;
@@ -266,6 +269,7 @@ private:
   caf::expected<void> start(const std::string& abort_text, wall_time_ms now, store_writer writer);
   caf::expected<void> check(const send_batch& batch) const;
   wall_time_ms next_store_time(wall_time_ms now);
+  wall_time_ms closed_at(std::size_t segment, wall_time_ms now) const;
   bool forget_checkpoint();
   void doubt_end(const cafmq::begin_copy& how);
   caf::expected<void> prepare_truncation(log_position end);
@@ -346,6 +350,7 @@ private:
   recent_drops drops_;
   log_position looked_at_disk_; ///< the log's end then
   clock_jumps jumps_;
+  bool trusts_file_times_ = true;
   std::shared_ptr<sealing_progress> sealing_ = std::make_shared<sealing_progress>();
   wall_time_ms next_review_ = 0;
   struct cleaning {

@@ -5,6 +5,7 @@
 #include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_stalls.hpp"
@@ -43,12 +44,27 @@ message_store::observe_clock(wall_time_ms wall, std::chrono::steady_clock::time_
   return jump;
 }
 
+/// The first record of the next segment has closed it.
+wall_time_ms message_store::closed_at(std::size_t segment, wall_time_ms now) const {
+  const auto& log = contents_->log;
+  const auto& config = contents_->config;
+  const auto modified = log.modified_at(segment);
+  const bool is_in_future = modified > now + store_time_lead_max;
+  const bool seems_expired = std::chrono::milliseconds{now - modified} >= config.file_reserved_time;
+  if (trusts_file_times_ || (!is_in_future && !seems_expired) || segment + 1 == log.segment_count()
+      || std::cmp_greater(segment, config.delete_file_batch_max))
+    return modified;
+  const auto next = read_record(*contents_, log_position{log.first_of(segment + 1)});
+  if (!next || next->record.store_timestamp > now + store_time_lead_max) return modified;
+  return next->record.store_timestamp;
+}
+
 retention_decision message_store::due_segments(wall_time_ms now, int hour) const {
   const auto& log = contents_->log;
   std::vector<wall_time_ms> modified;
   modified.reserve(log.segment_count());
   for (std::size_t i = 0; i < log.segment_count(); ++i)
-    modified.push_back(now - jumps_.age(log.modified_at(i), now));
+    modified.push_back(now - jumps_.age(closed_at(i, now), now));
   const bool keeps_messages = contents_->directory.keeps_messages();
   auto config = contents_->config;
   config.clean_file_forcibly_enable |= !keeps_messages;

@@ -311,6 +311,7 @@ caf::error simulated_cluster::start_broker(machine& one) {
        .process = std::to_string(one.lives),
        .machine_run = std::to_string(one.power_cuts),
        .new_store_id = "disk " + std::to_string(role.disks) + " of " + one.name,
+       .machine = [wall = clock(one.name)] { return machine_status{.clock = wall()}; },
        .tier = tier.empty() ? nullptr : bucket.connect(one.name, tier + "/" + config.broker_name)});
   });
   if (!made) {
@@ -455,6 +456,10 @@ wall_clock simulated_cluster::clock(const std::string& name) {
 
 broker_handle simulated_cluster::broker(const std::string& name) const {
   return std::get<broker_machine>(at(name).role).parts.broker();
+}
+
+metadata_store_handle simulated_cluster::metadata_store(const std::string& broker) const {
+  return std::get<broker_machine>(at(broker).role).parts.metadata_store();
 }
 
 controller_handle simulated_cluster::controller(const std::string& name) const {

@@ -84,6 +84,7 @@ public:
 
   /// Null while it does not run.
   broker_handle broker(const std::string& name) const;
+  metadata_store_handle metadata_store(const std::string& broker) const;
   controller_handle controller(const std::string& name) const;
   name_server_handle name_server(const std::string& name) const;
   client_handle client(const std::string& name) const;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -24,6 +25,12 @@ struct retention_decision {
 /// drops.
 retention_decision decide_retention(std::span<const wall_time_ms> modified, wall_time_ms now,
                                     int hour, int used_percent, const store_config& config);
+
+/// The time by which things expire while no other replica confirms the clock: that of the master's
+/// last expiry. It is above 0, so that a full disk is still cleaned.
+inline wall_time_ms unconfirmed_retention_time(wall_time_ms clock, wall_time_ms last_expiry) {
+  return std::min(clock, std::max<wall_time_ms>(last_expiry, 1));
+}
 
 /// An hour that is always one of deleteWhen's.
 inline constexpr int any_delete_hour = 24;
