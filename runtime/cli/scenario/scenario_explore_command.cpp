@@ -187,6 +187,8 @@ private:
     covered_ += trial.covered;
     allowed_cases_ += trial.allowed;
     allowed_seeds_ += trial.allowed.each_once();
+    for (const auto& [check, count] : trial.inputs)
+      inputs_[check] += count;
     if (!trial.broken.empty()) ++failing_seeds_;
     for (const auto& [promise, detail] : trial.broken) {
       const auto known = std::ranges::find(violations_, promise, &violation::promise);
@@ -240,6 +242,25 @@ private:
     print(text.empty() ? "no allowance was used\n" : "cases that an allowance covers:\n" + text);
   }
 
+  void print_inputs() const {
+    std::string text;
+    for (const auto& [check, count] : inputs_)
+      if (options_.lists_coverage)
+        text += "  " + check + ": " + grouped(count) + "\n";
+      else if (count == 0)
+        text += "  " + check + "\n";
+    if (!text.empty())
+      print((options_.lists_coverage ? "inputs of each check:\n" : "checks that never had input:\n")
+            + text);
+  }
+
+  std::string inputs_json() const {
+    json_line all;
+    for (const auto& [check, count] : inputs_)
+      all.number(check, count);
+    return all.str();
+  }
+
   std::string allowances_json() const {
     json_line all;
     for (const auto& one : scenario::allowance_table)
@@ -259,6 +280,7 @@ private:
           + (failing_seeds_ == 1 ? " seed violates" : " seeds violate") + " an invariant\n");
     print_coverage();
     print_allowances();
+    print_inputs();
     for (const auto& one : violations_) {
       print("\n" + one.promise + ": violated by "
             + grouped(static_cast<std::int64_t>(one.seeds.size())) + ", first by seed "
@@ -296,6 +318,7 @@ private:
             .number("pairsCovered", covered_pairs())
             .number("pairs", std::ssize(covered_.pairs()))
             .raw("allowances", allowances_json())
+            .raw("checkInputs", inputs_json())
             .str()
           + "\n");
   }
@@ -317,6 +340,7 @@ private:
   scenario::coverage covered_;
   scenario::allowance_counts allowed_cases_;
   scenario::allowance_counts allowed_seeds_;
+  std::map<std::string, std::int64_t> inputs_; // by check
   std::vector<violation> violations_;
   std::vector<std::size_t> unshrunk_; // places in `violations_`
 };
@@ -362,8 +386,9 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
       "lanes; default: the seed chooses short or "
       "long-running")
     ->check(CLI::IsMember(families));
-  command->add_flag("--coverage", options->lists_coverage,
-                    "List how many seeds covered each pair of feature and fault");
+  command->add_flag(
+    "--coverage", options->lists_coverage,
+    "List how many seeds covered each pair of feature and fault, and the inputs of each check");
   command->add_flag("!--no-shrink", options->shrinks,
                     "Report failing seeds without writing scenario files");
   command

@@ -46,7 +46,9 @@ bool is_fault(const scenario::step& what) {
 
 std::string story_trial::str() const {
   auto text = std::to_string(lasted.count()) + ' ' + std::to_string(faults) + ' ' + covered.str()
-              + ' ' + allowed.str() + '\n';
+              + ' ' + allowed.str() + ' ' + std::to_string(inputs.size()) + '\n';
+  for (const auto& [check, count] : inputs)
+    text += std::to_string(count) + ' ' + check + '\n';
   for (const auto& [promise, detail] : broken)
     text += promise + '\t' + detail + '\n';
   return text;
@@ -57,12 +59,15 @@ story_trial::story_trial(const std::string& text) {
   std::int64_t milliseconds = 0;
   std::string pairs;
   std::string allowances;
-  lines >> milliseconds >> faults >> pairs >> allowances;
+  std::size_t checks = 0;
+  lines >> milliseconds >> faults >> pairs >> allowances >> checks;
   allowed = scenario::allowance_counts{allowances};
   covered = scenario::coverage{pairs};
   lasted = std::chrono::milliseconds{milliseconds};
   std::string line;
   std::getline(lines, line);
+  for (std::int64_t count = 0; checks > 0 && lines >> count >> std::ws; --checks)
+    if (std::getline(lines, line)) inputs[line] = count;
   while (std::getline(lines, line)) {
     const auto behind = std::min(line.find('\t'), line.size());
     broken.push_back({line.substr(0, behind), line.substr(std::min(behind + 1, line.size()))});
@@ -100,10 +105,11 @@ story_trial try_story(const scenario::story& what, std::uint64_t seed) {
     if (one.text.starts_with(scenario::left_out_text) && one.step >= 0
         && is_fault(what.steps[static_cast<std::size_t>(one.step)]))
       --result.faults;
-  for (const auto& verdict : played->verdicts)
+  for (const auto& verdict : played->verdicts) {
     result.allowed += verdict.allowed;
-  for (const auto& verdict : played->verdicts)
+    result.inputs[verdict.promise] += verdict.inputs;
     if (!verdict.is_kept) result.broken.push_back({verdict.promise, verdict.detail});
+  }
   return result;
 }
 

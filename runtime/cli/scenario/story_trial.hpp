@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct story_trial {
   std::vector<broken_promise> broken{};
   scenario::coverage covered{};
   scenario::allowance_counts allowed{};
+  std::map<std::string, std::int64_t> inputs{}; ///< by check
 
   /// For a parent process, and back.
   std::string str() const;

@@ -104,8 +104,9 @@ struct audit_entry {
     recall_unknown,   ///< the recall got no response
     resent,           ///< a dead letter of the group `who`
     committed,        ///< the offset of the group `who` when its master was stopped
+    replicated,       ///< the offset of the group `who` that all replicas had before a fault
     dead_letter,      ///< of the group `who`, at the end
-    kept,             ///< on the master at the end, as a retry or perhaps in a removed queue
+    kept,             ///< on the master at the end, as a retry, or perhaps hidden in its queue
     parked,           ///< a transaction, at the end
     not_set_aside,    ///< the replica `who` truncated this record and kept no copy
     set_aside,        ///< the fixed master `who` gave up this record for the longer log of a slave
@@ -113,11 +114,10 @@ struct audit_entry {
     recall_lost,      ///< the record of this message's recall was destroyed
     stored_twice,     ///< the master had two timers for this message when it was recalled
     resent_truncated, ///< the operator sent this set-aside message again
-    progress,         ///< the offset of the group `who` at its master, after one of its retries was
-                      ///< destroyed
+    progress,         ///< the offset of the group `who` at its master, before a stop or a skip
     sent_to,          ///< its producer has sent it to this broker; only with a drain
     excused,          ///< the simulation has made the allowance `cause` for the replica `who`
-    first_offset,     ///< of a queue at its master, before time is skipped; only with a tier
+    first_offset,     ///< of a queue at its master, before time is skipped
   };
   story_time at{0};
   kind what;

@@ -62,7 +62,9 @@ verdict synchronous_sends_are_copied(const evidence& seen) {
         || message.position < 0)
       continue;
     const auto broker = seen.broker_of(message);
-    if (!waits_for_a_slave(seen, broker) || marks.have(message, broker)) continue;
+    if (!waits_for_a_slave(seen, broker)) continue;
+    alone.examine();
+    if (marks.have(message, broker)) continue;
     alone.add(message.told_at, broker, [&] {
       return "message " + std::string{message.name} + " was acknowledged at "
              + moment_text(message.told_at) + ", and no slave had it";
@@ -85,11 +87,15 @@ verdict only_the_newest_master_acknowledges(const evidence& seen) {
     if (event.what == happening::overstepped)
       late.add(event.at, event.who,
                [&] { return sentence(event) + " since before " + moment_text(event.at); });
+  late.examine(std::ranges::count_if(seen.run.events, [](const event& one) {
+    return one.what == happening::leads && one.at > story_time{0};
+  }));
   return late.as("only the newest master acknowledges");
 }
 
 verdict slaves_have_what_their_masters_have(const evidence& seen) {
   finding different;
+  different.examine(std::ssize(seen.run.end.copies));
   for (const auto& copy : seen.run.end.copies)
     if (!copy.difference.empty())
       different.add(seen.run.healed, copy.who, [&] { return copy.who + ": " + copy.difference; });

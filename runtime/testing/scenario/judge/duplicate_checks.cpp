@@ -6,6 +6,7 @@
 
 #include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
+#include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
@@ -150,13 +151,69 @@ private:
   std::vector<outage> outages_;
 };
 
-std::optional<allowance> reason_to_repeat(const evidence& seen, const audience& group,
-                                          const audience::delivery& delivery) {
-  if (is_disturbed(seen.of, delivery.repeated_at)) return allowance::redelivery_after_fault;
-  if (group.may_repeat) return allowance::slow_listener;
-  if (rebalance_may_repeat(seen, group)) return allowance::remoting_rebalance;
-  return std::nullopt;
-}
+/// Names the allowance for a message that a group got again.
+class repeat_rules {
+public:
+  repeat_rules(const evidence& seen, const disturbances& faults, const audience& group)
+      : seen_(seen), faults_(faults), group_(group),
+        consumers_(consumers_of(seen.of, group.group)) {
+    for (const auto& client : seen.of.clients)
+      if (std::ranges::count(consumers_, client.name) > 0)
+        recovery_ = std::max<story_time>(
+          {recovery_, milliseconds_in(client.settings, "heartbeatBrokerInterval", 30s),
+           milliseconds_in(client.settings, "pollNameServerInterval", 30s)});
+    for (const auto& one : seen.events)
+      if (const auto client = static_cast<std::size_t>(one.process);
+          one.message != unknown && client < seen.audience_of.size()
+          && seen.audience_of[client] == &group - seen.audiences.data())
+        deliveries_.push_back(&one);
+  }
+
+  std::optional<allowance> explain(std::int32_t number) const {
+    const auto& message = seen_.message(number);
+    const auto& delivery = group_.deliveries[static_cast<std::size_t>(number)];
+    // What makes a producer send twice makes the group get both copies.
+    const bool was_resent = message.stored_on.size() > 1 || message.attempts > 1;
+    if (faults_.concern(consumers_, delivery.begun_at - recovery_, delivery.repeated_at)
+        || ((was_resent || is_in_two_places(number))
+            && faults_.concern({seen_.processes[message.sender]}, message.sent_at - recovery_,
+                               delivery.repeated_at)))
+      return allowance::redelivery_after_fault;
+    if (group_.is_slow || has_waited_for_failure(number, delivery)) return allowance::slow_listener;
+    if (rebalance_may_repeat(seen_, group_)) return allowance::remoting_rebalance;
+    return std::nullopt;
+  }
+
+private:
+  const seen_event& first_delivery(std::int32_t number) const {
+    return **std::ranges::find(deliveries_, number, &seen_event::message);
+  }
+
+  bool is_in_two_places(std::int32_t number) const {
+    const auto& first = first_delivery(number);
+    return std::ranges::any_of(deliveries_, [&](const seen_event* one) {
+      return one->message == number && (one->queue != first.queue || one->offset != first.offset);
+    });
+  }
+
+  /// A failed message of its queue was unfinished when it was first delivered, or later. That holds
+  /// back the commit, and ends an orderly batch.
+  bool has_waited_for_failure(std::int32_t number, const audience::delivery& delivery) const {
+    const auto queue = first_delivery(number).queue;
+    return std::ranges::any_of(deliveries_, [&](const seen_event* one) {
+      const auto done_at = group_.deliveries[static_cast<std::size_t>(one->message)].done_at;
+      return one->what == happening::failed && one->queue == queue
+             && one->at <= delivery.repeated_at && (done_at < 0s || done_at >= delivery.begun_at);
+    });
+  }
+
+  const evidence& seen_;
+  const disturbances& faults_;
+  const audience& group_;
+  std::vector<std::string_view> consumers_;
+  std::vector<const seen_event*> deliveries_;
+  story_time recovery_{0}; ///< after a fault, until the consumers have their routes and queues
+};
 
 } // namespace
 
@@ -164,6 +221,7 @@ verdict each_message_is_stored_once(const evidence& seen) {
   finding twice;
   const copy_rules rules{seen};
   for (const auto& message : seen.messages) {
+    twice.examine(message.stored_on.empty() ? 0 : 1);
     if (message.stored_on.size() <= 1) continue;
     const auto reasons = rules.explain(message);
     const auto is_excused = [&](allowance why) { return twice.excuses(seen.of, why); };
@@ -178,17 +236,23 @@ verdict each_message_is_stored_once(const evidence& seen) {
 
 verdict nothing_is_repeated_without_a_fault(const evidence& seen) {
   finding repeated;
-  for (const auto& one : seen.audiences)
+  const disturbances faults{seen.of, seen.run};
+  for (const auto& one : seen.audiences) {
+    const repeat_rules rules{seen, faults, one};
     for (std::size_t i = 0; i < one.deliveries.size(); ++i) {
       const auto& delivery = one.deliveries[i];
+      repeated.examine(delivery.tries);
       if (delivery.repeated_at < story_time{0}
-          || repeated.excuses(seen.of, reason_to_repeat(seen, one, delivery)))
+          || repeated.excuses(seen.of, rules.explain(static_cast<std::int32_t>(i))))
         continue;
       repeated.add(delivery.begun_at, one.group, [&] {
         return "message " + std::string{seen.messages[i].name} + " was delivered to "
-               + std::string{one.group} + " " + std::to_string(delivery.tries) + " times";
+               + std::string{one.group} + " " + std::to_string(delivery.tries) + " times, first at "
+               + moment_text(delivery.begun_at) + " and again at "
+               + moment_text(delivery.repeated_at);
       });
     }
+  }
   return repeated.as("nothing comes twice without a fault");
 }
 

@@ -90,12 +90,15 @@ void evidence::list_audiences() {
     // Members are meant to subscribe alike; where they do not, messages pass unseen (C16).
     known->is_choosy |= !wants_everything(client, *member) || known->topic != member->topic
                         || known->filter != member->filter;
-    // Messages come eight at a time, and wait for each other.
-    const bool is_late = member->pops.count() > 0 && member->takes * 8 >= member->pops / 2;
     // The proxy renews the messages of a gRPC push consumer.
     const bool is_slow = member->takes >= long_work(of) && !uses_grpc(client);
-    known->may_repeat |= member->fails_every > 0 || member->rejects_every > 0 || is_slow || is_late
-                         || abandons_batch(of, client, *member);
+    known->is_slow |=
+      is_slow || outlasts_invisible_time(*member) || abandons_batch(of, client, *member);
+    known->has_lanes |=
+      !member->lane_of.empty() || std::ranges::any_of(of.clients, [&](const client_role& one) {
+        const auto* other = std::get_if<member_role>(&one.does);
+        return other != nullptr && other->lane_of == member->group;
+      });
     known->is_there |= is_there_at_first(of, client.name);
   }
 }
@@ -339,8 +342,14 @@ bool is_disturbed(const story& of, story_time until) {
   };
   return std::ranges::any_of(of.steps, [&](const step& one) {
     return one.at <= until && one.what != deed::start && one.what != deed::create_topic
+           && one.what != deed::set_lane
            && !(one.what == deed::stop && std::ranges::all_of(one.who, is_client));
   });
+}
+
+/// Messages come eight at a time, and wait for each other.
+bool outlasts_invisible_time(const member_role& member) {
+  return member.pops.count() > 0 && member.takes * 8 >= member.pops / 2;
 }
 
 std::chrono::milliseconds milliseconds_in(const std::vector<std::string>& settings,

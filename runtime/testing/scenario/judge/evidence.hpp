@@ -79,7 +79,8 @@ struct audience {
   std::string_view filter{}; ///< it wants those with such numbers; empty: all
   story_time pops{0};        ///< nobody else gets a message for so long; 0: members own queues
   bool is_there = false;     ///< some member ran at some time
-  bool may_repeat = false;   ///< without a fault: some work fails, or takes very long
+  bool is_slow = false;      ///< some listener may exceed a timeout
+  bool has_lanes = false;    ///< it is a lane or has one, so it gets only some messages
   struct delivery {
     story_time begun_at{-1};    ///< first; -1: never
     story_time done_at{-1};     ///< first success
@@ -177,6 +178,9 @@ private:
 /// Whether anything has happened by `until` but that consumers joined and left and topics were
 /// created. Otherwise C2 holds.
 bool is_disturbed(const story& of, story_time until);
+
+/// Whether a pop consumer's work on one response may take longer than its invisible time.
+bool outlasts_invisible_time(const member_role& member);
 
 /// The value of a setting that is a number of milliseconds.
 std::chrono::milliseconds milliseconds_in(const std::vector<std::string>& settings,

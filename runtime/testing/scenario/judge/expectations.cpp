@@ -4,11 +4,24 @@
 
 #include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
 
 namespace {
+
+/// A transaction is also rolled back if its receipt is not SEND_OK.
+bool is_to_be_delivered(const sender_role& sender, const message_fate& message) {
+  if (sender.transactions)
+    return !sender.is_undecided && message.is_confirmed()
+           && end_of(number_of(message.name)) == transaction_state::commit;
+  return std::ranges::none_of(message.audit, [](const audit_entry* one) {
+    return one->what == audit_entry::kind::recalled
+           || one->what == audit_entry::kind::recall_unknown;
+  });
+}
 
 /// Calls `visit(message, delivery, audience)` for each acknowledged message that a group, or each
 /// of its members that get everything for themselves, is to have.
@@ -18,8 +31,8 @@ void each_delivery(const evidence& seen, const std::string& group, const Visit& 
     if (one.group != group) continue;
     for (std::size_t i = 0; i < seen.messages.size(); ++i) {
       const auto& message = seen.messages[i];
-      if (message.outcome == send_outcome::acknowledged && message.queue != unknown
-          && seen.queue(message.queue).topic == one.topic)
+      if (message.outcome == send_outcome::acknowledged && seen.role_of(message).topic == one.topic
+          && is_to_be_delivered(seen.role_of(message), message))
         visit(message, one.deliveries[i], one);
     }
   }
@@ -102,13 +115,15 @@ verdict repeats_at_most(const evidence& seen, const std::string& group, std::int
   return result;
 }
 
-/// From a message's acknowledgement until it is consumed. Those that never are break `everything`.
+/// From a message's acknowledgement, or the end of its delay, until it is consumed. Those that
+/// never are break `everything`.
 verdict consumes_within(const evidence& seen, const std::string& group, story_time limit) {
   finding late;
   story_time slowest{0};
   each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
     if (delivery.done_at.count() < 0) return;
-    const auto waited = delivery.done_at - message.told_at;
+    const auto waited =
+      delivery.done_at - message.told_at - shortest_delay(seen.of, seen.role_of(message));
     slowest = std::max(slowest, waited);
     if (waited > limit)
       late.add(message.told_at, group, [&] {
@@ -128,7 +143,7 @@ verdict lag_at_most(const evidence& seen, const std::string& group, std::int64_t
   const auto ended = seen.run.ended;
   each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
     const bool is_done = delivery.done_at.count() >= 0 && delivery.done_at <= ended;
-    if (message.told_at > ended || is_done) return;
+    if (is_done || message.told_at + shortest_delay(seen.of, seen.role_of(message)) > ended) return;
     ++lag;
     waiting.add(message.told_at, group,
                 [&] { return reader_of(one) + " has not consumed " + told_text(message); });

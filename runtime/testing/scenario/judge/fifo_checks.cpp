@@ -40,6 +40,7 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
       unfinished[group_of.back()].insert(static_cast<std::int32_t>(number));
   }
   std::int64_t checked = 0;
+  std::set<std::pair<std::int32_t, std::int32_t>> given; // consumer and message
   for (const auto& one : seen.events) {
     const auto client = static_cast<std::size_t>(one.process);
     if (one.message == unknown || client >= seen.audience_of.size()
@@ -49,18 +50,23 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
     const auto& name = group_of[static_cast<std::size_t>(one.message)];
     auto& open = unfinished[name];
     if (one.what == happening::consumed) open.erase(one.message);
+    if (one.what == happening::begun) given.emplace(one.process, one.message);
+    if (name.empty() || !std::get<member_role>(consumer.does).in_order
+        || (one.what != happening::begun && one.what != happening::consumed))
+      continue;
     // The listener of CafMQ's push consumer reports all messages of a delivery as begun at once.
     const bool has_batches =
       !uses_grpc(consumer) && std::get<member_role>(consumer.does).pops.count() == 0;
-    if (name.empty() || !std::get<member_role>(consumer.does).in_order
-        || one.what != (has_batches ? happening::consumed : happening::begun))
-      continue;
-    ++checked;
-    if (!open.empty() && *open.begin() < one.message)
+    const auto blocker = std::ranges::find_if(open, [&](std::int32_t earlier) {
+      return !has_batches || one.what == happening::consumed
+             || !given.contains({one.process, earlier});
+    });
+    checked += one.what == happening::begun ? 1 : 0;
+    if (blocker != open.end() && *blocker < one.message)
       overtaken.add(one.at, consumer.name, [&] {
         return consumer.name + " got message " + std::string{seen.message(one.message).name}
                + " at " + moment_text(one.at) + ", before "
-               + std::string{seen.message(*open.begin()).name} + " of message group " + name
+               + std::string{seen.message(*blocker).name} + " of message group " + name
                + " was consumed";
       });
   }
@@ -92,6 +98,7 @@ verdict message_groups_keep_their_order(const evidence& seen) {
   std::int64_t checked = 0;
   for (const auto& group : seen.audiences)
     checked += check_order(seen, group, overtaken);
+  overtaken.examine(checked);
   return overtaken.as("message groups keep their order", std::to_string(checked) + " deliveries");
 }
 
@@ -104,6 +111,7 @@ verdict acknowledged_pops_are_final(const evidence& seen) {
     if (consumer == nullptr) continue;
     auto& last = settled[{consumer->group, one.place}];
     if (one.what == happening::settled) last = &one;
+    repeated.examine(last == &one ? 1 : 0);
     // The response to an earlier request may have been on its way.
     if (last == nullptr || one.at - one.waited <= last->at) continue;
     if (may_forget(seen, *last, one.at)

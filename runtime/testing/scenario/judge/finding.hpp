@@ -26,17 +26,20 @@ public:
     allowed_.add(*why);
     return true;
   }
+  /// Counts inputs that could have broken the promise.
+  void examine(std::int64_t count = 1) { inputs_ += count; }
   bool empty() const { return count_ == 0; }
 
   /// `kept`: a figure, for a promise that was kept.
   verdict as(std::string promise, std::string kept = {}) const {
-    if (empty()) return {std::move(promise), true, std::move(kept), {}, {}, allowed_};
+    if (empty()) return {std::move(promise), true, std::move(kept), {}, {}, allowed_, inputs_};
     const auto more = count_ > 1 ? "; " + std::to_string(count_ - 1) + " more" : std::string{};
-    return {std::move(promise), false, first_ + more, at_, who_, allowed_};
+    return {std::move(promise), false, first_ + more, at_, who_, allowed_, inputs_};
   }
 
 private:
   int count_ = 0;
+  std::int64_t inputs_ = 0;
   story_time at_{0};
   std::string who_;
   std::string first_;

@@ -17,6 +17,7 @@ namespace {
 verdict everything_is_quiet(const chronicle& run) {
   verdict result{"everything is quiet after healing", run.end.is_quiet,
                  "after " + length_text(run.healed - run.ended)};
+  result.inputs = 1;
   if (!result.is_kept) {
     result.detail = run.end.problem + "; waited for " + length_text(run.healed - run.ended);
     result.at = run.healed;
@@ -89,6 +90,11 @@ std::vector<verdict> judge(const story& of, const chronicle& run) {
   if (std::ranges::any_of(seen.messages,
                           [&](const auto& one) { return seen.role_of(one).message_groups > 0; }))
     add({message_groups_keep_their_order(seen)});
+  if (std::ranges::any_of(seen.messages, [&](const auto& one) {
+        return seen.role_of(one).in_order && seen.role_of(one).message_groups == 0;
+      }))
+    add({keys_stay_in_their_queues(seen)});
+  if (is_long_running(of) || of.controllers > 0) add({offsets_do_not_go_back(of, run)});
   if (std::ranges::any_of(of.clients, uses_grpc)) add({acknowledged_pops_are_final(seen)});
   add(storage_verdicts(of, run));
   add(liveness_verdicts(seen));

@@ -16,6 +16,7 @@ struct verdict {
   std::optional<story_time> at{}; ///< when a broken one broke, where one moment shows it
   std::string who{};              ///< the process or the group that shows it
   allowance_counts allowed{};     ///< the cases that would have broken it without an allowance
+  std::int64_t inputs = 0;        ///< the things that it examined; with none it cannot fail
 };
 
 /// Judges a run by the general promises, and then by what the story expects. Always in the same

@@ -10,13 +10,23 @@ namespace cafmq::scenario {
 
 namespace {
 
-/// A change of a percentage is no fault, so it excuses nothing.
 story with_lanes_merged(story of) {
   for (auto& client : of.clients)
     if (auto* member = std::get_if<member_role>(&client.does); member && !member->lane_of.empty())
       member->group = std::exchange(member->lane_of, {});
-  std::erase_if(of.steps, [](const step& one) { return one.what == deed::set_lane; });
   return of;
+}
+
+/// Whether the lane was closed at some time between the send of a message and this delivery.
+bool was_handed_over(const story& of, const chronicle& run, const std::string& lane,
+                     const event& delivery) {
+  const auto sent = std::ranges::find(run.events, delivery.message, &event::message)->at;
+  bool is_closed = false;
+  for (const auto& one : of.steps)
+    if (one.at <= delivery.at && std::ranges::count(one.who, lane) > 0)
+      is_closed = one.what == deed::close_lane
+                  || (is_closed && (one.what != deed::set_lane || one.at >= sent));
+  return is_closed;
 }
 
 /// The parent gets a message of a lane only by a handover. Two lanes never share one.
@@ -34,11 +44,8 @@ verdict each_message_has_one_group(const story& of, const chronicle& run) {
     const auto& other =
       *first.try_emplace({is_lane ? own.lane_of : own.group, one.place}, &own).first->second;
     if (other.group == own.group) continue;
-    const auto closes = [&](const step& what) {
-      return what.what == deed::close_lane && what.at <= one.at
-             && std::ranges::count(what.who, is_lane ? own.group : other.group) > 0;
-    };
-    if (own.lane_of != other.lane_of && std::ranges::any_of(of.steps, closes)
+    if (own.lane_of != other.lane_of
+        && was_handed_over(of, run, is_lane ? own.group : other.group, one)
         && shared.excuses(of, allowance::redelivery_after_fault))
       continue;
     shared.add(one.at, one.who, [&] {
@@ -46,6 +53,7 @@ verdict each_message_has_one_group(const story& of, const chronicle& run) {
              + ", which group " + other.group + " had got before";
     });
   }
+  shared.examine(in_lanes);
   return shared.as("a message goes to one of a group and its lanes",
                    std::to_string(in_lanes) + " deliveries to lanes");
 }
@@ -63,9 +71,7 @@ std::map<std::string, std::string> lane_parents(const story& of) {
 
 std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run) {
   auto verdicts = judge(with_lanes_merged(of), run);
-  evidence apart{of, run};
-  for (auto& group : apart.audiences)
-    group.is_choosy = true;
+  const evidence apart{of, run};
   for (const auto& own : {queues_are_consumed_in_order(apart), no_queue_has_two_owners(apart)})
     *std::ranges::find(verdicts, own.promise, &verdict::promise) = own;
   verdicts.push_back(each_message_has_one_group(of, run));

@@ -10,6 +10,7 @@
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/pop_rules.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
+#include "runtime/testing/scenario/judge/timeout_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -28,7 +29,8 @@ std::string_view recipient_of(const client_role& consumer) {
 
 class accountant {
 public:
-  accountant(const story& of, const chronicle& run) : story_(of), run_(run), retention_(of, run) {
+  accountant(const story& of, const chronicle& run)
+      : story_(of), run_(run), retention_(of, run), faults_(of, run) {
     for (const auto& client : of.clients) {
       clients_[client.name] = &client;
       if (std::holds_alternative<member_role>(client.does))
@@ -109,14 +111,23 @@ private:
       end(disposition::consumed, entry.first(happening::failed), allowance::failed_broadcast);
     end(disposition::recalled, entry.first(fact::recalled));
     end(disposition::recalled, entry.first(fact::recall_unknown), allowance::unconfirmed_recall);
-    end(disposition::dead_lettered, entry.first(fact::dead_letter),
-        when(entry.first(happening::failed) == nullptr, allowance::timed_out_delivery));
-    end(disposition::waiting, entry.first(fact::parked),
-        when(!sender.is_undecided, allowance::parked_transaction));
+    if (const auto* dead = entry.first(fact::dead_letter);
+        entry.first(happening::failed) != nullptr)
+      end(disposition::dead_lettered, dead);
+    else if (dead != nullptr && may_time_out(story_, faults_, entry.member().group, entry.sent->at))
+      end(disposition::dead_lettered, dead, allowance::timed_out_delivery);
+    if (const auto* parked = entry.first(fact::parked); sender.is_undecided)
+      end(disposition::waiting, parked);
+    else if (parked != nullptr
+             && may_stay_undecided(story_, faults_, entry.producer->name, entry.sent->at,
+                                   entry.acknowledged->at))
+      end(disposition::waiting, parked, allowance::parked_transaction);
     if (entry.result != disposition::lost) return;
     for (const auto* one : entry.audit)
-      if (one->what == fact::removed) excuse(disposition::expired, one, expiry_of(entry, *one));
-    excuse(disposition::expired, entry.acknowledged, own_expiry_of(entry));
+      if (one->what == fact::removed)
+        excuse(disposition::expired, one, expiry_of(entry, *one));
+      else if (one->what == fact::kept)
+        excuse(disposition::expired, one, own_expiry_of(entry, *one));
     for (const auto* one : entry.audit)
       if (one->what == fact::destroyed && is_safe(*entry.acknowledged))
         excuse(disposition::destroyed, one, reason_to_miss(*one, story_));
@@ -147,12 +158,34 @@ private:
     if (removal.place.topic != entry.sender().topic) return std::nullopt;
     // A record that leaves the disk stays in the tier. `storage_verdicts` checks for how long.
     const bool is_tiered = has_tier(story_) && !is_compacted(story_, removal.place.topic);
-    return unless_owed(entry, expiry_at(entry, is_tiered ? run_.healed : removal.at));
+    const auto at = hidden_at(entry, removal.place, is_tiered ? run_.healed : removal.at);
+    return unless_owed(entry, removal.place, expiry_at(entry, at));
   }
 
-  std::optional<allowance> own_expiry_of(const ledger_entry& entry) const {
-    return unless_owed(entry, retention_.own_expiry(entry.sender().topic, entry.sent->at,
-                                                    run_.events.back().at, timer_of(entry)));
+  /// A topic's own retention hides a message whose record is still there.
+  std::optional<allowance> own_expiry_of(const ledger_entry& entry,
+                                         const audit_entry& record) const {
+    if (record.place.topic != entry.sender().topic) return std::nullopt;
+    const auto at = hidden_at(entry, record.place, record.at);
+    return unless_owed(
+      entry, record.place,
+      retention_.own_expiry(record.place.topic, entry.sent->at, at, timer_of(entry)));
+  }
+
+  /// Whether `one` gives an offset behind the message at `place`, since that has been there.
+  bool has_passed(const audit_entry& one, const ledger_entry& entry,
+                  const message_place& place) const {
+    return one.place.offset > place.offset && one.at > entry.acknowledged->at
+           && one.place == message_place{place.topic, place.broker, place.queue, one.place.offset};
+  }
+
+  /// When its queue was first seen to begin behind it, or else `latest`.
+  story_time hidden_at(const ledger_entry& entry, const message_place& place,
+                       story_time latest) const {
+    for (const auto& one : run_.end.audit)
+      if (one.what == fact::first_offset && has_passed(one, entry, place))
+        return std::min(one.at, latest);
+    return latest;
   }
 
   std::optional<allowance> expiry_at(const ledger_entry& entry, story_time at) const {
@@ -166,9 +199,9 @@ private:
   }
 
   /// A message does not expire for a group that has a retry or a pop of it, or has skipped it.
-  std::optional<allowance> unless_owed(const ledger_entry& entry,
+  std::optional<allowance> unless_owed(const ledger_entry& entry, const message_place& place,
                                        std::optional<allowance> expiry) const {
-    if (!expiry || has_retry(entry)) return std::nullopt;
+    if (!expiry || has_retry(entry) || was_committed(entry, place)) return std::nullopt;
     const bool is_popped = entry.member().pops > 0s || has_step(story_, {deed::switch_mode});
     for (const auto* one : entry.deliveries) {
       // After its retention time, it may be deleted at any moment.
@@ -178,6 +211,15 @@ private:
       if (fate == pop_fate::unsaved) expiry = allowance::unsaved_pop;
     }
     return !is_popped && was_skipped(entry) ? std::nullopt : expiry;
+  }
+
+  /// The group's offset has passed it before it could expire, although no listener has failed it.
+  bool was_committed(const ledger_entry& entry, const message_place& place) const {
+    return !entry.member().broadcasting && entry.first(happening::failed) == nullptr
+           && std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
+                return one.what == fact::progress && one.who == entry.member().group
+                       && has_passed(one, entry, place) && !expiry_at(entry, one.at);
+              });
   }
 
   /// A broker has stored a retry or a dead letter of it, and no step has destroyed one.
@@ -405,6 +447,7 @@ private:
   const story& story_;
   const chronicle& run_;
   retention_rules retention_;
+  disturbances faults_;
   std::map<std::string_view, const client_role*> clients_;
   std::map<std::string_view, std::vector<const client_role*>> recipients_;
   std::vector<const event*> lives_; ///< of processes, and changes of the master

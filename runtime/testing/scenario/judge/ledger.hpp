@@ -47,7 +47,7 @@ struct ledger_entry {
 std::vector<ledger_entry> make_ledger(const story& of, const chronicle& run);
 
 /// The checks of a long-running scenario: no entry is lost, nothing arrives that must not or before
-/// its time, offsets do not go back, and truncated records are set aside.
+/// its time, and truncated records are set aside.
 std::vector<verdict> judge_ledger(const story& of, const chronicle& run);
 
 } // namespace cafmq::scenario

@@ -2,15 +2,12 @@
 #include <array>
 #include <optional>
 
-#include "messages/delay.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
-#include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
-#include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
 
@@ -33,6 +30,7 @@ std::string balance_of(const ledger& entries) {
 
 verdict all_are_accounted_for(const ledger& entries, const story& of) {
   finding lost;
+  lost.examine(std::ssize(entries));
   for (const auto& one : entries)
     if (!lost.excuses(of, one.excused_by) && one.result == disposition::lost)
       lost.add(one.acknowledged->at, one.member().group, [&] {
@@ -58,8 +56,9 @@ verdict nothing_withdrawn_is_delivered(const ledger& entries, const story& of) {
   finding wrong;
   for (const auto& one : entries) {
     const auto* begun = one.first(happening::begun);
-    if (begun == nullptr) continue;
     const auto* recall = one.first(audit_entry::kind::recalled);
+    wrong.examine(recall != nullptr || one.sender().transactions ? 1 : 0);
+    if (begun == nullptr) continue;
     const bool is_recalled =
       recall != nullptr && !wrong.excuses(of, reason_to_survive(one, *recall, of));
     const auto* what = one.result == disposition::rolled_back ? "rolled back"
@@ -75,21 +74,6 @@ verdict nothing_withdrawn_is_delivered(const ledger& entries, const story& of) {
   return wrong.as("no recalled or uncommitted message is delivered");
 }
 
-/// By the shortest of the tables of delay levels that the brokers have had.
-story_time shortest_delay(const story& of, const sender_role& sender) {
-  const auto [name, value] = delay_property(sender.delay);
-  const auto level = name == property::delay ? std::stoi(value) : sender.delay_level;
-  if (level == 0) return sender.delay;
-  std::vector<delay_levels> tables;
-  for (const auto& table : values_of(of, "messageDelayLevel"))
-    tables.push_back(delay_levels::parse(table).value_or(delay_levels{}));
-  auto shortest = story_time::max();
-  for (const auto& at_send : tables) // a short table stores it on its last level
-    for (const auto& later : tables)
-      shortest = std::min<story_time>(shortest, later.delay(at_send.capped(level)));
-  return shortest;
-}
-
 verdict nothing_is_early(const ledger& entries, const story& of, const chronicle& run) {
   constexpr std::chrono::milliseconds rounding{1};
   finding early;
@@ -97,6 +81,7 @@ verdict nothing_is_early(const ledger& entries, const story& of, const chronicle
   for (const auto& one : entries) {
     const auto* begun = one.first(happening::begun);
     if (begun == nullptr) continue;
+    early.examine(shortest_delay(of, one.sender()) > story_time{0} ? 1 : 0);
     const auto by =
       shortest_delay(of, one.sender()) - rounding - time.between(one.sent->at, begun->at);
     if (by >= story_time{0}
@@ -109,70 +94,12 @@ verdict nothing_is_early(const ledger& entries, const story& of, const chronicle
   return early.as("no delayed message is early");
 }
 
-/// Whether the group was reset, its master's store was changed or full when the master stopped, or
-/// the group consumed from a slave.
-bool may_go_back(const audit_entry& commit, const event& again, const story& of,
-                 const chronicle& run) {
-  const auto explains = [&](const step& one) {
-    if (one.at > again.at) return false;
-    if (one.what == deed::replay) return std::ranges::count(one.who, commit.who) > 0;
-    return one.at >= commit.at
-           && (one.what == deed::delete_topic || one.what == deed::join_controllers
-               || (loses_metadata(one.what)
-                   && std::ranges::count(one.who, commit.place.broker) > 0));
-  };
-  const auto prevents_saving = [&](const outage& one) {
-    return !one.is_freeze && one.process == commit.place.broker && one.from <= commit.at
-           && one.to >= commit.at;
-  };
-  if (std::ranges::any_of(of.steps, explains)
-      || std::ranges::any_of(stalls_of(of, run), prevents_saving))
-    return true;
-  const auto replaces_log = [&](const audit_entry& one) {
-    return one.what == audit_entry::kind::set_aside && one.who == commit.place.broker
-           && one.at >= commit.at && one.at <= again.at;
-  };
-  if (std::ranges::any_of(run.end.audit, replaces_log)) return true;
-  bool has_master = false;
-  for (const auto& one : run.events) {
-    if (one.at < commit.at || one.at > again.at) continue;
-    if (one.what == happening::leads && one.who == commit.place.broker) has_master = true;
-    if (one.what == happening::stands_in) has_master = false;
-    if (one.what == happening::took_queue && !has_master
-        && members_of(of, commit.place.broker).size() > 1)
-      return true;
-    if (&one == &again) break;
-  }
-  return !has_master && members_of(of, commit.place.broker).size() > 1;
-}
-
-verdict offsets_do_not_go_back(const story& of, const chronicle& run) {
-  finding repeated;
-  for (const auto& commit : run.end.audit) {
-    if (commit.what != audit_entry::kind::committed) continue;
-    const auto is_repeat = [&](const event& one) {
-      if (one.what != happening::begun || one.at <= commit.at) return false;
-      auto place = one.place;
-      place.offset = commit.place.offset;
-      const auto& consumer = *std::ranges::find(of.clients, one.who, &client_role::name);
-      return one.place.offset < commit.place.offset && place == commit.place
-             && std::get<member_role>(consumer.does).group == commit.who;
-    };
-    const auto again = std::ranges::find_if(run.events, is_repeat);
-    if (again != run.events.end()
-        && !(may_go_back(commit, *again, of, run)
-             && repeated.excuses(of, allowance::offset_rollback)))
-      repeated.add(again->at, commit.who, [&] {
-        return commit.who + " had committed message " + again->message
-               + " when its master stopped at " + moment_text(commit.at) + ", and got it again at "
-               + moment_text(again->at);
-      });
-  }
-  return repeated.as("committed offsets do not go back");
-}
-
 verdict truncated_records_are_set_aside(const chronicle& run) {
   finding gone;
+  // Only a new master makes a replica truncate its log.
+  gone.examine(std::ranges::count_if(run.events, [](const event& one) {
+    return one.what == happening::leads && one.at > story_time{0};
+  }));
   for (const auto& one : run.end.audit)
     if (one.what == audit_entry::kind::not_set_aside)
       gone.add(one.at, one.who, [&] {
@@ -187,8 +114,7 @@ verdict truncated_records_are_set_aside(const chronicle& run) {
 std::vector<verdict> judge_ledger(const story& of, const chronicle& run) {
   const auto entries = make_ledger(of, run);
   return {all_are_accounted_for(entries, of), nothing_withdrawn_is_delivered(entries, of),
-          nothing_is_early(entries, of, run), offsets_do_not_go_back(of, run),
-          truncated_records_are_set_aside(run)};
+          nothing_is_early(entries, of, run), truncated_records_are_set_aside(run)};
 }
 
 } // namespace cafmq::scenario

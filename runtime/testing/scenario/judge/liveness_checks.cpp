@@ -28,6 +28,7 @@ public:
   void add(std::string_view who, story_time since, story_time until, story_time extra,
            const Words& words) {
     const auto end = std::min(until, seen_.run.ended);
+    late_.examine();
     longest_ = std::max(longest_, end - since);
     if (end <= deadline(since, extra)) return;
     late_.add(since, who, [&] {

@@ -11,6 +11,7 @@
 #include "runtime/testing/scenario/judge/loss_rules.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/remoting_limits.hpp"
+#include "runtime/testing/scenario/judge/timeout_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -149,6 +150,7 @@ verdict nothing_acknowledged_is_lost(const evidence& seen) {
   for (const auto* message : missing)
     lost.add(message->told_at, seen.queue(message->queue).broker,
              [&] { return lost_text(seen, *message); });
+  lost.examine(acknowledged);
   auto figure = grouped(acknowledged) + " acknowledged";
   if (excused > 0) figure += ", " + grouped(excused) + " of them covered by an allowance";
   return lost.as("nothing acknowledged is lost", figure);
@@ -170,11 +172,13 @@ std::optional<allowance> reason_to_lose_retry(const evidence& seen, const audien
 /// A pop whose response is lost or late counts as a delivery, so enough of them make a dead letter.
 bool is_dead_by_lost_pops(const evidence& seen, const audience& group,
                           const message_fate& message) {
-  return group.pops.count() > 0
-         && std::ranges::any_of(seen.run.end.audit, [&](const audit_entry& one) {
-              return one.what == audit_entry::kind::dead_letter && one.who == group.group
-                     && one.message == message.name;
-            });
+  return std::ranges::any_of(seen.run.end.audit,
+                             [&](const audit_entry& one) {
+                               return one.what == audit_entry::kind::dead_letter
+                                      && one.who == group.group && one.message == message.name;
+                             })
+         && may_time_out(seen.of, {seen.of, seen.run}, group.group, message.sent_at)
+         && group.pops.count() > 0;
 }
 
 /// What each audience wants, by the messages' numbers; none: everything.
@@ -202,7 +206,9 @@ verdict filters_pass_what_they_should(const evidence& seen) {
     for (std::size_t i = 0; filters[who] && i < seen.messages.size(); ++i) {
       const auto& message = seen.messages[i];
       const auto& one = seen.audiences[who];
-      if (one.deliveries[i].tries == 0 || is_wanted(filters[who], message)) continue;
+      if (is_wanted(filters[who], message)) continue;
+      wrong.examine();
+      if (one.deliveries[i].tries == 0) continue;
       wrong.add(one.deliveries[i].begun_at, one.group, [&] {
         return std::string{one.group} + " got message " + std::string{message.name}
                + ", which does not match its filter";
@@ -216,7 +222,9 @@ verdict questions_are_answered(const evidence& seen) {
   for (const auto& message : seen.messages) {
     const auto& sender =
       std::get<sender_role>(seen.of.clients[static_cast<std::size_t>(message.sender)].does);
-    if (sender.asks.count() == 0 || message.outcome == send_outcome::acknowledged) continue;
+    if (sender.asks.count() == 0) continue;
+    open.examine();
+    if (message.outcome == send_outcome::acknowledged) continue;
     if (is_disturbed(seen.of, seen.send_ended(message))
         && open.excuses(seen.of, allowance::unanswered_request))
       continue;
@@ -254,6 +262,7 @@ verdict all_that_is_stored_is_consumed(const evidence& seen) {
       if (one.topic != topic || one.is_choosy || !one.is_there) continue;
       const auto& filter = filters[static_cast<std::size_t>(&one - seen.audiences.data())];
       if (!is_wanted(filter, message)) continue;
+      missed.examine();
       const auto number = static_cast<std::int32_t>(&message - seen.messages.data());
       const auto& delivery = one.deliveries[static_cast<std::size_t>(number)];
       if (delivery.done_at.count() >= 0
@@ -292,6 +301,7 @@ verdict only_what_was_accepted_is_stored(const evidence& seen) {
                : "message " + stored->message + " is at " + where + ", but no producer sent it";
     });
   }
+  wrong.examine(std::ssize(seen.run.end.messages));
   return wrong.as("only what was accepted is stored");
 }
 

@@ -54,7 +54,7 @@ private:
     if (event.what == happening::stopped || event.what == happening::killed
         || event.what == happening::lost_power || event.what == happening::leads
         || event.what == happening::stands_in)
-      ended_at_[broker_served_by(seen_.of, seen_.processes[event.process])] = event.at;
+      ended_at_[broker_name_of(seen_.of, seen_.processes[event.process])] = event.at;
     const auto client = static_cast<std::size_t>(event.process);
     if (client >= seen_.audience_of.size() || seen_.audience_of[client] == unknown) return;
     const auto group = static_cast<std::size_t>(seen_.audience_of[client]);
@@ -93,7 +93,9 @@ private:
   }
 
   void begin(work& here, const seen_event& event, const audience& group) {
+    skips_.examine();
     if (here.owner != event.process) {
+      overlaps_.examine(here.start ? 1 : 0);
       if (here.unfinished > 0 && !overlaps_.excuses(seen_.of, reason_to_take(here, event)))
         overlaps_.add(event.at, group.group, [&] { return overlap_text(here, event); });
       abandon(here);
@@ -158,7 +160,8 @@ private:
         offset < queue.begin && (done_at.count() < 0 || !is_ever_begun(event, offset));
       const bool is_given_up = rejects > 0 && here.failed.contains(message)
                                && number_of(seen_.message(message).name) % rejects == 0;
-      if (is_done || has_expired || is_given_up) continue;
+      const bool is_of_other_lane = group.has_lanes && !is_ever_begun(event, offset);
+      if (is_done || has_expired || is_given_up || is_of_other_lane) continue;
       if (!is_at_reused_offset(seen_, group, message)
           || !skips_.excuses(seen_.of, allowance::reused_offset))
         return offset;
@@ -210,7 +213,7 @@ private:
   bool is_lock_replicated(const work& here, std::string_view broker, story_time until) const {
     constexpr auto replication_time = 3s;
     const auto taken = here.taken_at.find(here.owner);
-    if (!seen_.has_slaves(broker) || seen_.of.proxies || taken == here.taken_at.end()) return false;
+    if (!seen_.has_slaves(broker) || taken == here.taken_at.end()) return false;
     const auto since = taken->second;
     const auto is_replica = [&](std::string_view name) {
       return broker_name_of(seen_.of, name) == broker;

@@ -42,10 +42,18 @@ verdict offsets_have_no_gaps(const evidence& seen);
 verdict each_offset_is_one_message(const evidence& seen);
 /// O1: messages that were sent one after another lie in that order.
 verdict senders_order_is_kept(const evidence& seen);
+/// O1: the messages of one key go to one queue, or its consumers cannot keep their order.
+verdict keys_stay_in_their_queues(const evidence& seen);
 /// C5: no group has committed more than there is.
 verdict commits_are_not_ahead_of_the_log(const evidence& seen);
 /// M2, M4: brokers and name servers tell the same of the story's topics.
 verdict all_nodes_know_the_same_topics(const evidence& seen);
+
+// -- committed offsets, offset_checks.cpp ---------------------------------------------------------
+
+/// A group does not get a message again that was behind its offset when a fixed master stopped, or
+/// on all replicas of one with controllers.
+verdict offsets_do_not_go_back(const story& of, const chronicle& run);
 
 // -- members that consume in order, orderly_promises.cpp ------------------------------------------
 

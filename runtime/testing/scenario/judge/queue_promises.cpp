@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/judgement.hpp"
 #include "runtime/testing/scenario/judge/loss_rules.hpp"
@@ -58,6 +59,23 @@ bool may_stand_for_another(const evidence& seen, const loss_rules& rules, const 
     return broker == seen.of.brokers.end() || !before.was_synced
            || setting(broker->settings, "flushDiskType") != "SYNC_FLUSH";
   });
+}
+
+/// A key chooses among the queues of its topic's route, so it moves when that changes. With several
+/// broker names, any fault of a server can take one out of the route.
+bool may_move_key(const evidence& seen, const message_fate& message) {
+  const bool has_several = broker_names(seen.of).size() > 1;
+  const auto changes_queues = [&](const step& one) {
+    const bool adds_broker =
+      one.what == deed::start && has_several && !broker_name_of(seen.of, one.who.front()).empty();
+    const bool changes_topic = one.topic == seen.role_of(message).topic && one.what != deed::retain;
+    return one.at <= message.told_at
+           && (adds_broker || changes_topic || (loses_metadata(one.what) && !seen.of.is_strict));
+  };
+  return std::ranges::any_of(seen.of.steps, changes_queues)
+         || (has_several
+             && disturbances{seen.of, seen.run}.concern({seen.processes[message.sender]}, {},
+                                                        message.told_at));
 }
 
 /// What nodes say of a topic: its queues on each broker.
@@ -127,6 +145,7 @@ verdict offsets_have_no_gaps(const evidence& seen) {
   const auto healed = seen.run.healed;
   for (const auto& queue : seen.queues) {
     if (!queue.is_there) continue;
+    gaps.examine(std::ssize(queue.held));
     if (queue.end < queue.begin)
       gaps.add(healed, queue.broker, [&] {
         return place_text(queue, queue.begin) + " is the first, and the end is "
@@ -169,6 +188,7 @@ verdict each_offset_is_one_message(const evidence& seen) {
     const auto index = static_cast<std::size_t>(event.offset);
     if (places.size() <= index) places.resize(index + 1 + index / 2, unknown);
     const auto before = std::exchange(places[index], event.message);
+    changed.examine(before == unknown ? 0 : 1);
     if (before == unknown || before == event.message) continue;
     const auto& first = seen.message(before);
     const auto& second = seen.message(event.message);
@@ -195,6 +215,7 @@ verdict senders_order_is_kept(const evidence& seen) {
       continue;
     auto*& last = newest[static_cast<std::size_t>(message.sender) * seen.queues.size()
                          + static_cast<std::size_t>(message.queue)];
+    mixed.examine();
     if (last && last->offset > message.offset)
       mixed.add(message.told_at, seen.processes[message.sender], [&] {
         return "message " + std::string{message.name} + " is stored at "
@@ -207,6 +228,29 @@ verdict senders_order_is_kept(const evidence& seen) {
   return mixed.as("the order of senders is kept");
 }
 
+verdict keys_stay_in_their_queues(const evidence& seen) {
+  finding moved;
+  std::int64_t moves = 0;
+  std::map<std::int32_t, const message_fate*> newest; // by sender
+  for (const auto& message : seen.messages) {
+    const auto& sender = seen.role_of(message);
+    if (!sender.in_order || sender.message_groups > 0 || message.queue == unknown) continue;
+    const auto* last = std::exchange(newest[message.sender], &message);
+    moved.examine();
+    if (last == nullptr || last->queue == message.queue) continue;
+    ++moves;
+    if (!may_move_key(seen, message) || !moved.excuses(seen.of, allowance::moved_key))
+      moved.add(message.told_at, seen.processes[message.sender], [&] {
+        return "message " + std::string{message.name} + " is at "
+               + place_text(seen.queue(message.queue), message.offset) + ", and can overtake "
+               + std::string{last->name} + " at "
+               + place_text(seen.queue(last->queue), last->offset);
+      });
+  }
+  return moved.as("each key stays in its queue",
+                  moves == 0 ? "" : std::to_string(moves) + " moved, covered by an allowance");
+}
+
 verdict commits_are_not_ahead_of_the_log(const evidence& seen) {
   finding ahead;
   for (const auto& position : seen.run.end.positions) {
@@ -215,7 +259,9 @@ verdict commits_are_not_ahead_of_the_log(const evidence& seen) {
       return one.number == committed.queue && one.broker == committed.broker
              && one.topic == committed.topic;
     });
-    if (queue == seen.queues.end() || !queue->is_there || committed.offset <= queue->end) continue;
+    if (queue == seen.queues.end() || !queue->is_there) continue;
+    ahead.examine();
+    if (committed.offset <= queue->end) continue;
     ahead.add(seen.run.healed, position.group, [&] {
       return position.group + " has committed " + place_text(*queue, committed.offset)
              + ", and the log ends at " + std::to_string(queue->end);
@@ -227,6 +273,7 @@ verdict commits_are_not_ahead_of_the_log(const evidence& seen) {
 verdict all_nodes_know_the_same_topics(const evidence& seen) {
   const auto difference = topic_difference(seen.of, seen.run.end.topics);
   verdict result{"all nodes know the same topics", difference.empty(), difference};
+  result.inputs = std::ssize(seen.run.end.topics);
   if (!result.is_kept) result.at = seen.run.healed;
   return result;
 }

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <string>
 
+#include "messages/delay.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
@@ -94,6 +97,20 @@ story_time retention_rules::unseen_clock_jumps(story_time until) const {
     if (std::ranges::any_of(starts_, hides)) total += std::chrono::abs(jump.by);
   }
   return total;
+}
+
+story_time shortest_delay(const story& of, const sender_role& sender) {
+  const auto [name, value] = delay_property(sender.delay);
+  const auto level = name == property::delay ? std::stoi(value) : sender.delay_level;
+  if (level == 0) return sender.delay;
+  std::vector<delay_levels> tables;
+  for (const auto& table : values_of(of, "messageDelayLevel"))
+    tables.push_back(delay_levels::parse(table).value_or(delay_levels{}));
+  auto shortest = story_time::max();
+  for (const auto& at_send : tables) // a short table stores it on its last level
+    for (const auto& later : tables)
+      shortest = std::min<story_time>(shortest, later.delay(at_send.capped(level)));
+  return shortest;
 }
 
 story_time clock_skew(const story& of, story_time until) {

@@ -42,6 +42,9 @@ private:
   bool has_failed_retain_ = false;
 };
 
+/// The delay of a producer's messages, by the shortest delay levels that the brokers have had.
+story_time shortest_delay(const story& of, const sender_role& sender);
+
 /// By how much clock steps up to `until` can make a delayed message early.
 story_time clock_skew(const story& of, story_time until);
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
@@ -34,14 +35,15 @@ public:
     }
   }
 
-  verdict check_tier() const {
+  verdict check_retention() const {
     std::map<message_place, std::string_view> stored;
     for (const auto& one : run_.end.messages)
       stored[one.place] = one.message;
     finding lost;
     std::int64_t kept = 0;
     for (const auto* one : confirmed_) {
-      if (is_compacted(story_, one->place.topic)) continue;
+      if (is_compacted(story_, one->place.topic) || one->place.queue < 0) continue;
+      lost.examine();
       const auto first = std::ranges::find_if(run_.end.audit, [&](const audit_entry& entry) {
         return entry.what == audit_entry::kind::first_offset && entry.at >= one->at
                && entry.place.offset > one->place.offset
@@ -52,14 +54,14 @@ public:
       if (!was_hidden && (stored[one->place] == one->message || is_in_removed_queue(*one)))
         continue;
       const auto at = was_hidden ? first->at : run_.healed;
-      if (!lost.excuses(story_,
-                        retention_.expiry(one->place.topic, sent_.at(one->message)->at, at)))
+      if (!lost.excuses(story_, retention_.expiry(one->place.topic, sent_.at(one->message)->at, at))
+          && !lost.excuses(story_, reason_to_be_gone(*one)))
         lost.add(at, one->place.broker, [&] {
           return one->message + " is no longer at offset " + std::to_string(one->place.offset)
                  + " of queue " + std::to_string(one->place.queue);
         });
     }
-    return lost.as("the tier keeps each message for its retention",
+    return lost.as("each message is kept for its retention",
                    std::to_string(kept) + " are readable");
   }
 
@@ -71,6 +73,7 @@ public:
       if (newest == nullptr || newest->place < one->place) newest = one;
     }
     finding wrong;
+    wrong.examine(std::ssize(model));
     for (const auto& replica : run_.end.compacted)
       compare(model, replica, wrong);
     return wrong.as("each replica has the newest message of each key",
@@ -87,6 +90,22 @@ private:
   }
   std::string key_in(const std::string& message) const {
     return key_of(sent_.at(message)->who, role_of(message), number_of(message));
+  }
+
+  /// Whether a group has consumed it makes no difference.
+  std::optional<allowance> reason_to_be_gone(const event& receipt) const {
+    constexpr std::chrono::seconds deletion_time{3};
+    for (const auto& one : story_.steps)
+      if (one.what == deed::delete_topic && one.topic == receipt.place.topic
+          && one.at + deletion_time >= sent_.at(receipt.message)->at)
+        return allowance::deleted_topic;
+    for (const auto& one : run_.end.audit) {
+      if (one.message != receipt.message) continue;
+      if (one.what == audit_entry::kind::resent_truncated) return allowance::operator_resend;
+      if (one.what == audit_entry::kind::destroyed && one.who.empty())
+        if (const auto why = reason_to_miss(one, story_)) return why;
+    }
+    return std::nullopt;
   }
 
   bool is_in_removed_queue(const event& receipt) const {
@@ -141,11 +160,11 @@ private:
 
 std::vector<verdict> storage_verdicts(const story& of, const chronicle& run) {
   std::vector<verdict> verdicts;
-  if (!of.is_strict || !run.end.is_quiet || has_step(of, {deed::delete_topic})) return verdicts;
+  if (!run.end.is_quiet) return verdicts;
   // The general checks of a short scenario already look for each message at its offset.
-  if (has_tier(of) && is_long_running(of))
-    verdicts.push_back(storage_checker{of, run}.check_tier());
-  if (!run.end.compacted.empty()) verdicts.push_back(storage_checker{of, run}.check_compaction());
+  if (is_long_running(of)) verdicts.push_back(storage_checker{of, run}.check_retention());
+  if (of.is_strict && !run.end.compacted.empty() && !has_step(of, {deed::delete_topic}))
+    verdicts.push_back(storage_checker{of, run}.check_compaction());
   return verdicts;
 }
 

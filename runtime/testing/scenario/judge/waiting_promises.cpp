@@ -5,6 +5,7 @@
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/loss_rules.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/timeout_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -48,13 +49,18 @@ constexpr story_time started_millisecond = std::chrono::milliseconds{1};
 verdict transactions_end_as_decided(const evidence& seen) {
   finding wrong;
   const auto is_parked = [&](const message_fate& message) {
-    return std::ranges::any_of(seen.run.end.audit, [&](const audit_entry& one) {
-      return one.what == audit_entry::kind::parked && one.message == message.name;
-    });
+    return std::ranges::any_of(seen.run.end.audit,
+                               [&](const audit_entry& one) {
+                                 return one.what == audit_entry::kind::parked
+                                        && one.message == message.name;
+                               })
+           && may_stay_undecided(seen.of, {seen.of, seen.run}, seen.processes[message.sender],
+                                 message.sent_at, message.told_at);
   };
   for (std::size_t i = 0; i < seen.messages.size(); ++i) {
     const auto& message = seen.messages[i];
     if (!message.has_transaction) continue;
+    wrong.examine();
     const bool is_committed = end_of(number_of(message.name)) == transaction_state::commit;
     if (!is_committed && has_come(seen, i))
       wrong.add(message.told_at, message.waits_at, [&] {
@@ -89,9 +95,9 @@ verdict replays_bring_everything_again(const evidence& seen) {
           again.insert(event.message);
       for (std::size_t i = 0; i < seen.messages.size(); ++i) {
         const auto done_at = one.deliveries[i].done_at;
-        if (done_at.count() < 0 || done_at > step.at || seen.messages[i].copies == 0
-            || again.contains(static_cast<std::int32_t>(i)))
-          continue;
+        if (done_at.count() < 0 || done_at > step.at || seen.messages[i].copies == 0) continue;
+        missing.examine();
+        if (again.contains(static_cast<std::int32_t>(i))) continue;
         missing.add(step.at, one.group, [&] {
           return std::string{one.group} + " was reset at " + moment_text(step.at)
                  + ", but did not get message " + std::string{seen.messages[i].name} + " again";
@@ -107,6 +113,7 @@ verdict delayed_messages_come_in_time(const evidence& seen) {
   for (std::size_t i = 0; i < seen.messages.size(); ++i) {
     const auto& message = seen.messages[i];
     if (message.delay.count() == 0) continue;
+    wrong.examine();
     if (message.outcome == send_outcome::acknowledged && !has_come(seen, i)
         && !wrong.excuses(seen.of, reason_to_vanish(seen, message)))
       wrong.add(message.told_at, message.waits_at, [&] {

@@ -225,7 +225,7 @@ void look_at(deterministic_system& system, const name_server_handle& server,
   result.topics.push_back(std::move(table));
 }
 
-std::string progress_beyond_master(deterministic_system& system, const broker_handle& slave,
+std::string progress_beyond_master(deterministic_system& system, const metadata_store_handle& slave,
                                    const broker_handle& master) {
   const auto groups = system.await<group_list>(master, list_groups{}, answer_limit);
   if (!groups) return {};
@@ -235,10 +235,10 @@ std::string progress_beyond_master(deterministic_system& system, const broker_ha
       request.queues.push_back({topic.topic, id});
   for (const auto& one : groups->groups) {
     request.group = one.group;
-    const auto copied = system.await<committed_offsets>(slave, request, answer_limit);
+    const auto copied = system.await<group_progress>(slave, load_offsets{one.group}, answer_limit);
     const auto own = system.await<committed_offsets>(master, request, answer_limit);
     if (!copied || !own) continue;
-    for (const auto& position : copied->positions) {
+    for (const auto& position : copied->offsets) {
       const auto there = std::ranges::find(own->positions, position.queue, &queue_position::queue);
       if (there != own->positions.end()
           && position.offset > std::max(there->offset, queue_offset{}))

@@ -53,6 +53,6 @@ std::string description_of(simulation::deterministic_system& system,
 /// D28: an offset of a group at the slave that is ahead of the master's, in a sentence; empty:
 /// none.
 std::string progress_beyond_master(simulation::deterministic_system& system,
-                                   const broker_handle& slave, const broker_handle& master);
+                                   const metadata_store_handle& slave, const broker_handle& master);
 
 } // namespace cafmq::scenario

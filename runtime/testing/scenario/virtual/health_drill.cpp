@@ -195,8 +195,10 @@ private:
 verdict health_is_reported_truly(virtual_performance& stage, std::uint64_t seed) {
   const log::redirection logging{stage.log()};
   auto wrong = health_drill{stage}.run(dice{~seed});
-  return {"the health model reports what does not work, and nothing else", wrong.empty(),
-          std::move(wrong)};
+  verdict result{"the health model reports what does not work, and nothing else", wrong.empty(),
+                 std::move(wrong)};
+  result.inputs = 1;
+  return result;
 }
 
 } // namespace cafmq::scenario

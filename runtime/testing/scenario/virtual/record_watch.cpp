@@ -9,6 +9,7 @@
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
+#include "runtime/testing/scenario/virtual/storage_look.hpp"
 
 namespace cafmq::scenario {
 
@@ -174,11 +175,11 @@ void record_watch::elects(const std::string& process) {
 
 void record_watch::ends_as_master(const std::string& process) {
   const auto own = contents_of(cluster_, story_, {process});
-  const bool may_lack_queues = has_step(story_, {deed::change_topic});
+  const bool may_hide_messages = has_step(story_, {deed::change_topic, deed::retain});
   for (auto [key, entry] : own.records) {
     const bool is_retry = entry.place.topic.starts_with(retry_topic_prefix);
     entry.what = audit_entry::kind::kept;
-    if (!entry.message.empty() && (entry.who.empty() ? may_lack_queues : is_retry))
+    if (!entry.message.empty() && (entry.who.empty() ? may_hide_messages : is_retry))
       add(std::move(entry));
   }
   for (auto [key, entry] : contents_of(cluster_, story_, replicas_of(story_, process)).records) {
@@ -241,21 +242,25 @@ void record_watch::around_recall(const std::string& message, const std::function
     add({.what = audit_entry::kind::stored_twice, .message = message});
 }
 
-void record_watch::note_progress(const std::string& broker,
-                                 const std::function<std::string()>& find_master) {
-  std::set<std::string> groups;
-  for (const auto& one : entries_)
-    if (one.what == audit_entry::kind::destroyed && !one.who.empty() && one.place.broker == broker)
-      groups.insert(one.who);
-  const auto master = groups.empty() ? "" : find_master();
+void record_watch::note_progress(const std::string& master) {
   if (master.empty()) return;
-  for (const auto& group : groups)
+  const auto broker = broker_name_of(story_, master);
+  for (const auto& group : groups_in(story_))
     if (const auto state =
           cluster_.system.ask<group_description>(cluster_.broker(master), describe_group{{group}}))
       for (const auto& one : state->queues)
         add({.what = audit_entry::kind::progress,
              .who = group,
              .place = {one.queue.topic.value, broker, one.queue.id.value, one.committed.value}});
+}
+
+void record_watch::note_replicated_offsets(const std::string& broker) {
+  for (const auto& group : groups_in(story_))
+    if (!may_hold_old_messages(cluster_, story_, group))
+      for (const auto& [queue, offset] : replicated_offsets(cluster_, story_, broker, group))
+        add({.what = audit_entry::kind::replicated,
+             .who = group,
+             .place = {queue.topic.value, broker, queue.id.value, offset.value}});
 }
 
 void record_watch::sends(const std::string& from, const std::string& to, const send_batch& batch) {

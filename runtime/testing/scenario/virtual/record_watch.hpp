@@ -58,8 +58,11 @@ public:
   void discard_for(const std::string& process, allowance cause);
   /// Runs `recall`. Remembers the record that it appends, and notes a second timer of the message.
   void around_recall(const std::string& message, const std::function<void()>& recall);
-  /// Notes where the groups are whose retries were destroyed.
-  void note_progress(const std::string& broker, const std::function<std::string()>& find_master);
+  /// Notes the offsets of all groups at the master of a broker name.
+  void note_progress(const std::string& master);
+  /// Notes the offsets that all replicas of a broker name have, for groups in which no consumer
+  /// can still hold older messages.
+  void note_replicated_offsets(const std::string& broker);
   /// A drain merges the copies of two brokers, so only this shows that a producer made both.
   void sends(const std::string& from, const std::string& to, const send_batch& batch);
   /// Notes if two otherwise equal logs differ in a record that is corrupt in one of them.

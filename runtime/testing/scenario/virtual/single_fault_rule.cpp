@@ -40,6 +40,7 @@ bool affects_replica(const step& what) {
 
 std::string single_fault_rule::admit(const step& what) {
   if (!story_.is_strict) return {};
+  if (what.what == deed::move_clock) return admit_clock(what);
   end_faults(what);
   const auto victims = victims_of(what);
   std::set<std::string> brokers;
@@ -51,6 +52,17 @@ std::string single_fault_rule::admit(const step& what) {
   }
   for (const auto& victim : victims)
     note(what, victim);
+  return {};
+}
+
+std::string single_fault_rule::admit_clock(const step& what) {
+  auto errors = clock_errors_;
+  for (const auto& name : what.who) {
+    for (const auto& other : replicas_of(story_, name))
+      if (other != name && errors[other].count() != 0) return "the clock of " + other + " is wrong";
+    errors[name] += what.by;
+  }
+  clock_errors_ = std::move(errors);
   return {};
 }
 

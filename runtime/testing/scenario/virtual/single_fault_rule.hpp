@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -17,6 +18,8 @@ namespace cafmq::scenario {
 /// back. Only the run shows when that is, so steps are admitted one by one. Other scenarios admit
 /// every step.
 ///
+/// Besides, one replica per broker name may have a wrong clock.
+///
 /// In a liveness scenario, only a replica whose disk has lost data must recover first. After other
 /// faults the next machine may fail at once.
 class single_fault_rule {
@@ -33,6 +36,7 @@ public:
 
 private:
   std::vector<std::string> victims_of(const step& what) const;
+  std::string admit_clock(const step& what);
   std::string objection(const step& what, const std::string& victim);
   void note(const step& what, const std::string& victim);
   void end_faults(const step& what);
@@ -45,7 +49,8 @@ private:
   std::map<std::string, std::string> faulty_; ///< by broker name: a replica, or the whole network
   std::multimap<std::string, step> lasting_;  ///< by broker name: faults of links and disks
   std::map<std::string, std::int64_t> required_ends_; ///< by replica whose disk a step has changed
-  std::set<std::string> awaits_damage_;               ///< which comes with their next start
+  std::map<std::string, std::chrono::milliseconds> clock_errors_; ///< by replica
+  std::set<std::string> awaits_damage_; ///< which comes with their next start
 };
 
 } // namespace cafmq::scenario

@@ -8,7 +8,6 @@ namespace cafmq::scenario {
 
 std::vector<audit_entry> first_offsets(simulation::simulated_cluster& cluster, const story& of) {
   std::vector<audit_entry> found;
-  if (!has_tier(of)) return found;
   for (const auto& replica : of.brokers) {
     if (!cluster.runs(replica.name) || cluster.is_frozen(replica.name)) continue;
     const auto broker = cluster.broker(replica.name);
@@ -23,6 +22,50 @@ std::vector<audit_entry> first_offsets(simulation::simulated_cluster& cluster, c
              .place = {topic.name, broker_name_of(replica), id.value, bounds.min.value}});
   }
   return found;
+}
+
+std::set<std::string> groups_in(const story& of) {
+  std::set<std::string> groups;
+  for (const auto& client : of.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does)) groups.insert(member->group);
+  return groups;
+}
+
+bool may_hold_old_messages(simulation::simulated_cluster& cluster, const story& of,
+                           const std::string& group) {
+  int consumers = 0;
+  bool runs = false, pops = has_step(of, {deed::switch_mode});
+  for (const auto& client : of.clients)
+    if (const auto* member = std::get_if<member_role>(&client.does);
+        member && member->group == group) {
+      if (member->broadcasting) return true;
+      ++consumers;
+      runs |= cluster.runs(client.name);
+      pops |= member->pops.count() > 0 || uses_grpc(client);
+    }
+  return runs && (consumers > 1 || pops);
+}
+
+std::map<local_queue, queue_offset> replicated_offsets(simulation::simulated_cluster& cluster,
+                                                       const story& of, const std::string& broker,
+                                                       const std::string& group) {
+  std::map<local_queue, queue_offset> lowest;
+  for (const auto* replica : members_of(of, broker)) {
+    if (!cluster.runs(replica->name) || cluster.is_frozen(replica->name)) return {};
+    // A slave's front door answers no request about a group.
+    const auto own = cluster.system.ask<group_progress>(cluster.metadata_store(replica->name),
+                                                        load_offsets{{group}});
+    if (!own) return {};
+    if (replica->name == broker)
+      for (const auto& one : own->offsets)
+        lowest.emplace(one.queue, one.offset);
+    for (auto& [queue, offset] : lowest) {
+      const auto there = std::ranges::find(own->offsets, queue, &queue_position::queue);
+      offset = there == own->offsets.end() ? no_offset : std::min(offset, there->offset);
+    }
+  }
+  std::erase_if(lowest, [](const auto& one) { return one.second.value <= 0; });
+  return lowest;
 }
 
 void read_compacted(simulation::simulated_cluster& cluster, const story& of,

@@ -1,15 +1,32 @@
 #pragma once
 
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
 #include "runtime/testing/scenario/chronicle.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::scenario {
 
-/// Where the queues of the masters begin; nothing without a tier.
+/// Where the queues of the masters begin.
 std::vector<audit_entry> first_offsets(simulation::simulated_cluster& cluster, const story& of);
 
 /// Adds to `result.compacted`, if the scenario has a compacted topic.
 void read_compacted(simulation::simulated_cluster& cluster, const story& of,
                     const std::string& replica, last_look& result);
+
+std::set<std::string> groups_in(const story& of);
+
+/// Whether a running consumer may have messages that are behind its group's committed offset,
+/// because another one has taken over its queue or its pop.
+bool may_hold_old_messages(simulation::simulated_cluster& cluster, const story& of,
+                           const std::string& group);
+
+/// The committed offsets that all replicas of a broker name have; none unless all answer at once.
+std::map<local_queue, queue_offset> replicated_offsets(simulation::simulated_cluster& cluster,
+                                                       const story& of, const std::string& broker,
+                                                       const std::string& group);
 
 } // namespace cafmq::scenario

@@ -71,13 +71,6 @@ std::string with_section(const std::string& given) {
   return is_of_store ? "store." + given : given;
 }
 
-std::set<std::string> groups_in(const story& of) {
-  std::set<std::string> groups;
-  for (const auto& client : of.clients)
-    if (const auto* member = std::get_if<member_role>(&client.does)) groups.insert(member->group);
-  return groups;
-}
-
 } // namespace
 
 bool virtual_performance::uses_controllers(const std::string& broker) const {
@@ -196,6 +189,8 @@ caf::error virtual_performance::reconfigure(const step& what, const std::string&
 /// microsecond, which keeps the events before the skip apart from those after it.
 void virtual_performance::skip(std::chrono::milliseconds time) {
   records_.look();
+  for (const auto& broker : broker_names(story_))
+    records_.note_progress(master_of(broker));
   for (auto& one : first_offsets(cluster_, story_))
     records_.add(std::move(one));
   records_.add({.what = audit_kind::skipped, .length = time});

@@ -439,8 +439,8 @@ void virtual_performance::look_at_replicas(const std::string& broker, last_look&
     if (std::ranges::count(slave_reads, "true") == std::ssize(slave_reads))
       read_compacted(cluster_, story_, slave, result);
     if (result.is_quiet)
-      difference =
-        progress_beyond_master(cluster_.system, cluster_.broker(slave), cluster_.broker(master));
+      difference = progress_beyond_master(cluster_.system, cluster_.metadata_store(slave),
+                                          cluster_.broker(master));
   }
 }
 

@@ -15,6 +15,12 @@ namespace {
 using simulation::faulty_directory;
 using simulation::link_state;
 
+bool may_change_master(deed what) {
+  return what == deed::stop || what == deed::kill || what == deed::freeze || what == deed::power_cut
+         || what == deed::cut || what == deed::promote || what == deed::fill_disk
+         || what == deed::stall_disk;
+}
+
 } // namespace
 
 int virtual_performance::index_of(const step& what) const {
@@ -30,6 +36,9 @@ caf::error virtual_performance::act(const step& what) {
     watch_log(what.point->broker);
     return {};
   }
+  if (may_change_master(what.what) && !has_lanes(story_))
+    for (const auto& broker : broker_names(story_))
+      if (uses_controllers(broker)) records_.note_replicated_offsets(broker);
   step_ = index;
   auto problem = carry_out(what);
   step_ = -1;
@@ -50,9 +59,9 @@ bool virtual_performance::admits(const step& what) {
 
 caf::error virtual_performance::carry_out(const step& what) {
   if (!admits(what)) return {};
-  if (is_long_running(story_) && (what.what == deed::skip || what.what == deed::stop))
+  if (is_long_running(story_) && what.what == deed::stop)
     for (const auto& broker : broker_names(story_))
-      records_.note_progress(broker, [&] { return master_of(broker); });
+      records_.note_progress(master_of(broker));
   if (what.what >= deed::skip) return operate(what);
   switch (what.what) {
     case deed::power_cut:

@@ -138,7 +138,7 @@ TEST_CASE("allowances: a fault excuses no redelivery that came before it") {
   told.consumed(200, 0, 0);
   told.befalls(300, deed::kill, happening::killed, "broker-a");
   CHECK(outcome(told, nothing_is_repeated_without_a_fault) == "violated");
-  told.of.steps.back().at = 150ms;
+  told.run.events.back().at = 150ms;
   CHECK(outcome(told, nothing_is_repeated_without_a_fault) == "redelivery-after-fault=1");
 }
 
@@ -184,7 +184,7 @@ TEST_CASE("long-running scenarios: fencing, order, ownership and duplicates are 
   CHECK(violated
         == "only the newest master acknowledges; each message is stored once; nothing comes twice "
            "without a fault; the order of senders is kept; orderly members skip nothing; no queue "
-           "has two owners; ");
+           "has two owners; each message is kept for its retention; ");
 }
 
 } // namespace cafmq::scenario::allowance_test

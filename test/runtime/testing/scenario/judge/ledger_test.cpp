@@ -3,6 +3,7 @@
 
 #include "runtime/testing/scenario/explore/coverage.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
+#include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
 namespace cafmq::scenario::ledger_test {
@@ -135,19 +136,19 @@ TEST_CASE("ledger: skipped time counts towards a delay") {
 TEST_CASE_FIXTURE(one_message, "ledger: only a reset or a changed store sets offsets back") {
   audit(200, kind::committed, "orders", "billing").place.offset = 1;
   add(400, happening::begun, "billing-1", shop(0), place(0));
-  CHECK_FALSE(keeps("committed offsets do not go back"));
+  CHECK_FALSE(offsets_do_not_go_back(of, run).is_kept);
   SUBCASE("reset") { does(300, deed::replay, {"billing"}); }
   SUBCASE("restore") { does(300, deed::restore, {"broker-a"}); }
-  CHECK(keeps("committed offsets do not go back"));
+  CHECK(offsets_do_not_go_back(of, run).is_kept);
 }
 
 TEST_CASE_FIXTURE(one_message, "ledger: a full disk sets offsets back only if it met the stop") {
   does(10, deed::fill_disk, {"broker-a"});
   audit(200, kind::committed, "orders", "billing").place.offset = 1;
   add(400, happening::begun, "billing-1", shop(0), place(0));
-  CHECK(keeps("committed offsets do not go back"));
+  CHECK(offsets_do_not_go_back(of, run).is_kept);
   does(150, deed::free_disk, {"broker-a"});
-  CHECK_FALSE(keeps("committed offsets do not go back"));
+  CHECK_FALSE(offsets_do_not_go_back(of, run).is_kept);
 }
 
 TEST_CASE_FIXTURE(one_message, "ledger: a lost disk excuses a message only with its last record") {

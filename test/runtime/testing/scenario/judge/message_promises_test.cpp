@@ -314,7 +314,7 @@ TEST_CASE("nothing comes twice without a fault: not even when members come and c
   auto told = loses_from(10);
   told.consumed(9'500, 3, 3);
   CHECK(nothing_is_repeated_without_a_fault({told.of, told.run}).detail
-        == "message shop 3 was delivered to billing 2 times");
+        == "message shop 3 was delivered to billing 2 times, first at 3 s and again at 9.5 s");
   told.befalls(9'400, deed::stop, happening::stopped, "billing-1");
   CHECK_FALSE(keeps(told, nothing_is_repeated_without_a_fault));
   told.befalls(9'400, deed::kill, happening::killed, "billing-1");

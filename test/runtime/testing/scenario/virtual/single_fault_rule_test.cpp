@@ -50,6 +50,13 @@ TEST_CASE("single fault rule: a partitioned replica may crash, and its peers may
         == indexes{2});
 }
 
+TEST_CASE("single fault rule: one replica at a time has a wrong clock") {
+  CHECK(left_out(R"({"at": "1s", "moveClock": "a", "by": "1h"}, {"at": "2s", "kill": "b"},
+    {"at": "3s", "moveClock": "c", "by": "1h"}, {"at": "4s", "moveClock": "a", "by": "-1h"},
+    {"at": "5s", "moveClock": "c", "by": "1h"})")
+        == indexes{2});
+}
+
 TEST_CASE("single fault rule: all may be stopped, but not lose power") {
   CHECK(
     left_out(R"({"at": "1s", "stop": ["a", "b", "c"]}, {"at": "1s", "wipeDisk": "c"})").empty());
