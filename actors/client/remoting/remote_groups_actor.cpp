@@ -197,6 +197,13 @@ void update_route(remote_pointer self, const topic_route& route) {
   for (const auto& broker : route.brokers)
     for (const auto& [id, address] : broker.addresses)
       if (address == state.parts->address) state.broker = broker.broker;
+  // The groups commit elsewhere now. Repeating an old commit after a return would set them back.
+  for (const auto& broker : route.brokers)
+    if (const auto master = broker.addresses.find(0);
+        broker.broker == state.broker
+        && (master == broker.addresses.end() || master->second != state.parts->address))
+      for (auto& [group, member] : state.consumers)
+        member.committed.clear();
   rebalance_all(self);
 }
 
