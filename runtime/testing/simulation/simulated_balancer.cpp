@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "messages/reachability.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
 
@@ -30,22 +31,27 @@ std::string simulated_balancer::next_proxy(const std::string& client) {
   return usable.empty() ? proxy_address : usable[turn_++ % usable.size()];
 }
 
-bool simulated_balancer::is_ready(const std::string& proxy) {
-  return cluster_.runs(proxy) && !cluster_.is_frozen(proxy);
+void simulated_balancer::check_health() {
+  for (const auto& proxy : proxies_)
+    if (!cluster_.runs(proxy) || cluster_.is_frozen(proxy))
+      take_result(proxy, false);
+    else
+      cluster_.system.request_then<name_server_status>(
+        cluster_.name_server(proxy), get_name_server_status{},
+        [this, &proxy](const caf::expected<name_server_status>& status) {
+          take_result(proxy, status && status->obstacle.empty());
+        });
+  cluster_.system.later(check_interval, [this] { check_health(); });
 }
 
-void simulated_balancer::check_health() {
-  for (const auto& proxy : proxies_) {
-    const bool answers = is_ready(proxy);
-    for (const auto& client : clients_) {
-      const auto from = cluster_.process(client), to = cluster_.process(proxy);
-      if (answers && !cluster_.network.is_cut(from, to))
-        down_.erase({client, proxy});
-      else if (down_.emplace(client, proxy).second)
-        cluster_.network.reset(from, to);
-    }
+void simulated_balancer::take_result(const std::string& proxy, bool is_ready) {
+  for (const auto& client : clients_) {
+    const auto from = cluster_.process(client), to = cluster_.process(proxy);
+    if (is_ready && !cluster_.network.is_cut(from, to))
+      down_.erase({client, proxy});
+    else if (down_.emplace(client, proxy).second)
+      cluster_.network.reset(from, to);
   }
-  cluster_.system.later(check_interval, [this] { check_health(); });
 }
 
 } // namespace cafmq::simulation

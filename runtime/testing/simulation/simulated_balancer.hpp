@@ -21,8 +21,8 @@ public:
 
   void add_proxy(const std::string& name) { proxies_.insert(name); }
 
-  /// From now on it also carries the route queries of remoting clients, and checks each name
-  /// server. One that fails gets no new connections, and its open ones are closed.
+  /// From now on it also carries the route queries of remoting clients, and checks the readiness of
+  /// each name server. One that fails gets no new connections, and its open ones are closed.
   void start_health_checks();
 
   /// Where a client's connection to `address` ends. Without a usable proxy, that is an address
@@ -31,8 +31,8 @@ public:
 
 private:
   std::string next_proxy(const std::string& client);
-  bool is_ready(const std::string& proxy);
   void check_health();
+  void take_result(const std::string& proxy, bool is_ready);
 
   simulated_cluster& cluster_;
   std::set<std::string> proxies_;
