@@ -83,7 +83,15 @@ void reach_table::take_report(const std::string& sender, report_reach content) {
 }
 
 void reach_table::peer_responded(const std::string& address) {
-  if (const auto known = peers_.find(address); known != peers_.end()) known->second.rounds = 0;
+  if (const auto known = peers_.find(address); known != peers_.end()) {
+    known->second.rounds = 0;
+    known->second.has_responded = true;
+  }
+}
+
+void reach_table::peer_dialed(const std::string& address) {
+  if (const auto known = peers_.find(address); known != peers_.end() && known->second.has_responded)
+    known->second.rounds = known->second.rounds.value_or(0);
 }
 
 /// The connection to a silent peer ends by a timeout, and the peer stays silent.

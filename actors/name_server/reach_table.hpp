@@ -44,7 +44,10 @@ public:
   void take_report(const std::string& sender, report_reach content);
   void peer_responded(const std::string& address);
   /// A peer that closes its connection has exited, which says nothing about the network.
+  /// The same holds for one that refuses a connection.
   void peer_closed(const std::string& address);
+  /// A peer that had exited falls silent if this connection is neither accepted nor refused.
+  void peer_dialed(const std::string& address);
 
   /// The name servers that the replicas register with, this one included. Empty: it is alone.
   std::vector<std::string> peers() const;
@@ -62,6 +65,7 @@ private:
   struct peer {
     std::optional<int> rounds{}; ///< since its last response; nullopt: it has exited, or is new
     int unlisted_rounds = 0;
+    bool has_responded = false; ///< ever
   };
   struct report {
     report_reach content;

@@ -63,7 +63,9 @@ void dial_peer(pointer self, const std::string& address) {
                      .takes_reports = link.capabilities.has(capability::reachability),
                      .has_failed = !link.handle};
     if (link.handle) self->monitor(link.handle);
+    if (!known->second.takes_reports) self->state.readiness.reach.peer_closed(address);
   };
+  self->state.readiness.reach.peer_dialed(address);
   make_request(self, self->state.readiness.connector, caf::infinite, connect_name_server{address})
     .then(finish, [=](const caf::error&) { finish({}); });
 }

@@ -85,6 +85,15 @@ TEST_CASE_FIXTURE(observer, "reach_table: without a master, silence of the other
     run(10);
     CHECK(is_ready());
   }
+  SUBCASE("one has exited, and a connection to it is neither accepted nor refused") {
+    silent = {"n2", "n3"};
+    table.peer_closed("n3");
+    run(10);
+    CHECK(is_ready());
+    table.peer_dialed("n3");
+    run(3);
+    CHECK_FALSE(is_ready());
+  }
   SUBCASE("one of them responds") {
     silent = {"a", "b", "n3"};
     run(10);
