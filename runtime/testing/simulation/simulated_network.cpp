@@ -350,6 +350,9 @@ bool simulated_network::is_cut(process_number x, process_number y) const {
 
 void simulated_network::reset(process_number x, process_number y) {
   inside_->close(x, y, {}, inside::ending::noticed);
+  for (auto* line : {&inside_->wire_of(x, y), &inside_->wire_of(y, x)})
+    for (const auto& who : std::exchange(line->unheard, {})) // one end had closed it before
+      inside_->lose(who, {});
 }
 
 void simulated_network::end_process(process_number process, farewell how) {
