@@ -28,12 +28,16 @@ caf::expected<Reply> answer_to(simulation::deterministic_system& system,
 
 } // namespace
 
+caf::error unless_in_effect(const caf::error& why) {
+  return code_of(why) == errc::outcome_unknown ? caf::error{} : why;
+}
+
 caf::error topic_changes::set_queues(const std::string& broker, topic_config config) {
   const auto master = master_of_(broker);
   if (master.empty()) return make_error(errc::broker_not_exist, broker + " has no master");
   auto done = answer_to<topic_changed>(cluster_.system, cluster_.broker(master),
                                        update_topic{std::move(config), false});
-  return done ? caf::error{} : done.error();
+  return done ? caf::error{} : unless_in_effect(done.error());
 }
 
 caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
@@ -56,7 +60,8 @@ caf::error topic_changes::carry_out(const step& what, const std::vector<std::str
     const auto handle = cluster_.broker(master);
     if (what.what == deed::delete_topic) {
       auto done = answer_to<topic_deleted>(cluster_.system, handle, delete_topic{{what.topic}});
-      if (!done && code_of(done.error()) != errc::topic_not_exist) return done.error();
+      if (!done && code_of(done.error()) != errc::topic_not_exist && unless_in_effect(done.error()))
+        return done.error();
       continue;
     }
     const auto known = cluster_.system.ask<topic_configs>(handle, get_topic_configs{{what.topic}});

@@ -10,6 +10,9 @@
 
 namespace cafmq::scenario {
 
+/// No error for a change that is in effect on the master, although too few replicas have it.
+caf::error unless_in_effect(const caf::error& why);
+
 /// What the steps of a story do to topics, on each master that answers.
 class topic_changes {
 public:

@@ -74,7 +74,7 @@ caf::error virtual_performance::configure_groups() {
       if (const auto master = master_of(broker); !master.empty())
         if (const auto done = cluster_.system.await<group_updated>(
               cluster_.broker(master), change.second, std::chrono::seconds{5});
-            !done)
+            !done && unless_in_effect(done.error()))
           return done.error();
   return {};
 }

@@ -14,7 +14,7 @@ caf::error virtual_performance::create_lanes() {
                                    .attributes = {{lane_parent_attribute, parent}}};
       const auto done = cluster_.system.await<group_updated>(cluster_.broker(master), change,
                                                              std::chrono::seconds{5});
-      if (!done) return done.error();
+      if (!done && unless_in_effect(done.error())) return done.error();
     }
   return {};
 }
