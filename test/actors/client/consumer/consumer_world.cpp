@@ -105,7 +105,8 @@ void consumer_world::settle_ownership() {
   std::set<std::string> news;
   for (auto& queue : queues) {
     if (queue.owner == queue.target) continue;
-    if (!queue.owner.empty()) {
+    queue.is_moving = !queue.owner.empty();
+    if (queue.is_moving) {
       news.insert(queue.owner); // it learns that it has to give the queue back
     } else {
       queue.owner = queue.target;
@@ -119,7 +120,7 @@ void consumer_world::settle_ownership() {
 void consumer_world::assign(member& who) {
   queue_assignment list{{config_.consumer_group}, model_broker, ++who.revision, {}};
   for (std::size_t i = 0; i < queues.size(); ++i)
-    if (queues[i].owner == who.name && queues[i].target == who.name)
+    if (queues[i].owner == who.name && !queues[i].is_moving)
       list.queues.push_back(
         {{topic, {static_cast<std::int32_t>(i)}}, {queues[i].committed}, queues[i].history()});
   reply(who, [this, &who, list] { who.machine->assigned(list, now); });

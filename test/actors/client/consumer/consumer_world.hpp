@@ -22,6 +22,7 @@ struct model_queue {
   std::vector<std::int64_t> order;   ///< offsets in the order of success
   std::int64_t committed = -1;
   std::string owner, target, locker;
+  bool is_moving = false;         ///< as at a broker, its owner gets it again only after a release
   std::vector<std::int64_t> ends; ///< where the log ended when each later epoch began
 
   queue_history history() const { return {1, static_cast<std::int64_t>(ends.size()) + 1}; }
