@@ -68,6 +68,7 @@ struct ordered_route {
   topic_route route;
   std::optional<std::string> order_config;
   std::map<broker_name, std::string> zones{}; ///< of the brokers that have one
+  bool is_stand_in = false;                   ///< for a retry topic that does not exist yet
 };
 
 /// Errors: invalid_parameter, io_error.

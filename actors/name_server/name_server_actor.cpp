@@ -17,6 +17,7 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/names.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 
 namespace cafmq::name_server {
@@ -434,6 +435,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     },
     [=](const get_ordered_route& query) -> caf::result<ordered_route> {
       auto route = self->state.routes.find(query.topic);
+      if (!route && is_retry_topic(query.topic)) return self->state.routes.stand_in(query.zone);
       if (!route) return unserved(self, query.topic);
       return self->state.routes.for_zone(
         {std::move(*route), order_config_of(self->state, query.topic)}, query.zone);

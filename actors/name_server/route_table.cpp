@@ -254,6 +254,14 @@ void route_table::set_zone(const broker_key& member, const std::string& zone) {
   if (!zone.empty()) brokers_.at(member.broker).zones[member.broker_id] = zone;
 }
 
+ordered_route route_table::stand_in(std::string_view zone) const {
+  ordered_route all{{}, std::nullopt, {}, true};
+  all.route.brokers = brokers();
+  for (const auto& broker : all.route.brokers)
+    all.route.queues.push_back({broker.broker, 1, 1, permission::read_write});
+  return for_zone(std::move(all), zone);
+}
+
 ordered_route route_table::for_zone(ordered_route found, std::string_view zone) const {
   const auto lower = [](unsigned char letter) { return std::tolower(letter); };
   std::set<broker_name> elsewhere;

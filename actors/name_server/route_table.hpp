@@ -129,6 +129,9 @@ public:
   /// the brokers of other zones. Those without a master stay, so that any zone can consume from
   /// their slaves (RocketMQ: ZoneRouteRPCHook.java).
   ordered_route for_zone(ordered_route found, std::string_view zone) const;
+  /// For the retry topic of a new group, whose first member asks before the topic is made. An
+  /// answer that there is none would hold up what it fails with for half a minute.
+  ordered_route stand_in(std::string_view zone) const;
 
   /// Why no live broker serves a topic, and what to do: a sentence for people.
   std::string why_unserved(const topic_name& topic, time_point now) const;

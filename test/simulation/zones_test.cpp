@@ -13,6 +13,10 @@ TEST_CASE_FIXTURE(live_stage,
                                                  get_ordered_route{{auto_create_topic_key}, zone});
     REQUIRE(found);
     CHECK(found->route.queues.size() == found->route.brokers.size());
+    const auto stand_in =
+      system.ask<ordered_route>(name_server("names"), get_ordered_route{{"%RETRY%new"}, zone});
+    REQUIRE(stand_in);
+    CHECK(stand_in->route.brokers == found->route.brokers);
     texts names;
     for (const auto& one : found->route.brokers)
       names.push_back(one.broker.value);

@@ -98,38 +98,21 @@ void close_unless_ready(pointer self) {
                watch_readiness{});
 }
 
-/// The retry topic of a group is made when its first member comes, which asks for the route before
-/// that. An answer that there is none would hold up what it fails with for half a minute.
 void find_route(pointer self, const answer_slip& to, const get_ordered_route& query) {
-  const auto respond = [=](ordered_route found) {
+  ask_locally(self, to, query, [=](ordered_route& found) {
     remoting::answer what;
     if (const auto& proxy = self->state.parts.proxy_address; !proxy.empty()) {
+      // The group would join each of them, and then have a retry queue there.
+      constexpr std::size_t proxied_brokers_max = 4;
+      if (found.is_stand_in && found.route.brokers.size() > proxied_brokers_max)
+        return refuse(
+          self, to,
+          make_error(errc::topic_not_exist, "topic " + query.topic.value + " does not exist"));
       found.route = through_proxy(std::move(found.route), proxy);
       what.fields = {{remoting::proxied_field, "true"}};
     }
     reply(self, to, what, remoting::route_body(found));
-  };
-  const auto refused = [=](const caf::error& why) { refuse(self, to, why); };
-  const auto on_all_brokers = [=](const cluster_info& all) {
-    // The group would join each of them, and then have a retry queue there.
-    constexpr std::size_t proxied_brokers_max = 4;
-    if (!self->state.parts.proxy_address.empty() && all.brokers.size() > proxied_brokers_max)
-      return refused(
-        make_error(errc::topic_not_exist, "topic " + query.topic.value + " does not exist"));
-    topic_route route;
-    route.brokers = all.brokers;
-    for (const auto& broker : all.brokers)
-      route.queues.push_back({broker.broker, 1, 1, permission::read_write});
-    respond({std::move(route), std::nullopt});
-  };
-  make_request(self, local_name_server(self), caf::infinite, query)
-    .then([=](ordered_route& found) { respond(std::move(found)); },
-          [=](const caf::error& why) {
-            if (cafmq::code_of(why) != errc::topic_not_exist || !is_retry_topic(query.topic))
-              return refused(why);
-            make_request(self, self->state.parts.name_server, caf::infinite, get_cluster_info{})
-              .then(on_all_brokers, refused);
-          });
+  });
 }
 
 // -- changes ----------------------------------------------------------------------------------
