@@ -216,6 +216,16 @@ std::vector<std::uint8_t> recall_of(const record_view& waiting) {
   return draft;
 }
 
+std::optional<std::vector<std::uint8_t>> recall_in(const record_view& message, wall_time_ms due) {
+  constexpr wall_time_ms slot = 1'000; // RocketMQ compares the times at this precision
+  auto key = find_property(message.properties, recalls);
+  if (key.empty()) return std::nullopt;
+  // It cannot name a timer of another topic, to which its sender may have no access.
+  if (const auto prefix = std::string{message.topic} + "+"; key.starts_with(prefix))
+    key.remove_prefix(prefix.size());
+  return recall_of(message.topic, key, due + slot, message.born_timestamp);
+}
+
 namespace {
 
 template <class Drops>

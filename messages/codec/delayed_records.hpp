@@ -68,6 +68,9 @@ inline constexpr std::string_view past_delivery_property = "TIMER_PAST_MS";
 std::int64_t timer_code(std::string_view properties);
 /// A record that recalls `waiting`, as a draft for the same topic.
 std::vector<std::uint8_t> recall_of(const record_view& waiting);
+/// Before RocketMQ could recall a timer, a second one for the same time cancelled it, by naming it
+/// in TIMER_DEL_UNIQKEY. Returns the recall that such a message means; nothing for other messages.
+std::optional<std::vector<std::uint8_t>> recall_in(const record_view& message, wall_time_ms due);
 
 /// Likewise for a message that is known only by its id. The recall lasts until `due`.
 std::vector<std::uint8_t> recall_of(std::string_view topic, std::string_view unique_key,

@@ -80,6 +80,14 @@ TEST_CASE_FIXTURE(transaction_stage, "X1: nobody sees a message before its trans
   CHECK(open() == 0);
 }
 
+TEST_CASE_FIXTURE(transaction_stage, "transactions: a delay is refused, not ignored") {
+  for (const auto by : {property::delay, property::delay_seconds}) {
+    const auto sent = try_send({{by, "5"}}, "orders", 0, "a", "broker-a", true);
+    REQUIRE_FALSE(sent);
+    CHECK(code_of(sent.error()) == errc::message_illegal);
+  }
+}
+
 TEST_CASE_FIXTURE(transaction_stage, "X3: a living producer of the group is asked, 15 times") {
   auto other = system.spawn_probe();
   REQUIRE(join(shop));

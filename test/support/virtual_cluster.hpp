@@ -90,6 +90,10 @@ public:
                     const std::string& delay, std::string_view by = property::delay);
   /// Stores a half message, whose body is its unique key; returns where it waits.
   queue_offset send_half(const std::string& topic, std::int32_t queue, const std::string& body);
+  caf::expected<send_receipt> try_send(const std::map<std::string_view, std::string>& properties,
+                                       const std::string& topic, std::int32_t queue,
+                                       const std::string& body, const std::string& broker,
+                                       bool half = false);
   /// Why such a message is refused.
   errc refusal_of(const std::string& topic, const std::string& body, const std::string& delay,
                   std::string_view by);
@@ -138,10 +142,6 @@ private:
   };
 
   client_process& process(const std::string& name);
-  caf::expected<send_receipt> try_send(const std::map<std::string_view, std::string>& properties,
-                                       const std::string& topic, std::int32_t queue,
-                                       const std::string& body, const std::string& broker,
-                                       bool half = false);
 
   std::set<std::string> brokers_;
   std::map<std::string, client_process> processes_;

@@ -74,6 +74,7 @@ caf::error take_halves(pointer self, send_batch& batch) {
   if (broker.config.reject_transaction_message)
     return make_error(errc::no_permission, "broker " + broker.config.broker_name
                                              + " rejects transactions (rejectTransactionMessage)");
+  const auto now = broker.parts.clock();
   std::vector<std::uint8_t> halves;
   halves.reserve(batch.drafts.size() + static_cast<std::size_t>(batch.count) * 128);
   for (auto rest = batch.drafts.span(); !rest.empty();) {
@@ -81,6 +82,11 @@ caf::error take_halves(pointer self, send_batch& batch) {
     if (checked.kind != record_kind::valid || checked.record.topic != batch.topic.value)
       return make_error(errc::message_illegal,
                         "a batch for topic " + batch.topic.value + " contains an invalid message");
+    if (const auto wish = wish_of(checked.record.properties, now); wish.level > 0 || wish.due > now)
+      return make_error(
+        errc::message_illegal,
+        "a transactional message for topic " + batch.topic.value
+          + " cannot be delayed; remove its delay, or send it without a transaction");
     const auto half = half_of(checked.record, batch.queue, batch.producer_group.value);
     if (!half) return half.error();
     halves.insert(halves.end(), half->begin(), half->end());

@@ -48,6 +48,12 @@ caf::expected<byte_block::bytes> waiting_drafts(const send_batch& batch, std::in
     const auto wish = wish_of(checked.record.properties, now);
     if (waiting_level_of(wish, levels, now) != level) return mixed_delays(batch);
     if (auto refused = check_longest_delay(batch, wish.due - now, store)) return refused;
+    if (auto recall = level == timer_level ? recall_in(checked.record, wish.due) : std::nullopt) {
+      if (batch.count == 1) return std::move(*recall);
+      return make_error(errc::message_illegal, "a message for topic " + batch.topic.value
+                                                 + " cancels a timer (TIMER_DEL_UNIQKEY); send it "
+                                                   "alone, not in a batch");
+    }
     auto waiting = put_off(checked.record, batch.queue, wish.due);
     if (!waiting) return std::move(waiting.error());
     if (result.empty()) {

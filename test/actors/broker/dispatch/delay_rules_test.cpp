@@ -53,6 +53,21 @@ auto put_off(send_batch& batch, const store_config& store = {}) {
 
 } // namespace
 
+TEST_CASE("delay_rules: a timer that names another one recalls it, but only in its own topic") {
+  for (const auto& [named, recalled] : {std::pair{"id", "orders+id"},
+                                        {"orders+id", "orders+id"},
+                                        {"wages+id", "orders+wages+id"}}) {
+    const property_map properties{{"TIMER_DELAY_MS", "5000"}, {"TIMER_DEL_UNIQKEY", named}};
+    auto batch = batch_with(properties);
+    REQUIRE(put_off(batch));
+    const auto stored = check_record(batch.drafts.span()).record;
+    CHECK(recall_name(stored.properties) == recalled);
+    CHECK(timer_code(stored.properties) <= -(now + 5'000));
+    auto two = batch_of_two(properties, properties);
+    CHECK_FALSE(put_off(two));
+  }
+}
+
 TEST_CASE("delay_rules: a delayed message goes to the queue of its level, the last one at most") {
   for (const auto& [wanted, index] :
        {std::pair{"1", 0}, std::pair{"18", 17}, std::pair{"99", 17}}) {
