@@ -67,7 +67,14 @@ read_properties_result read_properties(std::string_view text, const std::string&
   if (start.has("controller")) translate_controller(from, *of == role::name_server);
   translate_access(from, *of);
   result.read = override_settings(std::move(start), from.arguments());
-  check_peer_access(from, result.read.values);
+  if (auto problem = rocketmq::peer_access_problem(result.read.values); !problem.empty()) {
+    if (result.read.values.broker.broker_id != 0) {
+      from.refuse("brokerRole", problem);
+    } else {
+      from.note("", problem);
+      result.works_only_alone = true;
+    }
+  }
   for (const auto& key : from.unread_keys())
     if (looks_like_key(key) && !from.text(key).empty()) result.without_effect.push_back(key);
   add_faults(from, result.read);

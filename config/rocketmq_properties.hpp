@@ -16,6 +16,7 @@ struct read_properties_result {
   /// Where the node differs from Apache's, or from what the file seems to say.
   std::vector<config_fault> notes{};
   rocketmq::store_setup store{};
+  bool works_only_alone = false; ///< it starts, but refuses the other brokers of its cluster
 };
 
 /// Gives the file the meaning that it has for Apache RocketMQ, with Apache's value rules, defaults

@@ -187,19 +187,15 @@ void translate_access(apache_file& file, role of) {
   refuse_stray_security_keys(file);
 }
 
-void check_peer_access(apache_file& file, const settings& values) {
+std::string peer_access_problem(const settings& values) {
   const auto& broker = values.broker;
   const auto& host = broker.advertised_host.empty() ? broker.broker_ip1 : broker.advertised_host;
   if (!values.has("broker") || !broker.authenticates() || values.node.trusted_network
       || values.node.cluster_tls.mode != cluster_tls_mode::off || is_loopback(host))
-    return;
-  const std::string advice = "with users, a broker refuses replicas on other addresses. Set "
-                             "clusterTlsMode=REQUIRED or trustedAddresses in the file of each "
-                             "replica (docs/security.md)";
-  if (broker.broker_id != 0)
-    file.refuse("brokerRole", advice);
-  else
-    file.note("", advice);
+    return {};
+  return "with users, a broker refuses brokers on other addresses, which replication, FIFO topics, "
+         "rate limits and drains need. Set clusterTlsMode=REQUIRED, or list the machines of all "
+         "brokers in trustedAddresses, in the file of each broker (docs/security.md)";
 }
 
 } // namespace cafmq::rocketmq

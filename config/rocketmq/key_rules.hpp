@@ -45,6 +45,6 @@ void translate_controller(apache_file& file, bool is_embedded);
 void translate_access(apache_file& file, role of);
 
 /// What users without a setting for the other nodes would do to replication.
-void check_peer_access(apache_file& file, const settings& values);
+std::string peer_access_problem(const settings& values);
 
 } // namespace cafmq::rocketmq

@@ -80,6 +80,12 @@ exit_code check_configuration(const migrate_check_options& options) {
     report.add("differs", note);
   for (const auto& fault : found.read.faults)
     report.add("refused", fault);
+  if (found.works_only_alone)
+    report.add("refused",
+               {"", "trustedAddresses",
+                "is missing, so this broker could not work with others. If it is the only "
+                "one, set it to the broker's own address",
+                ""});
   if (values.has("broker")) report.add_store(values.broker, found.store);
   const auto& root = values.broker.store.store_path_root_dir;
   const bool is_new = values.has("broker") && segment_bytes_in(root + "/commitlog") == 0
@@ -147,7 +153,8 @@ void add_migrate_check_command(CLI::App& migrate, action& chosen) {
     ->allow_extra_args(false);
   check->add_flag("--json", options->json, "JSON for scripts: one object per line");
   check->footer("With a path, run it as the user, in the directory and with the variables of the "
-                "broker. Exit code 1: CafMQ or the migration would refuse to start.");
+                "broker. Exit code 1: CafMQ or the migration would refuse to start, or the broker "
+                "could not work with others.");
   check->callback([&chosen, options] { chosen = [options] { return check_anything(*options); }; });
 }
 

@@ -68,6 +68,13 @@ TEST_CASE("access_keys: a slave that its master would refuse does not start") {
   CHECK(fake_machine{}.faults(slave + "trustedAddresses=10.0.0.0/24") == "");
 }
 
+TEST_CASE("access_keys: a master with users needs a way to trust the other brokers") {
+  CHECK(fake_machine{}.read("brokerName=a\naclEnable=true\n").works_only_alone);
+  CHECK_FALSE(fake_machine{}
+                .read("brokerName=a\naclEnable=true\ntrustedAddresses=10.0.0.0/24")
+                .works_only_alone);
+}
+
 TEST_CASE("access_keys: a broken first user is refused without its password") {
   for (const char* text :
        {R"(initAuthenticationUser={"username":"a","password":["hunter2"]})",
