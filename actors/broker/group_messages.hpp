@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/rules/read_policy.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -18,21 +19,6 @@ struct get_unfinished {
   std::vector<std::int64_t> ends; ///< by queue id: only messages before these count
 };
 
-struct unfinished_messages {
-  /// Each one takes memory in every queue that waits for it.
-  static constexpr std::size_t message_groups_max = 5'000;
-
-  bool may_be_any = false;                  ///< their message groups are unknown
-  std::set<std::uint32_t> message_groups{}; ///< as in `open_message::order`
-
-  bool empty() const { return !may_be_any && message_groups.empty(); }
-  void add(unfinished_messages more) {
-    message_groups.merge(more.message_groups);
-    may_be_any = may_be_any || more.may_be_any || message_groups.size() > message_groups_max;
-    if (may_be_any) message_groups.clear();
-  }
-};
-
 /// To the group of a lane, every second.
 struct prepare_lane {
   std::vector<queue_position> starts;   ///< for the queues in which it has no offset
@@ -42,7 +28,11 @@ struct prepare_lane {
 
 /// To a queue: the waiting pulls of these groups get an empty response.
 struct end_waiting_pulls {
-  std::set<group_name> groups;
+  std::set<group_name> groups; ///< empty: all
+
+  bool ends(const pull_messages& pull) const {
+    return groups.empty() || groups.contains(pull.group);
+  }
 };
 
 /// The members of a closed lane have this long to finish what they have received.

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "actors/rules/offset_reset.hpp"
+#include "actors/rules/start_position.hpp"
 #include "actors/security/keeper_requests.hpp"
 #include "actors/security/message_access.hpp"
 #include "actors/support/countdown.hpp"
@@ -213,10 +214,10 @@ void broker_port::find_start(const principal& who, const group_name& group,
   const auto use = [=, this](const committed_offsets& known) {
     if (!known.positions.empty() && known.positions.front().offset.value >= 0)
       return done(known.positions.front().offset);
-    forward(get_queue_bounds{queue.topic, queue.id})
+    forward(search_offset{queue.topic, queue.id, earliest_local_time})
       .then(
-        [=](const queue_bounds& bounds) {
-          done(bounds.min.value <= 0 ? queue_offset{0} : no_offset);
+        [=](const found_offset& first_local) {
+          done(is_young_queue(first_local.offset) ? queue_offset{0} : no_offset);
         },
         [=](const caf::error& why) {
           code_of(why) == errc::topic_not_exist ? done(no_offset) : failed(why);

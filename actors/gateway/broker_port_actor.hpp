@@ -112,6 +112,8 @@ public:
     else if constexpr (std::is_same_v<Request, list_scheduled>)
       make_request(session_, caf::actor_cast<scheduled_handle>(broker_), caf::infinite, message)
         .then(std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, get_group_config>)
+      ask_host(std::move(message)).then(std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, describe_lanes>)
       make_request(session_, caf::actor_cast<group_flow_handle>(broker_), caf::infinite, message)
         .then(std::move(done), std::move(failed));

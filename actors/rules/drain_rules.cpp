@@ -6,6 +6,7 @@
 
 #include "actors/rules/definition_rules.hpp"
 #include "messages/compaction.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 
@@ -25,6 +26,16 @@ std::string drain_target_fault(const broker_status& target, const broker_setting
     return fault("has no slave in sync");
   if (is_source_on_disk && setting_in(settings, "store.storePathRootDir") == "")
     return fault("keeps its messages only in memory");
+  return {};
+}
+
+std::string drain_source_fault(const std::vector<topic_config>& topics) {
+  for (const auto& one : topics)
+    if (one.attributes.contains(static_mapping_attribute))
+      return "topic " + one.topic.value
+             + " is a static topic, whose queues cannot move to another broker; delete it first, "
+               "or "
+               "move the broker to another machine by adding a replica there";
   return {};
 }
 

@@ -19,6 +19,9 @@ namespace cafmq {
 std::string drain_target_fault(const broker_status& target, const broker_settings& settings,
                                bool is_source_on_disk);
 
+/// Why a broker with these topics cannot be drained, in a sentence; empty: it can.
+std::string drain_source_fault(const std::vector<topic_config>& topics);
+
 /// Brokers that are drained into each other wait forever, for example after a restore has brought
 /// back a cancelled drain. If one is closed, its timers wait too, so this one cancels its drain.
 std::optional<std::string> drain_to_cancel(const std::map<std::string, broker_settings>& cycle);

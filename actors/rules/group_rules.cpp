@@ -53,13 +53,17 @@ std::string problem_in_settings(const group_settings& settings) {
   return {};
 }
 
+/// Whether it is valid UTF-8.
+bool fits_into_json(const std::string& text) {
+  const lane_history stored{{{group_name{}, lane_rule{text}}}};
+  return decode_lane_history(encode_lane_history(stored)) == stored;
+}
+
 std::string problem_in_lane_filter(const std::string& text) {
   if (text.size() > lane_filter_bytes_max)
     return "lane.filter must not be longer than " + std::to_string(lane_filter_bytes_max)
            + " bytes";
-  const lane_history stored{{{group_name{}, lane_rule{text}}}};
-  if (decode_lane_history(encode_lane_history(stored)) != stored)
-    return "lane.filter must be UTF-8";
+  if (!fits_into_json(text)) return "lane.filter must be UTF-8";
   const auto parsed = property_filter::parse(text);
   return parsed ? "" : sentence(parsed.error());
 }
@@ -128,7 +132,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   const bool is_for_cluster = !change.settings && change.request_modes.empty();
   if (is_for_cluster && result != before && result.revision < INT64_MAX) ++result.revision;
   if (change.lane_history) result.lane_history = *change.lane_history;
-  if (change.observed) result.observed = *change.observed;
+  if (change.consume_orderly == 0) result.observed.is_ordered = false;
   return result;
 }
 
@@ -192,6 +196,20 @@ std::optional<lane_definition> lane_in(const group_settings& settings) {
   if (const auto absence = number_up_to(INT32_MAX, text(lane_absence_attribute)))
     result.absence = std::chrono::milliseconds{*absence};
   return result;
+}
+
+std::vector<subscription> filters_after(std::vector<subscription> filters,
+                                        const std::vector<subscription>& joined) {
+  constexpr std::size_t filters_max = 64, expression_bytes_max = 1'024;
+  for (const auto& one : joined) {
+    auto at = std::ranges::lower_bound(filters, one.topic, {}, &subscription::topic);
+    if (at != filters.end() && at->topic == one.topic) at = filters.erase(at);
+    if (!one.expression.empty() && one.expression != "*" && filters.size() < filters_max
+        && one.expression.size() <= expression_bytes_max && check_name(one.topic)
+        && fits_into_json(one.expression))
+      filters.insert(at, {one.topic, one.expression, 0, one.type});
+  }
+  return filters;
 }
 
 group_settings settings_for_new_lane(group_settings parent) {

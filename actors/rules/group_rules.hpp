@@ -48,4 +48,8 @@ inline void add_counts(message_counts& to, const message_counts& more) {
   to = {to.minute + more.minute, to.hour + more.hour, to.day + more.day, to.total + more.total};
 }
 
+/// `observed_consumers::filters` after a member with these subscriptions has joined.
+std::vector<subscription> filters_after(std::vector<subscription> filters,
+                                        const std::vector<subscription>& joined);
+
 } // namespace cafmq

@@ -95,37 +95,4 @@ const layout_barrier* barrier_before(const layout_record& record, std::int64_t v
   return found == record.barriers.end() ? nullptr : &*found;
 }
 
-const layout_barrier* barrier_within(const layout_record& record, const pull_messages& pull,
-                                     const pulled_messages& found, std::int64_t passed) {
-  if (found.status == pull_status::offset_illegal) return nullptr;
-  for (const auto& one : record.barriers)
-    if (const auto at = one.offset_in(pull.queue);
-        one.version > passed && pull.from <= at && at < found.next)
-      return &one;
-  return nullptr;
-}
-
-pulled_messages nothing_yet(const pull_messages& pull) {
-  pulled_messages result;
-  result.next = result.max = pull.from;
-  result.history = pull.history;
-  return result;
-}
-
-void cut_pulled(pulled_messages& found, queue_offset end) {
-  const auto all = found.records.span();
-  std::size_t bytes = 0;
-  found.count = 0;
-  for_each_record(all, [&](const record_view& record) {
-    if (record.offset >= end) return;
-    bytes += static_cast<std::size_t>(record_size(all.subspan(bytes)));
-    ++found.count;
-  });
-  found.records = byte_block{byte_block::bytes{all.data(), all.data() + bytes}};
-  std::erase_if(found.damaged, [=](queue_offset one) { return one >= end; });
-  std::erase_if(found.held, [=](const auto& one) { return one.second >= end; });
-  found.next = found.max = end;
-  if (found.count == 0) found.status = pull_status::no_new_message;
-}
-
 } // namespace cafmq

@@ -37,12 +37,5 @@ void agree_on_layout(layout_record& record, std::set<std::string> holders);
 
 /// The barrier behind the broker's messages of all earlier versions. Null: there are none.
 const layout_barrier* barrier_before(const layout_record& record, std::int64_t version);
-/// The first barrier after `passed` that lies between the start and the end of this pull.
-const layout_barrier* barrier_within(const layout_record& record, const pull_messages& pull,
-                                     const pulled_messages& found, std::int64_t passed);
-/// The response to a pull that is held back.
-pulled_messages nothing_yet(const pull_messages& pull);
-/// Makes it look as if the queue ended at `end`.
-void cut_pulled(pulled_messages& found, queue_offset end);
 
 } // namespace cafmq

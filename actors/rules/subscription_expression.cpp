@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "messages/codec/java_hash.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
+#include "messages/message.hpp"
 
 namespace cafmq {
 
@@ -66,6 +68,15 @@ message_filter subscription_expression::filter() const {
   sort_distinct(result.codes);
   result.properties = condition_;
   return result;
+}
+
+bool selects_message(const subscription& wanted, std::string_view properties) {
+  const auto parsed = subscription_expression::parse(wanted.expression, wanted.type);
+  if (!parsed || !parsed->accepts(find_property(properties, property::tags))) return false;
+  const auto text = parsed->filter().properties;
+  if (text.empty()) return true;
+  const auto condition = property_filter::parse(text);
+  return condition && condition->accepts(properties);
 }
 
 } // namespace cafmq

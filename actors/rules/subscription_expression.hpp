@@ -32,4 +32,7 @@ private:
   std::string condition_; ///< on the properties; empty: none
 };
 
+/// Whether a consumer gets a message with these properties. An invalid expression selects none.
+bool selects_message(const subscription& wanted, std::string_view properties);
+
 } // namespace cafmq

@@ -134,6 +134,7 @@ access_needs needs_of(const describe_group& x) { return {group_need(x.group, rea
 access_needs needs_of(const describe_lanes& x) {
   return x.group.value.empty() ? needs_of(list_groups{}) : needs_of(describe_group{x.group});
 }
+access_needs needs_of(const get_group_config& x) { return needs_of(describe_group{x.group}); }
 access_needs needs_of(const list_groups&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_broker_status&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_traffic&) { return {cluster_need(may_get)}; }

@@ -93,6 +93,7 @@ access_needs needs_of(const get_topic_stats&);
 access_needs needs_of(const get_topic_configs&);
 access_needs needs_of(const describe_group&);
 access_needs needs_of(const describe_lanes&);
+access_needs needs_of(const get_group_config&);
 access_needs needs_of(const list_groups&);
 access_needs needs_of(const get_broker_status&);
 access_needs needs_of(const get_traffic&);

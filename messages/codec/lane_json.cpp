@@ -39,40 +39,126 @@ std::set<group_name> lane_names_in(const nlohmann::json& all) {
   return result;
 }
 
+nlohmann::json json_of_lanes(const lane_subscriptions& all) {
+  auto result = nlohmann::json::object();
+  for (const auto& [lane, one] : all) {
+    auto& entry =
+      result[lane.value] = {{"excluded", one.is_excluded}, {"filters", nlohmann::json::array()}};
+    for (const auto& filter : one.filters)
+      entry["filters"].push_back({{"codes", filter.codes}, {"properties", filter.properties}});
+  }
+  return result;
+}
+
+lane_subscriptions lane_subscriptions_in(const nlohmann::json& all) {
+  lane_subscriptions result;
+  for (const auto& one : all.items()) {
+    auto& entry = result[{one.key()}];
+    entry.is_excluded = one.value().at("excluded").get<bool>();
+    for (const auto& filter : one.value().at("filters")) {
+      entry.filters.push_back({{}, filter.at("properties").get<std::string>()});
+      for (const auto& code : filter.at("codes"))
+        entry.filters.back().codes.push_back(static_cast<std::int32_t>(lane_number_in(code)));
+    }
+  }
+  return result;
+}
+
+nlohmann::json json_of_periods(const std::map<topic_name, topic_periods>& topics) {
+  auto result = nlohmann::json::object();
+  for (const auto& [topic, one] : topics) {
+    auto& entry = result[topic.value];
+    entry["topicCreated"] = one.topic_created;
+    if (one.is_truncated) entry["truncated"] = true;
+    for (const auto& period : one.periods) {
+      nlohmann::json row{{"rules", json_of_lanes(period.rules)},
+                         {"offsets", period.offsets},
+                         {"finished", json_of_lanes(period.finished)}};
+      if (!period.subscriptions.empty()) row["subscriptions"] = json_of_lanes(period.subscriptions);
+      if (period.keeps_queues) row["keepsQueues"] = true;
+      entry["periods"].push_back(std::move(row));
+    }
+  }
+  return result;
+}
+
+nlohmann::json optional_lane_entry(const nlohmann::json& all, const char* key) {
+  return all.value(key, nlohmann::json::object());
+}
+
+std::map<topic_name, topic_periods> lane_periods_in(const nlohmann::json& all) {
+  std::map<topic_name, topic_periods> result;
+  for (const auto& one : all.items())
+    for (const auto& period : one.value().at("periods")) {
+      auto& topic = result[{one.key()}];
+      topic.topic_created = lane_number_in(one.value().at("topicCreated"));
+      topic.is_truncated = one.value().value("truncated", false);
+      topic.periods.push_back({lane_rules_in(period.at("rules")),
+                               {},
+                               lane_names_in(period.at("finished")),
+                               lane_subscriptions_in(optional_lane_entry(period, "subscriptions")),
+                               period.value("keepsQueues", false)});
+      for (const auto& offset : period.at("offsets"))
+        topic.periods.back().offsets.push_back(lane_number_in(offset));
+    }
+  return result;
+}
+
+template <class Visit>
+void for_each_lane_filter(nlohmann::json& all, Visit visit) {
+  for (const auto* key : {"topics", "retired"})
+    if (all.contains(key))
+      for (auto& topic : all.at(key))
+        for (auto& period : topic.at("periods"))
+          for (auto& rule : period.at("rules"))
+            visit(rule.at("filter"));
+}
+
+/// Each change logs the whole history. In a large one, periods name their filters by an index.
+/// Release 1.2 cannot read that form.
+void share_lane_filters(nlohmann::json& all) {
+  std::vector<std::string> texts;
+  for_each_lane_filter(all, [&](nlohmann::json& filter) {
+    const auto index = std::ranges::find(texts, filter.get<std::string>()) - texts.begin();
+    if (index == std::ssize(texts)) texts.push_back(filter.get<std::string>());
+    filter = index;
+  });
+  all["filters"] = texts;
+}
+
 } // namespace
 
 std::string encode_lane_history(const lane_history& history) {
   if (history == lane_history{.since = history.since}) return {};
-  auto topics = nlohmann::json::object();
-  for (const auto& [topic, one] : history.topics) {
-    auto& entry = topics[topic.value];
-    entry["topicCreated"] = one.topic_created;
-    for (const auto& period : one.periods)
-      entry["periods"].push_back({{"rules", json_of_lanes(period.rules)},
-                                  {"offsets", period.offsets},
-                                  {"finished", json_of_lanes(period.finished)}});
-  }
-  const nlohmann::json all{{"rules", json_of_lanes(history.rules)},
-                           {"since", history.since},
-                           {"absent", json_of_lanes(history.absent)},
-                           {"topics", topics}};
+  nlohmann::json all{{"rules", json_of_lanes(history.rules)},
+                     {"since", history.since},
+                     {"absent", json_of_lanes(history.absent)},
+                     {"topics", json_of_periods(history.topics)}};
+  for (const auto& [topic, lanes] : history.subscriptions)
+    all["subscriptions"][topic.value] = json_of_lanes(lanes);
+  if (!history.retired.empty()) all["retired"] = json_of_periods(history.retired);
+  constexpr std::size_t repeated_bytes_max = 65'536;
+  std::size_t repeated_bytes = 0;
+  for_each_lane_filter(all, [&](const nlohmann::json& filter) {
+    repeated_bytes += filter.get_ref<const std::string&>().size();
+  });
+  if (repeated_bytes > repeated_bytes_max) share_lane_filters(all);
   return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 lane_history decode_lane_history(std::string_view text) try {
   if (text.empty()) return {};
-  const auto all = nlohmann::json::parse(text);
+  auto all = nlohmann::json::parse(text);
+  if (all.contains("filters"))
+    for_each_lane_filter(all, [&](nlohmann::json& filter) {
+      filter = all.at("filters").at(static_cast<std::size_t>(lane_number_in(filter)));
+    });
   lane_history result{lane_rules_in(all.at("rules")), lane_number_in(all.at("since")),
-                      lane_names_in(all.at("absent"))};
-  for (const auto& one : all.at("topics").items())
-    for (const auto& period : one.value().at("periods")) {
-      auto& topic = result.topics[{one.key()}];
-      topic.topic_created = lane_number_in(one.value().at("topicCreated"));
-      topic.periods.push_back(
-        {lane_rules_in(period.at("rules")), {}, lane_names_in(period.at("finished"))});
-      for (const auto& offset : period.at("offsets"))
-        topic.periods.back().offsets.push_back(lane_number_in(offset));
-    }
+                      lane_names_in(all.at("absent")), lane_periods_in(all.at("topics"))};
+  const auto subscriptions = optional_lane_entry(all, "subscriptions");
+  for (const auto& one : subscriptions.items())
+    result.subscriptions[{one.key()}] = lane_subscriptions_in(one.value());
+  result.retired = lane_periods_in(optional_lane_entry(all, "retired"));
   return result;
 } catch (const nlohmann::json::exception&) {
   return {};

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/consuming.hpp"
 #include "messages/ids.hpp"
 
 namespace cafmq {
@@ -22,11 +23,23 @@ struct lane_rule {
 /// The first one that matches gets a message. The parent gets the rest.
 using lane_rules = std::map<group_name, lane_rule>;
 
+/// What the consumers of a lane read of a topic.
+struct lane_subscription {
+  std::vector<message_filter> filters{}; ///< the lane gets only messages that pass all of them
+  bool is_excluded = false;              ///< it gets nothing of this topic
+
+  bool operator==(const lane_subscription&) const = default;
+};
+/// Without the lanes that read everything.
+using lane_subscriptions = std::map<group_name, lane_subscription>;
+
 /// The rules for the messages of a topic from these offsets on, until the next period.
 struct lane_period {
   lane_rules rules{};
   std::vector<std::int64_t> offsets{}; ///< by queue id
   std::set<group_name> finished{}; ///< lanes that have consumed or handed over all their messages
+  lane_subscriptions subscriptions{};
+  bool keeps_queues = false; ///< a queue's messages without a message group stay together
 
   bool operator==(const lane_period&) const = default;
   queue_offset offset_in(queue_id queue) const {
@@ -41,6 +54,7 @@ struct lane_period {
 struct topic_periods {
   wall_time_ms topic_created = 0;
   std::vector<lane_period> periods{}; ///< oldest first; earlier messages are the parent's
+  bool is_truncated = false;          ///< but their periods are forgotten
 
   bool operator==(const topic_periods&) const = default;
 };
@@ -51,6 +65,8 @@ struct lane_history {
   wall_time_ms since = 0;
   std::set<group_name> absent{}; ///< open lanes without consumers
   std::map<topic_name, topic_periods> topics{};
+  std::map<topic_name, lane_subscriptions> subscriptions{}; ///< that are to be in force
+  std::map<topic_name, topic_periods> retired{}; ///< the last finished periods, for traces
 
   bool operator==(const lane_history&) const = default;
 };

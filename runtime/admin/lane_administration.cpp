@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "actors/rules/group_rules.hpp"
+#include "actors/rules/lane_family.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/operation_questions.hpp"
 
@@ -79,6 +80,12 @@ lane_status update_lane(const cluster_questions& cluster, const group_name& pare
     if (change.action == verb::create)
       if (const auto report = lanes_at(cluster, broker, parent); !report)
         refuse(broker, report.error());
+  for (const auto& broker : masters) // the others would pass the change on to one that refuses it
+    if (change.action == verb::create && known == before.lanes.end())
+      if (const auto group =
+            cluster.try_broker<group_description>(broker, cafmq::describe_group{lane}))
+        if (const auto conflict = lane_usage_conflict(*group); !conflict.empty())
+          refuse(errc::invalid_parameter, "group " + lane.value + " was not changed: " + conflict);
   std::optional<failure> first_failure; // a rollback must reach all others
   for (const auto& broker : masters)
     try {

@@ -19,6 +19,7 @@
 #include "actors/broker/message_queue/message_queue_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
+#include "actors/broker/reading/group_reader_actor.hpp"
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
 #include "actors/broker/replication/log_healer_actor.hpp"
 #include "actors/broker/replication/log_source_actor.hpp"
@@ -144,7 +145,10 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
        [view](const local_queue& queue) { return view->retention(queue); },
        [counters](const topic_name& topic) { return counters->read_queues.of(topic); }, *takeover,
        [view](const topic_name& topic) { return view->deletions().log_ends.contains(topic.value); },
-       reads});
+       reads,
+       [view](const local_queue& queue) {
+         return view->search(queue, earliest_local_time, time_boundary::lower);
+       }});
     owned->push_back(group_actor.address());
     return group_actor;
   };
@@ -409,6 +413,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.make_queue =
     queue_maker(config, view, parts, ports.disk_home, readers_, ports.reads.responses);
   parts.make_consumer_group = group_maker(config, view, past, parts, ports.reads, owned_);
+  parts.make_group_reader = spawn_group_reader;
   add_stored_queues(view, parts);
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);

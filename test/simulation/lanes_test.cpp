@@ -3,6 +3,7 @@
 #include <set>
 
 #include "messages/codec/group_json.hpp"
+#include "messages/codec/lane_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
 #include "support/producing_stage.hpp"
@@ -31,6 +32,11 @@ struct lane_stage : producing_stage {
   }
   void close() { set_lane({{lane_closed_attribute, "true"}}); }
   lane_status lane() { return must<lane_report>(describe_lanes{}).groups.back(); }
+
+  lane_history history() {
+    const auto config = must<group_config>(get_group_config{{"billing"}});
+    return decode_lane_history(decode_group_settings(config.json).lane_history);
+  }
 
   void send(int count) {
     for (int key = 0; key < count; ++key) {
@@ -145,8 +151,7 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: closing hands over only what is unfinished
   CHECK(lane().lag == 0);
   CHECK(lane().delivered.total == 3);
   CHECK(must<lane_report>(describe_lanes{}).groups.front().delivered.total == 3);
-  CHECK(decode_group_settings(must<group_config>(get_group_config{{"billing"}}).json).lane_history
-        == "");
+  CHECK(history() == lane_history{.since = history().since, .retired = history().retired});
   CHECK_FALSE(ask<group_deleted>(delete_group{{"billing"}}));
   must<group_deleted>(delete_group{{"canary"}});
 }
@@ -207,6 +212,83 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a pull consumer is moved back until its co
   commit(from);
   CHECK(lane().state == lane_state::closed);
   CHECK(pull("billing", from).empty());
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: what a lane does not subscribe to reaches the parent") {
+  const message_filter only_eu{{}, "region = 'eu'"};
+  set_lane({{lane_percent_attribute, "100"}});
+  send(4);
+  CHECK(pop("billing").empty()); // it has passed them
+  filter = only_eu;
+  CHECK(pop("canary").empty());
+  CHECK(pop_handed_over() == keys{"0", "1", "2", "3"});
+  SUBCASE("at once") {}
+  SUBCASE("after a restart") {
+    system.advance(3s);
+    stop("a");
+    REQUIRE_FALSE(start("a"));
+    system.advance(2s);
+  }
+  CHECK(lane().state == lane_state::open);
+  send(4);
+  CHECK(pop("canary") == keys{"0", "2"});
+  filter = {};
+  CHECK(pop("billing") == keys{"1", "3"});
+  CHECK(pop_handed_over().empty());
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered lane with a narrower filter gets nothing") {
+  order = pop_order::one_by_one;
+  CHECK(pop("billing").empty());
+  set_lane({{lane_percent_attribute, "100"}});
+  CHECK(pop("billing").empty());
+  filter.properties = "region = 'eu'";
+  CHECK(pop("canary").empty());
+  send(2);
+  CHECK(pop("canary").empty());
+  CHECK(lane().problem.starts_with("it gets nothing of topic orders"));
+  filter = {};
+  CHECK(pop("billing") == keys{"0", "1"});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a topic that its consumers ignore goes to the parent") {
+  set_lane({{lane_percent_attribute, "100"}});
+  join_consumer_group member{.group = {"canary"}, .client = {"canary-1"}};
+  member.subscriptions = {{{"invoices"}}};
+  send(2);
+  for (int round = 0; round < 12; ++round) {
+    REQUIRE(system.ask_from<group_joined>(puller, broker("a"), member));
+    CHECK(pop("billing").empty());
+  }
+  CHECK(pop_handed_over() == keys{"0", "1"});
+  send(1);
+  CHECK(pop("billing") == keys{"0"});
+  CHECK(lane().state == lane_state::open);
+  CHECK(lane().lag == 0);
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a handover ends if the parent does not consume the topic") {
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  CHECK(pop("canary", "1") == keys{"0", "1"});
+  close();
+  system.advance(3s);
+  CHECK(lane().state == lane_state::handing_over);
+  join_consumer_group member{.group = {"billing"}, .client = {"billing-1"}};
+  member.subscriptions = {{{"invoices"}}};
+  REQUIRE(system.ask_from<group_joined>(puller, broker("a"), member));
+  system.advance(3s);
+  CHECK(lane().state == lane_state::closed);
+  CHECK(pop("billing").contains("1"));
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a group in other use does not become a lane") {
+  send(1);
+  CHECK(pop("shipping").size() == 1);
+  CHECK(refusal("shipping", {{lane_parent_attribute, "billing"}}).find("has consumed topic orders")
+        != std::string::npos);
+  must<group_updated>(update_group{.group = {"unused"}, .retry_times_max = 3});
+  CHECK(refusal("unused", {{lane_parent_attribute, "billing"}}) == "");
 }
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: what cannot work is refused by name") {

@@ -18,6 +18,14 @@ TEST_CASE_FIXTURE(live_stage, "live settings: maxMessageSize goes up and down") 
   CHECK_FALSE(accepts_bytes(101));
 }
 
+TEST_CASE_FIXTURE(live_stage, "drain: a broker with a static topic is refused") {
+  auto shuffle = topic_on("a");
+  shuffle.topic = {"shuffle"};
+  shuffle.attributes[static_mapping_attribute] = "{}";
+  must<topic_changed>(update_topic{shuffle});
+  CHECK(refusal({{"drainTo=b"}}) == errc::invalid_parameter);
+}
+
 TEST_CASE_FIXTURE(live_stage, "live settings: autoCreateTopicEnable") {
   change({"autoCreateTopicEnable=false"});
   CHECK_FALSE(accepts(message("body", {}, "new")));

@@ -217,6 +217,11 @@ TEST_CASE_FIXTURE(layout_stage, "O8: a pull waits at a barrier only if its group
   REQUIRE(system.ask_from<group_joined>(consumer, broker("a"), member));
   REQUIRE(system.ask_from<locked_queues>(consumer, broker("a"),
                                          lock_queues{pull.group, pull.client, {added}}));
+  SUBCASE("while it holds the lock") {}
+  SUBCASE("and after the lock has ended with its connection") {
+    system.send_from(consumer, broker("a"), unlock_queues{pull.group, pull.client, {added}});
+    restart("a");
+  }
   for (const std::size_t committed : {groups - 1, groups}) {
     CHECK(must<pulled_messages>("a", pull).count == 0);
     must<offsets_committed>(

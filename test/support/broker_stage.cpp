@@ -5,6 +5,7 @@
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
+#include "actors/broker/reading/group_reader_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "support/refusals.hpp"
@@ -246,6 +247,7 @@ void broker_stage::start_broker() {
     known->groups.push_back(where.spawn(group_stand_in, stored.group, front_door, store, known));
     return known->groups.back();
   };
+  parts.make_group_reader = spawn_group_reader;
   parts.make_producer_group = [settings = config](caf::actor_system& where,
                                                   const group_name& group) {
     return spawn_producer_group(where, settings, group);

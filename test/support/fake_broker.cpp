@@ -84,7 +84,10 @@ broker_handle::behavior_type fake_broker(broker_handle::pointer self,
       if (!script->queue) return make_error(errc::no_permission);
       return queue_bounds{{script->queue->begin}, {script->queue->end}, 0, 0};
     },
-    refuse<found_offset, search_offset>(),
+    [=](const search_offset&) -> caf::result<found_offset> {
+      if (!script->queue) return make_error(errc::no_permission);
+      return found_offset{{script->queue->begin}};
+    },
     [=](const join_consumer_group& request) {
       return as_leader<group_joined>(
         *script, [&](fake_queue& queue) { return join(self, queue, request.group); });

@@ -25,6 +25,8 @@ ALSO_ALLOWED = [
     ("actors/broker/", "actors/broker/store/store_view.hpp"),
     ("actors/broker/store/", "actors/broker/store/"),
     (("actors/broker/metadata_store/", "actors/broker/replication/"), "actors/broker/metadata_store/legacy/"),
+    ("actors/broker/dispatch/", "actors/broker/lanes/lane_coordinator_actor.hpp"),
+    ("actors/broker/dispatch/", "actors/broker/layouts/layout_coordinator_actor.hpp"),
     ("actors/controller/", "actors/controller/raft/"),
     ("actors/gateway/", "actors/security/"),
     ("actors/gateway/grpc/", "actors/gateway/remoting/client_link.hpp"),

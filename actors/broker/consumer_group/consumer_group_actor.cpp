@@ -16,6 +16,7 @@
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/broker/consumer_group/group_resets_actor.hpp"
 #include "actors/broker/consumer_group/group_views_actor.hpp"
+#include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/names.hpp"
@@ -367,7 +368,8 @@ void stop(pointer self, caf::error why) {
                      "group " + self->state.parts.group.value + " has stopped on this broker"));
   self->state.parts.cold_reader = nullptr; // who looks at the group is answered at once
   end_round(self);
-  self->state.parts = {};        // the host holds this actor
+  self->state.parts = {}; // the host holds this actor
+  self->state.grants.clear();
   self->state.processes.clear(); // and so may its members
   self->quit(std::move(why));
 }
@@ -416,6 +418,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       expire(self);
       keep_popped_queues(self);
       lite::tend(self);
+      self->state.grants.clear(); // of queues that are no longer read
       self->delayed_send(self, scan, expire_silent{});
     },
     [=](rebalance) { share_out(self); },
@@ -437,6 +440,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](pop_lite& wanted) { return lite::take_pop(self, wanted); },
     [=](const get_unfinished& request) { return unfinished_in(self, request); },
     [=](const prepare_lane& request) { prepare_as_lane(self, request); },
+    [=](read_policy_changed) { end_waiting_pops(self); },
   };
 }
 

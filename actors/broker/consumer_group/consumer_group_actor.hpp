@@ -39,6 +39,8 @@ struct consumer_group_parts {
   /// Whether the log still holds an earlier topic of this name; null: nobody knows.
   std::function<bool(const topic_name&)> was_deleted{};
   read_budgets reads{};
+  /// The offset at `earliest_local_time`; null: where the queue begins.
+  std::function<queue_offset(const local_queue&)> first_local{};
 };
 
 /// Starts a consumer group: it watches its members, shares this broker's queues among them, and

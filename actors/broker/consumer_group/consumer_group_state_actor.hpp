@@ -26,6 +26,7 @@
 #include "actors/broker/consumer_group/progress_table.hpp"
 #include "actors/broker/consumer_group/unsaved_pops.hpp"
 #include "actors/broker/group_messages.hpp"
+#include "actors/broker/read_messages.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_carrier.hpp"
@@ -64,7 +65,8 @@ using inbox =
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
                   void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
                   void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
-                  unfinished_messages(get_unfinished), void(prepare_lane), void(member_forwarded)>;
+                  unfinished_messages(get_unfinished), void(prepare_lane), void(member_forwarded),
+                  void(read_policy_changed)>;
 
 /// An operator waits until the group has been moved in these queues.
 struct group_reset {
@@ -176,6 +178,7 @@ struct consumer_group_state {
   std::vector<group_reset> waiting_resets;
   popped_state pops;
   lite_state lite;
+  std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of both
   /// Of a lane: the topics whose messages the broker takes for the parent, and since when.
   std::map<topic_name, caf::actor_clock::time_point> handed_over;
   commit_round round;
@@ -188,6 +191,11 @@ using pointer = inbox::stateful_pointer<consumer_group_state>;
 /// Whether the log still holds an earlier topic of this name.
 inline bool was_deleted(const consumer_group_state& state, const topic_name& topic) {
   return state.parts.was_deleted && state.parts.was_deleted(topic);
+}
+
+inline queue_offset first_local(const consumer_group_state& state, const local_queue& queue) {
+  const auto min = state.parts.bounds(queue).min;
+  return min.value <= 0 && state.parts.first_local ? state.parts.first_local(queue) : min;
 }
 
 inline std::int64_t log_epoch_of(const consumer_group_state& state) {

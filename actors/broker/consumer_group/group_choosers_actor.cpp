@@ -3,6 +3,7 @@
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/queue_assignment.hpp"
 #include "actors/rules/queue_allocation.hpp"
+#include "actors/rules/start_position.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -73,7 +74,8 @@ void resume_after_takeover(pointer self, const group_member& who,
          ++queue.id.value)
       if (const auto min = state.parts.bounds(queue).min;
           state.offsets.find(queue).offset == no_offset
-          && (min.value == 0 || joined.from == consume_from::first_offset))
+          && (joined.from == consume_from::first_offset
+              || is_young_queue(first_local(state, queue))))
         to.positions.push_back({queue, min});
   move_member(self, who, std::move(to));
 }

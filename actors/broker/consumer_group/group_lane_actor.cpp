@@ -13,12 +13,6 @@ namespace {
 /// As long as a lock. A proxy would renew the message of a failing FIFO consumer for hours.
 constexpr std::chrono::seconds ordered_handover_grace{60};
 
-void begin_handover(pointer self, const topic_name& topic) {
-  if (const auto waiting = self->state.pops.waiting.extract(topic))
-    for (auto& one : waiting.mapped())
-      one.promise.deliver(popped_messages{});
-}
-
 /// Members that choose their queues cannot be asked to release them.
 void take_from_members(pointer self, const topic_name& topic, std::chrono::nanoseconds waited) {
   auto& state = self->state;
@@ -64,8 +58,7 @@ void prepare_as_lane(pointer self, const prepare_lane& request) {
   });
   const auto now = self->clock().now();
   for (const auto& topic : request.handed_over) {
-    const auto [since, is_new] = state.handed_over.try_emplace(topic, now);
-    if (is_new) begin_handover(self, topic);
+    const auto since = state.handed_over.try_emplace(topic, now).first;
     take_from_members(self, topic, now - since->second);
   }
 }

@@ -117,21 +117,22 @@ void start_read(pointer self, const local_queue& queue, open_queue& of, reading 
     reader_of(known->second, kind).is_busy = false;
     return &known->second;
   };
-  make_request(self, self->state.parts.host, caf::infinite, std::move(pull))
-    .then(
-      [=, began = self->clock().now()](const pulled_messages& found) {
-        auto* mine = end_read();
-        if (mine == nullptr) return;
-        if (mine->content.take(kind, asked, found))
-          note_progress(self);
-        else
-          reader_of(*mine, kind).rests_until = began + read_pause;
-        serve(self);
-        if (found.count > 0) limit_read_ahead(self->state);
-      },
-      [=](const caf::error& why) {
-        if (end_read() != nullptr) refuse_waiting(self, why);
-      });
+  read_for_pops(
+    self, std::move(pull),
+    [=, began = self->clock().now()](const pulled_messages& found, read_end how) {
+      auto* mine = end_read();
+      if (mine == nullptr) return;
+      if (how == read_end::revoked) return serve(self);
+      if (mine->content.take(kind, asked, found))
+        note_progress(self);
+      else
+        reader_of(*mine, kind).rests_until = began + read_pause;
+      serve(self);
+      if (found.count > 0) limit_read_ahead(self->state);
+    },
+    [=](const caf::error& why) {
+      if (end_read() != nullptr) refuse_waiting(self, why);
+    });
 }
 
 void start_reads(pointer self, const local_queue& queue, open_queue& of,
@@ -187,7 +188,14 @@ void serve_queue(pointer self, const local_queue& queue, open_queue& of) {
   for (const auto& dead : of.content.give_dead(offered.all, all.deliveries_max, now))
     store_dead_letter(self, queue, dead, queue.topic);
   std::erase_if(all.waiting, [&](lite_state::waiting_pop& one) {
-    auto messages = of.content.give(offered.by_member.at(one.wanted.client), one.wanted, now);
+    const auto& theirs = offered.by_member.at(one.wanted.client);
+    if (one.wanted.purpose == pop_purpose::look) {
+      popped_lite seen;
+      seen.messages.count = 1;
+      if (!theirs.empty()) one.promise.deliver(std::move(seen));
+      return !theirs.empty();
+    }
+    auto messages = of.content.give(theirs, one.wanted, now);
     if (messages.count == 0) return false;
     note_progress(self);
     one.promise.deliver(
@@ -309,6 +317,8 @@ bool is_lite_receipt(const pop_receipt& receipt, const settle_popped& request) {
 
 bool settle(pointer self, const pop_receipt& receipt, const settle_popped& request) {
   auto* of = claim_and_open(self, receipt.queue);
+  if (of != nullptr && request.outcome == pop_outcome::verify)
+    return of->content.is_finished(receipt, is_own_receipt(self->state, receipt));
   if (of == nullptr
       || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),
                              self->clock().now()))

@@ -140,24 +140,24 @@ void read(pointer self, const local_queue& queue, const pull_messages& pull, Use
     if (known == self->state.pops.queues.end() || known->second.number != since) return nullptr;
     return &known->second;
   };
-  make_request(self, self->state.parts.host, caf::infinite, pull)
-    .then(
-      [=](const pulled_messages& found) {
-        auto* of = find();
-        if (of == nullptr) return;
-        const auto before = of->content.committed();
-        use(*of, &found);
-        // Messages that nobody needs any more, or that do not match the filter, are passed.
-        if (of->content.committed() != before) note_change(self, *of);
-        serve(self, queue.topic);
-        if (found.count > 0) limit_read_ahead(self->state);
-      },
-      [=](const caf::error& why) {
-        auto* of = find();
-        if (of == nullptr) return;
-        use(*of, nullptr);
-        refuse_pops(self, queue.topic, why);
-      });
+  read_for_pops(
+    self, pull,
+    [=](const pulled_messages& found, read_end how) {
+      auto* of = find();
+      if (of == nullptr) return;
+      const auto before = of->content.committed();
+      use(*of, how == read_end::revoked ? nullptr : &found);
+      // Messages that nobody needs any more, or that do not match the filter, are passed.
+      if (of->content.committed() != before) note_change(self, *of);
+      serve(self, queue.topic);
+      if (found.count > 0) limit_read_ahead(self->state);
+    },
+    [=](const caf::error& why) {
+      auto* of = find();
+      if (of == nullptr) return;
+      use(*of, nullptr);
+      refuse_pops(self, queue.topic, why);
+    });
 }
 
 void read_again(pointer self, const local_queue& queue, popped_state::one_queue& of) {
@@ -359,6 +359,8 @@ bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_poppe
     return false; // never popped
   if (lite::is_lite_receipt(receipt, request)) return lite::settle(self, receipt, request);
   auto* of = open(self, receipt.queue, consume_from::last_offset);
+  if (of != nullptr && request.outcome == pop_outcome::verify)
+    return of->content.is_finished(receipt, is_own_receipt(self->state, receipt));
   if (of == nullptr
       || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),
                              self->clock().now()))

@@ -167,6 +167,16 @@ bool lite_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
   return true;
 }
 
+bool lite_queue::is_finished(const pop_receipt& receipt, bool is_own) const {
+  const auto offset = receipt.offset;
+  if (receipt.since < since_ || offset >= next_) return false;
+  return std::ranges::none_of(backlogs_, [&](const auto& known) {
+    const auto& one = known.second;
+    return std::ranges::binary_search(one.pending, offset)
+           || (!is_own && one.from <= offset && offset < one.end);
+  });
+}
+
 void lite_queue::expire(time_point now) {
   while (!hidden_.empty() && hidden_.begin()->first <= now) {
     const auto known = backlogs_.find(delivered_.at(hidden_.begin()->second));

@@ -97,6 +97,8 @@ public:
   /// False: the message is finished, or somebody else has it by now.
   bool settle(const pop_receipt& receipt, pop_outcome outcome, std::chrono::milliseconds after,
               time_point now);
+  /// As in `popped_queue`.
+  bool is_finished(const pop_receipt& receipt, bool is_own) const;
   /// Messages whose invisible time is over come again.
   void expire(time_point now);
   std::optional<time_point> next_expiry() const;

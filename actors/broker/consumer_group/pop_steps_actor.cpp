@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/rules/start_position.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/record.hpp"
@@ -29,9 +30,7 @@ pop_progress progress_in(consumer_group_state& state, const local_queue& queue, 
   last = std::max(last + 1, state.parts.clock()); // no two are alike
   pop_progress begin{queue, last, last, committed};
   if (committed == no_offset) {
-    const auto bounds = state.parts.bounds(queue);
-    const auto is_young = bounds.min.value <= 0; // as for all other members
-    begin.next = from == consume_from::first_offset || is_young ? bounds.min : bounds.max;
+    begin.next = start_position(from, state.parts.bounds(queue), first_local(state, queue));
     begin.next = std::max(begin.next, queue_offset{0});
     return begin;
   }
@@ -77,6 +76,30 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
               "dead-letter-not-stored", "a message of group ", done.group,
               " that exhausted its retries is not in the dead-letter topic yet: ", sentence(why));
           });
+}
+
+void read_for_pops(pointer self, pull_messages pull, const on_read& done,
+                   const std::function<void(const caf::error&)>& failed) {
+  const auto broker = caf::actor_cast<read_host_handle>(self->state.parts.host);
+  const std::pair key{local_queue{pull.topic, pull.queue}, pull.purpose};
+  if (const auto known = self->state.grants.find(key);
+      known != self->state.grants.end() && known->second->lease.is_valid())
+    return read_with_grant(self, broker, known->second, std::move(pull), done, failed);
+  make_request(self, broker, caf::infinite, get_read_grant{pull})
+    .then(
+      [=](const read_granted& granted) {
+        if (!granted.grant->policy.is_held) self->state.grants[key] = granted.grant;
+        read_with_grant(self, broker, granted.grant, pull, done, failed);
+      },
+      failed);
+}
+
+void end_waiting_pops(pointer self) {
+  for (auto& [topic, waiting] : std::exchange(self->state.pops.waiting, {}))
+    for (auto& one : waiting)
+      one.promise.deliver(popped_messages{});
+  for (auto& one : std::exchange(self->state.lite.waiting, {}))
+    one.promise.deliver(popped_lite{});
 }
 
 void refuse_pops(pointer self, const topic_name& topic, const caf::error& why) {

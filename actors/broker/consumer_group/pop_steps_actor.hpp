@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+#include "actors/broker/granted_read_actor.hpp"
 
 namespace cafmq::consumers {
 
@@ -20,10 +21,23 @@ pop_progress progress_in(consumer_group_state& state, const local_queue& queue, 
 void commit_popped(pointer self, const local_queue& queue, queue_offset committed,
                    const queue_history& history);
 
+/// Whether this leader of the group has given the message out, so that its pop cannot be lost.
+inline bool is_own_receipt(const consumer_group_state& state, const pop_receipt& receipt) {
+  const auto& is_copy = state.parts.past.is_copy;
+  return receipt.history.log_epoch == log_epoch_of(state) && !(is_copy && is_copy());
+}
+
 /// Stores the one message in `dead` with the dead letters, and then settles it.
 void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
                        const topic_name& lite_parent = {});
 
+/// Reads from the queue's actor, by the policy that the broker has granted. It calls `done` or
+/// `failed` later, never at once.
+void read_for_pops(pointer self, pull_messages pull, const on_read& done,
+                   const std::function<void(const caf::error&)>& failed);
+
+/// All waiting pops get an empty response.
+void end_waiting_pops(pointer self);
 /// Responds to the waiting pops of a whole topic.
 void refuse_pops(pointer self, const topic_name& topic, const caf::error& why);
 

@@ -395,6 +395,16 @@ bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
   return true;
 }
 
+bool popped_queue::is_finished(const pop_receipt& receipt, bool is_own) const {
+  const auto offset = receipt.offset;
+  if (receipt.since < since_ || open_.contains(offset)) return false;
+  if (offset >= next_) return early_.contains(offset);
+  if (std::ranges::binary_search(unused_.messages(), offset, {}, &pop_buffer::message::offset))
+    return false;
+  // If its pop was lost with a former leader, it may be in a backlog.
+  return is_own || unused_.backlog_count() == 0 || offset < committed();
+}
+
 void popped_queue::expire(time_point now) {
   if (backlogs_readable_at_ && *backlogs_readable_at_ <= now) {
     backlogs_readable_at_.reset();

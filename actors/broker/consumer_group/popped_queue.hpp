@@ -85,6 +85,8 @@ public:
   /// False: the message is finished, or somebody else has it by now.
   bool settle(const pop_receipt& receipt, pop_outcome outcome, std::chrono::milliseconds after,
               time_point now);
+  /// False also if that is unknown. `is_own`: this leader of the group has given it out.
+  bool is_finished(const pop_receipt& receipt, bool is_own) const;
   /// Messages whose time is over come again.
   void expire(time_point now);
   /// So do those of all other attempts, ahead of their time. `in_order`: ordered ones, too.

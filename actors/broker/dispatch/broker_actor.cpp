@@ -4,21 +4,20 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/broker/dispatch/broker_admin_actor.hpp"
+#include "actors/broker/dispatch/broker_coordinators_actor.hpp"
 #include "actors/broker/dispatch/broker_definitions_actor.hpp"
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_lanes_actor.hpp"
-#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
-#include "actors/broker/dispatch/rate_limits_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -46,8 +45,8 @@ void take_tick(pointer self) {
   tend_transactions(self);
   tend_drain(self);
   tend_settings(self);
-  tend_layouts(self);
-  tend_lanes(self);
+  self->state.layouts->tend();
+  self->state.lanes->tend();
   self->delayed_send(self, tick_interval(self->state.config), tick{});
 }
 
@@ -68,7 +67,8 @@ void take_down(pointer self, const caf::down_msg& down) {
   }
   if (bury_name_server(self, down.source) || bury_queue(self, down.source)
       || bury_delays(self, down.source) || bury_transactions(self, down.source)
-      || bury_drain(self, down.source) || forget_peer(self->state, down.source))
+      || bury_drain(self, down.source) || self->state.peers->forget(down.source)
+      || bury_reader(self->state, down.source))
     return;
   bury_group(self, down.source);
 }
@@ -92,8 +92,7 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   broker.delays = make_delay_desk();
   broker.transactions = make_transaction_desk();
   broker.drain = make_drain_desk();
-  broker.lanes = make_lane_states();
-  broker.rate_limits = make_rate_limit_state();
+  broker.reads = make_read_table();
   broker.levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{});
   broker.config = std::move(config);
   broker.parts = std::move(parts);
@@ -103,7 +102,7 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   if (broker.parts.log_source) self->monitor(broker.parts.log_source);
   self->set_down_handler([=](caf::down_msg& down) { take_down(self, down); });
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
-  begin_ordering(self);
+  begin_coordinators(self);
   begin_duty(self);
   self->send(self, tick{});
 }
@@ -119,6 +118,14 @@ auto while_serving(pointer self, service wanted, caf::result<Reply> (*take)(poin
 
 caf::result<group_list> take_list(pointer self, const list_groups& request) {
   return list_all_groups(self, request.fresh);
+}
+
+caf::result<layout_report> report_layout(pointer self, const get_layout& request) {
+  return self->state.layouts->report(request);
+}
+
+caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request) {
+  return self->state.lanes->report(request);
 }
 
 caf::result<group_deleted> take_group_deletion(pointer self, const delete_group& request) {
@@ -159,7 +166,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
   return {
     [=](send_batch& batch) { return take_send(self, batch); },
     [=](send_oneway& oneway) { take_oneway(self, oneway); },
-    while_serving(self, service::reading, limit_pull),
+    while_serving(self, service::reading, take_pull),
     while_serving(self, service::writing, take_return),
     while_serving(self, service::writing, take_reset),
     while_serving(self, service::reading, ask_bounds),
@@ -170,10 +177,10 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     while_serving(self, service::groups, take_commit),
     while_serving(self, service::groups, ask_offsets),
     while_serving(self, service::groups, take_lock),
-    while_serving(self, service::groups, limit_pop),
+    while_serving(self, service::groups, take_pop),
     while_serving(self, service::groups, take_settling),
     while_serving(self, service::groups, take_lite_sync),
-    while_serving(self, service::groups, limit_lite_pop),
+    while_serving(self, service::groups, take_lite_pop),
     while_serving(self, service::writing, take_group_configuration),
     [=](const unlock_queues& notice) { take_unlock(self, notice); },
     while_serving(self, service::writing, join_producers),
@@ -242,13 +249,16 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::groups, report_layout),
     while_serving(self, service::groups, report_lanes),
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
+    while_serving(self, service::reading, grant_read),
+    [=](const check_barrier& request) { return self->state.layouts->check(request); },
+    [=](const exchange_demands& request) { return take_demand(self, request); },
     [=](send_ordered& request) {
       request.batch.layout = request.layout;
       return take_send(self, request.batch);
     },
-    [=](const ordering_reminder& due) { take_reminder(self, due); },
     [=](const probe_replica&) { return answer_probe(self); },
     [=](const get_store_findings&) { return list_findings(self); },
+    [=](const layout_reminder& due) { self->state.layouts->take_reminder(due); },
     [=](const describe_election&) { return own_election(self->state); },
     [=](const describe_log& request) -> caf::result<log_description> {
       return self->delegate(history_of(self->state), request);
@@ -269,6 +279,7 @@ void front_door::stop(pointer self, caf::error why) {
   end_held_sends(self, refusal);
   end_topic_changes(self, refusal);
   end_groups(self, refusal);
+  end_readers(self);
   end_all_queues(self);
   broker.parts = {}; // its handles hold the actors that hold this one
   self->quit(std::move(why));

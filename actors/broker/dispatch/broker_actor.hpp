@@ -10,6 +10,7 @@
 
 #include "actors/broker/load.hpp"
 #include "actors/broker/operation_messages.hpp"
+#include "actors/broker/read_messages.hpp"
 #include "actors/broker/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
@@ -78,6 +79,9 @@ struct broker_parts {
   std::function<consumer_group_handle(caf::actor_system&, group_progress stored,
                                       group_host_handle host)>
     make_consumer_group;
+  std::function<group_reader_handle(caf::actor_system&, caf::execution_unit* home,
+                                    const group_name&, const read_host_handle&)>
+    make_group_reader;
   /// The broker sets it for `make_consumer_group`, as in `consumer_group_parts`. May be null.
   std::shared_ptr<std::optional<wall_time_ms>> lossy_takeover;
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;

@@ -4,7 +4,6 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -113,7 +112,7 @@ bool may_have_moved_timers(const state& broker) {
 caf::result<drain_status> report_drain(pointer self, const get_drain_status&) {
   auto result = self->state.drain->status;
   result.accepts_sends = is_open_for_sends(self->state);
-  result.is_settled &= are_layouts_settled(self->state);
+  result.is_settled &= self->state.layouts->are_settled();
   return result;
 }
 

@@ -13,6 +13,7 @@
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -113,6 +114,7 @@ void set_duty(pointer self, const change_duty& wanted) {
               log::as{"address", self->state.parts.address}, " is now: ", name_of(wanted.duty),
               wanted.reign == 0 ? "" : ", master epoch " + std::to_string(wanted.reign));
   desk.now = wanted;
+  revoke_all_reads(self->state);
   tell_tunnel_host(self);
 }
 

@@ -4,7 +4,7 @@
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_lanes_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
@@ -26,7 +26,7 @@ void drop(pointer self, const delete_group& request, deletion promise) {
         auto& groups = *self->state.groups;
         const bool was_known = groups.on_disk.erase(group) + groups.deleted.erase(group) > 0;
         if (keeps_offsets) groups.deleted.insert(group);
-        groups.have_settings_changed = true;
+        note_group_changes(self, {{group, {}}});
         groups.send_backs.erase(group);
         if (groups.entries[group].producers)
           groups.entries[group].is_closed = false;
@@ -98,7 +98,7 @@ caf::result<group_deleted> remove_unknown(pointer self, const delete_group& requ
 
 caf::result<group_deleted> remove_group(pointer self, const delete_group& request) {
   if (settings_of(self->state, request.group) == nullptr) return remove_unknown(self, request);
-  if (auto refused = check_lane_deletion(self->state, request.group)) return refused;
+  if (auto refused = self->state.lanes->check_deletion(request.group)) return refused;
   deletion promise = self->make_response_promise<group_deleted>();
   with_group(self, request.group, [=](const caf::expected<consumer_group_handle>& made) mutable {
     if (!made) {

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <caf/typed_response_promise.hpp>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <vector>
 
+#include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "actors/support/rate_meter.hpp"
 
@@ -24,6 +26,7 @@ struct group_desk {
     consumer_group_handle consumers; ///< null: none yet, or it died
     producer_group_handle producers;
     std::uint64_t producer_joins = 0; ///< that `producers` was given
+    std::optional<caf::actor_clock::time_point> filters_stored{};
     bool is_loading = false;
     bool is_closed = false;        ///< it is being deleted: nothing new reaches it
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended
@@ -32,7 +35,6 @@ struct group_desk {
   };
 
   std::map<group_name, group_settings> on_disk;
-  bool have_settings_changed = true;   ///< since the lanes were derived from them
   std::map<group_name, entry> entries; ///< groups with actors, or about to have
   std::set<group_name> deleted; ///< their offsets were kept; it counts only without `on_disk`
 
@@ -49,7 +51,6 @@ struct group_desk {
 
   /// As config/subscriptionGroup.json has them.
   void set_groups(std::map<group_name, group_settings> groups) {
-    have_settings_changed = true;
     deleted.clear();
     std::erase_if(groups, [this](const auto& one) {
       return one.second.is_deleted && deleted.insert(one.first).second;
@@ -57,5 +58,39 @@ struct group_desk {
     on_disk = std::move(groups);
   }
 };
+
+/// Goes on with the group's actor, once it is made. Pre: there is none.
+void await_group(pointer self, const group_name& group,
+                 std::function<void(const caf::expected<consumer_group_handle>&)> go_on);
+
+/// Calls `pass(delegator, actor)` with the group's actor, which is made first where there is none.
+template <class Reply, class Pass>
+caf::result<Reply> with_group_actor(pointer self, const group_name& group, Pass pass) {
+  auto& broker = self->state;
+  if (!broker.groups->entries.contains(group) && broker.groups->entries.size() >= groups_max)
+    return too_many(broker, "groups");
+  auto& entry = broker.groups->entries[group];
+  if (entry.is_closed) return being_deleted(broker, group);
+  if (entry.consumers) return pass(*self, entry.consumers);
+  if (std::ssize(entry.waiting) >= broker.config.group_members_max)
+    return too_many(broker, "requests waiting for group " + group.value);
+  auto promise = self->make_response_promise<Reply>();
+  await_group(self, group, [=](const caf::expected<consumer_group_handle>& made) mutable {
+    if (made)
+      pass(promise, *made);
+    else
+      promise.deliver(made.error());
+  });
+  return promise;
+}
+
+template <class Reply, class Request>
+caf::result<Reply> to_group(pointer self, const Request& request) {
+  return with_group_actor<Reply>(
+    self, request.group, [request](auto& delegator, const consumer_group_handle& group) mutable {
+      return delegator.delegate(caf::actor_cast<typed_handle<Reply(Request)>>(group),
+                                std::move(request));
+    });
+}
 
 } // namespace cafmq::front_door

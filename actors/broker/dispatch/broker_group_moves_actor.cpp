@@ -6,7 +6,7 @@
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_lanes_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -35,6 +35,14 @@ bool is_query(const update_group& change) {
          && !change.settings && change.attributes.empty() && change.request_modes.empty();
 }
 
+/// The group's consumers may have been observed while the settings were being written.
+void apply_settings(pointer self, const update_group& change, group_settings settings) {
+  auto& stored = self->state.groups->on_disk[change.group];
+  const bool ends_order = change.consume_orderly == 0;
+  settings.observed = {stored.observed.is_ordered && !ends_order, stored.observed.filters};
+  note_group_changes(self, {{change.group, std::exchange(stored, std::move(settings))}});
+}
+
 } // namespace
 
 caf::result<group_updated> change_group(pointer self, const update_group& change) {
@@ -49,7 +57,9 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
   const auto stored = settings_before(broker, change);
   const auto settings = changed_settings(is_writing ? earlier->second.settings : stored, change);
   if (!settings) return settings.error();
-  if (auto refused = check_lane_change(broker, change.group, *settings)) return refused;
+  if (auto refused = broker.lanes->check_change(change.group, *settings)) return refused;
+  if (auto examined = self->state.lanes->examine_new_lane(change, *settings))
+    return std::move(*examined);
   group_updated answer{*settings, known == nullptr};
   if (known != nullptr && !is_writing && stored == *settings)
     return is_query(change) ? caf::result<group_updated>{answer} : when_confirmed(self, answer);
@@ -65,12 +75,11 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
     .then(
       [=](const metadata_saved&) mutable {
         end_write();
-        self->state.groups->on_disk.insert_or_assign(change.group, answer.settings);
-        self->state.groups->have_settings_changed = true;
+        apply_settings(self, change, answer.settings);
         const auto confirm = [=] {
           confirm_definitions(self, deliver_if_confirmed(promise, answer));
         };
-        lane_in(answer.settings) ? apply_lanes(self, change.group, confirm) : confirm();
+        lane_in(answer.settings) ? self->state.lanes->apply(change.group, confirm) : confirm();
       },
       [=](caf::error& why) mutable {
         end_write();
@@ -93,14 +102,19 @@ group_config config_of(const state& broker, const group_name& group) {
 }
 
 void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
+  auto before = self->state.groups->on_disk;
+  for (const auto& [group, settings] : groups)
+    before.try_emplace(group);
   self->state.groups->set_groups(std::move(groups));
+  note_group_changes(self, before);
 }
 
 void learn_groups(pointer self, const group_changes& changes) {
   auto& groups = *self->state.groups;
+  std::map<group_name, group_settings> before;
   const auto erase = [&](const group_name& group) {
-    groups.have_settings_changed = true;
-    groups.on_disk.erase(group);
+    auto former = groups.on_disk.extract(group);
+    before.try_emplace(group, former ? std::move(former.mapped()) : group_settings{});
     groups.deleted.erase(group);
   };
   for (const auto& group : changes.removed) {
@@ -115,6 +129,7 @@ void learn_groups(pointer self, const group_changes& changes) {
     else
       groups.on_disk.emplace(group, settings);
   }
+  note_group_changes(self, before);
 }
 
 /// Also to the store: it has those groups that nobody needs here now.

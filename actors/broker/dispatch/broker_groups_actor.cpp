@@ -7,11 +7,9 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_lanes_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/light_groups_actor.hpp"
-#include "actors/broker/dispatch/ordering_state_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -42,6 +40,8 @@ void loaded(pointer self, const group_name& group, const caf::expected<group_pro
     self->monitor(entry.consumers);
     admit_watcher(self, entry.consumers);
     made = entry.consumers;
+    if (std::ranges::any_of(stored->owners, &queue_owner::is_locked))
+      note_ordered_consumer(self, group); // an earlier release has not stored that
   } else {
     log::error("group-not-loaded", "group ", group,
                " could not be saved or loaded: ", sentence(stored.error()));
@@ -72,7 +72,15 @@ void save_and_load(pointer self, const group_name& group) {
       [=](caf::error& failure) { loaded(self, group, std::move(failure)); });
 }
 
-/// Goes on with the group's actor, once it is made. Pre: there is none.
+const consumer_group_handle* living(const state& broker, const group_name& group) {
+  auto found = broker.groups->entries.find(group);
+  return found == broker.groups->entries.end() || !found->second.consumers
+           ? nullptr
+           : &found->second.consumers;
+}
+
+} // namespace
+
 void await_group(pointer self, const group_name& group,
                  std::function<void(const caf::expected<consumer_group_handle>&)> go_on) {
   auto& entry = self->state.groups->entries[group];
@@ -81,76 +89,6 @@ void await_group(pointer self, const group_name& group,
   if (std::exchange(entry.is_loading, true)) return;
   save_and_load(self, group);
 }
-
-/// Requests wait while their group's actor is being made.
-caf::error check_waiting_limit(const state& broker, const group_name& group) {
-  const auto entry = broker.groups->entries.find(group);
-  if (entry == broker.groups->entries.end()
-      || std::ssize(entry->second.waiting) < broker.config.group_members_max)
-    return {};
-  return too_many(broker, "requests waiting for group " + group.value);
-}
-
-/// Gives the request to the group's actor, which is made first where there is none.
-template <class Reply, class Request>
-caf::result<Reply> to_group(pointer self, const Request& request) {
-  using whole_group = consumer_group_handle::extend_with<lite_handle>;
-  auto& broker = self->state;
-  if (!broker.groups->entries.contains(request.group)
-      && broker.groups->entries.size() >= groups_max)
-    return too_many(broker, "groups");
-  auto& entry = broker.groups->entries[request.group];
-  if (entry.is_closed) return being_deleted(broker, request.group);
-  if (entry.consumers)
-    return self->delegate(caf::actor_cast<whole_group>(entry.consumers), request);
-  if (auto full = check_waiting_limit(broker, request.group)) return full;
-  auto promise = self->make_response_promise<Reply>();
-  await_group(self, request.group,
-              [promise, request](const caf::expected<consumer_group_handle>& group) mutable {
-                if (group)
-                  promise.delegate(caf::actor_cast<whole_group>(*group), std::move(request));
-                else
-                  promise.deliver(group.error());
-              });
-  return promise;
-}
-
-const consumer_group_handle* living(const state& broker, const group_name& group) {
-  auto found = broker.groups->entries.find(group);
-  return found == broker.groups->entries.end() || !found->second.consumers
-           ? nullptr
-           : &found->second.consumers;
-}
-
-/// The same rules hold for pops and pulls.
-caf::expected<const topic_config*> topic_to_pop(const state& broker, const group_name& group,
-                                                const topic_name& name, queue_id queue = {}) {
-  pull_messages first;
-  first.group = group;
-  first.topic = name;
-  first.queue = queue;
-  if (auto refused = check_pull_group(broker.config, settings_of(broker, group), first);
-      refused && !is_handed_over(broker, group, name))
-    return refused;
-  const auto* topic = open_topic(broker, name);
-  if (auto refused = check_pull_topic(broker.config, topic, first)) return refused;
-  return topic;
-}
-
-/// A new broker learns its cluster's topics before their groups' settings. Until then, any group of
-/// a FIFO topic may be a FIFO group, and order harms no other.
-bool may_be_fifo_elsewhere(const state& broker, const topic_name& topic,
-                           const group_settings& group) {
-  const auto ordered = group.revision == 0 ? find_ordered(broker, topic) : nullptr;
-  return ordered && topics_of(broker).adopts_topics()
-         && (!ordered->record.is_agreed || ordered->record.layout.size() > 1);
-}
-
-std::int32_t deliveries_max_of(const group_settings& group) {
-  return std::min(group.retry_times_max, INT32_MAX - 1) + 1;
-}
-
-} // namespace
 
 caf::error too_many(const state& broker, const std::string& what) {
   return make_error(errc::system_busy,
@@ -197,11 +135,13 @@ caf::result<group_joined> join_consumers(pointer self, const join_consumer_group
   const auto* settings = settings_of(broker, request.group);
   if (auto refused = check_join(broker.config, settings, request)) return refused;
   if (auto refused =
-        check_lane_member(broker, request.group, request.model == message_model::broadcasting))
+        broker.lanes->check_member(request.group, request.model == message_model::broadcasting))
     return refused;
   auto joining = request;
   joining.notifies_members = settings == nullptr || settings->notifies_members;
-  return to_group<group_joined>(self, joining);
+  auto result = to_group<group_joined>(self, joining);
+  note_subscriptions(self, request);
+  return result;
 }
 
 caf::result<group_left> leave_consumers(pointer self, const leave_consumer_group& request) {
@@ -260,66 +200,6 @@ caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& req
   return to_group<offsets_committed>(self, request);
 }
 
-caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
-  const auto& broker = self->state;
-  const auto* settings = settings_of(broker, request.group);
-  const auto found =
-    topic_to_pop(broker, request.group, request.topic, {std::max(request.queue.value, 0)});
-  if (!found) return found.error();
-  if (auto refused = check_not_lite_group(request.group, settings)) return refused;
-  if (auto held = pop_in_lane(self, request)) return std::move(*held);
-  const auto* topic = *found;
-  request.queues = topic->read_queues;
-  static const group_settings usual;
-  const auto& group = settings != nullptr ? *settings : usual;
-  request.deliveries_max = request.is_handover ? INT32_MAX : deliveries_max_of(group);
-  if (request.order == pop_order::none
-      && (group.consume_orderly || may_be_fifo_elsewhere(broker, request.topic, group)))
-    request.order = pop_order::one_by_one;
-  request.is_by_priority = type_of(*topic) == message_type::priority;
-  if (request.is_by_priority) {
-    // Each run of 100 pops has each percentile once, and the same ones in every simulation.
-    const auto percentile =
-      static_cast<std::int32_t>(broker.groups->priority_pops++ % 100 * 37 % 100);
-    request.is_by_priority = percentile < priority_factor(group);
-    request.is_first_queue_highest = !broker.config.priority_order_asc;
-    request.takes_retries_last =
-      percentile >= broker.config.pop_from_retry_probability_for_priority;
-  }
-  if (auto full = check_waiting_limit(broker, request.group)) return full;
-  if (request.purpose == pop_purpose::take && !request.is_handover
-      && is_in_lane_family(broker, request.group))
-    return pop_and_count(self, request);
-  return to_group<popped_messages>(self, request);
-}
-
-caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request) {
-  if (auto refused = check_lite_sync(request)) return refused;
-  const auto topic = topic_to_pop(self->state, request.group, request.topic);
-  if (!topic) return topic.error();
-  const auto* settings = settings_of(self->state, request.group);
-  if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
-  request.queues = (*topic)->read_queues;
-  request.is_exclusive = has_exclusive_lite_topics(*settings);
-  return to_group<lite_topics_synced>(self, request);
-}
-
-caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
-  if (request.filter != message_filter{})
-    return make_error(errc::invalid_parameter, "a lite consumer cannot have a filter");
-  const auto topic = topic_to_pop(self->state, request.group, request.topic);
-  if (!topic) return topic.error();
-  const auto* settings = settings_of(self->state, request.group);
-  if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
-  request.queues = (*topic)->read_queues;
-  request.deliveries_max = deliveries_max_of(*settings);
-  request.expiration = lite_expiration_of(**topic);
-  if (const auto* retries = open_topic(self->state, retry_topic_of(request.group));
-      retries != nullptr && retries->readable())
-    request.retry_queues = retries->read_queues;
-  return to_group<popped_lite>(self, request);
-}
-
 caf::result<group_updated> take_group_configuration(pointer self, const configure_group& request) {
   return change_group(self, update_of(request));
 }
@@ -360,6 +240,7 @@ caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& re
 caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   if (settings_of(self->state, request.group) == nullptr)
     return no_group(self->state, request.group);
+  if (!request.queues.empty()) note_ordered_consumer(self, request.group);
   return to_group<locked_queues>(self, request);
 }
 

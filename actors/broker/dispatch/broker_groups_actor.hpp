@@ -20,10 +20,7 @@ caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& r
 caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& request);
 caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& request);
 caf::result<locked_queues> take_lock(pointer self, const lock_queues& request);
-caf::result<popped_messages> take_pop(pointer self, pop_messages& request);
 caf::result<popped_settled> take_settling(pointer self, settle_popped& request);
-caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request);
-caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request);
 caf::result<group_updated> take_group_configuration(pointer self, const configure_group& request);
 caf::result<group_joined> join_producers(pointer self, const join_producer_group& request);
 caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request);
@@ -48,6 +45,10 @@ caf::error being_deleted(const state& broker, const group_name& group);
 
 /// Consumer groups on disk.
 std::int32_t known_groups(const state& broker);
+/// The group has a consumer that keeps an order. Barriers hold for it from now on.
+void note_ordered_consumer(pointer self, const group_name& group);
+/// Stores the filters of a member that has joined.
+void note_subscriptions(pointer self, const join_consumer_group& joined);
 /// An unknown group pulls and may: from now on it is known.
 void remember_group(pointer self, const group_name& group);
 /// A topic was deleted here: all groups forget their offsets in it.

@@ -9,9 +9,7 @@
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_lanes_actor.hpp"
-#include "actors/broker/dispatch/broker_ordering_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_replies_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -62,33 +60,13 @@ caf::error take_room(const state& broker, send_batch& batch) {
 caf::error check_door(pointer self, const send_batch& batch) {
   const auto& broker = self->state;
   if (auto refused = check_duty(broker, service::writing)) return refused;
-  if (auto refused = check_layout(self, batch)) return refused;
+  if (auto refused = self->state.layouts->check_send(batch)) return refused;
   auto refusal = refused_because(broker);
   if (refusal.empty()) return check_send(broker.config, batch);
   return make_error(
     errc::service_not_available,
     "broker " + broker.config.broker_name
       + " is not accepting messages, because no name server accepts its registration: " + refusal);
-}
-
-/// The actor of a queue whose topic and id were checked. Error: system_busy.
-caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,
-                                                queue_id id) {
-  auto& broker = self->state;
-  auto& desk = *broker.queues;
-  auto& of_topic = desk.actors[topic.topic];
-  auto index = static_cast<std::size_t>(id.value);
-  if (index >= of_topic.size()) of_topic.resize(index + 1);
-  auto& handle = of_topic[index];
-  if (handle) return handle;
-  if (desk.living >= broker.config.queue_actors_max)
-    return make_error(errc::system_busy, "broker " + broker.config.broker_name + " serves at most "
-                                           + std::to_string(desk.living)
-                                           + " queues (queueActorsMax)");
-  handle = broker.parts.make_queue(self->system(), {topic.topic, id}, topic.created);
-  ++desk.living;
-  self->monitor(handle);
-  return handle;
 }
 
 /// Takes room for the batch and finds its queue; the topic is known.
@@ -270,51 +248,23 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
   return self->delegate(*queue, std::move(batch));
 }
 
-caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
+caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,
+                                                queue_id id) {
   auto& broker = self->state;
-  const auto* settings = settings_of(broker, pull.group);
-  if (auto refused = check_pull_group(broker.config, settings, pull);
-      refused && !is_handed_over(broker, pull.group, pull.topic))
-    return refused;
-  if (auto refused = check_lane_member(broker, pull.group, pull.broadcasting)) return refused;
-  const auto* topic = open_topic(broker, pull.topic);
-  if (auto refused = check_pull_topic(broker.config, topic, pull)) return refused;
-  if (settings == nullptr && !is_tools_group(pull.group) && !check_duty(broker, service::groups))
-    remember_group(self, pull.group);
-  note_pull_for_drain(broker, pull);
-  // What a pull brings is in memory as a whole, here and at the client.
-  pull.count_max = std::min(pull.count_max, pull_count_limit);
-  pull.bytes_max = std::min(pull.bytes_max, pull_bytes_limit);
-  auto suspend_max = broker.config.long_polling_enable ? broker.config.long_polling_max
-                                                       : std::chrono::milliseconds{0};
-  pull.suspend = std::clamp(pull.suspend, std::chrono::milliseconds{0}, suspend_max);
-  auto queue = queue_actor(self, *topic, pull.queue);
-  if (!queue) return queue.error();
-  if (auto selected = pull_in_lane(self, pull, *queue)) return std::move(*selected);
-  const group_settings* own = broker.config.slave_read_enable ? settings : nullptr;
-  const std::int64_t usual = own == nullptr ? 0 : own->usual_replica;
-  const std::int64_t slow = own == nullptr ? 1 : own->slow_replica;
-  const bool has_group_replicas = usual != 0 || slow != 1;
-  const bool is_following = duty_of(broker) == broker_duty::following;
-  if (!has_group_replicas && !is_following && !may_meet_barrier(broker, pull)
-      && !is_in_lane_family(broker, pull.group))
-    return self->delegate(*queue, std::move(pull));
-  auto promise = self->make_response_promise<pulled_messages>();
-  make_request(self, *queue, caf::infinite, pull)
-    .then(
-      [=](pulled_messages& found) mutable {
-        if (has_group_replicas) found.suggested_member = found.suggested_member == 0 ? usual : slow;
-        // A slave's queue can end before the master's or begin after it. Moving the consumer to
-        // these bounds would repeat or skip messages, so it is sent to the master.
-        if (is_following && found.status == pull_status::offset_illegal) {
-          found.status = pull_status::no_new_message;
-          found.next = pull.from;
-          found.suggested_member = 0;
-        }
-        deliver_in_order(self, pull, std::move(found), promise);
-      },
-      [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
-  return promise;
+  auto& desk = *broker.queues;
+  auto& of_topic = desk.actors[topic.topic];
+  auto index = static_cast<std::size_t>(id.value);
+  if (index >= of_topic.size()) of_topic.resize(index + 1);
+  auto& handle = of_topic[index];
+  if (handle) return handle;
+  if (desk.living >= broker.config.queue_actors_max)
+    return make_error(errc::system_busy, "broker " + broker.config.broker_name + " serves at most "
+                                           + std::to_string(desk.living)
+                                           + " queues (queueActorsMax)");
+  handle = broker.parts.make_queue(self->system(), {topic.topic, id}, topic.created);
+  ++desk.living;
+  self->monitor(handle);
+  return handle;
 }
 
 caf::result<queue_bounds> ask_bounds(pointer self, const get_queue_bounds& query) {
@@ -338,11 +288,22 @@ void flush_queues(pointer self, const topic_name& topic, const std::function<voi
   }
 }
 
-void end_pulls_of(pointer self, const topic_name& topic, const std::vector<group_name>& groups) {
-  for (const auto& queue : self->state.queues->actors[topic])
-    if (queue)
+void end_pulls_in(pointer self, const topic_name& topic, queue_id first,
+                  const std::set<group_name>& groups) {
+  const auto known = self->state.queues->actors.find(topic);
+  if (known == self->state.queues->actors.end()) return;
+  for (auto id = static_cast<std::size_t>(first.value); id < known->second.size(); ++id)
+    if (const auto& queue = known->second[id])
       self->send(caf::actor_cast<typed_handle<void(end_waiting_pulls)>>(queue),
-                 end_waiting_pulls{{groups.begin(), groups.end()}});
+                 end_waiting_pulls{groups});
+}
+
+void end_pulls_of(pointer self, const std::set<group_name>& groups) {
+  std::set<topic_name> topics; // hash order must not affect messages
+  for (const auto& [topic, queues] : self->state.queues->actors)
+    topics.insert(topic);
+  for (const auto& topic : topics)
+    end_pulls_in(self, topic, {}, groups);
 }
 
 void release_sends(pointer self) {
@@ -376,6 +337,7 @@ std::int32_t living_queues(const state& broker) { return broker.queues->living; 
 void end_queues(pointer self, const topic_name& topic) {
   auto& desk = *self->state.queues;
   auto found = desk.actors.find(topic);
+  revoke_reads(self->state, topic);
   if (found == desk.actors.end()) return;
   for (auto& handle : found->second) {
     if (!handle) continue;
@@ -400,6 +362,7 @@ bool bury_queue(pointer self, const caf::actor_addr& who) {
       log::error("queue-actor-died", "the actor of queue ", id, " of topic ", topic,
                  " died; it restarts when it is next needed");
       handles[id] = nullptr;
+      revoke_reads(self->state, topic);
       --desk.living;
       return true;
     }

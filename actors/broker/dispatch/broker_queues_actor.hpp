@@ -12,7 +12,9 @@ caf::result<send_receipt> take_send(pointer self, send_batch& batch);
 void take_oneway(pointer self, send_oneway& oneway);
 /// A delayed message goes to its own queue. If that is gone, another queue of its topic gets it.
 caf::result<send_receipt> take_due(pointer self, deliver_due& due);
-caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull);
+/// The actor of a queue whose topic and id were checked. Error: system_busy.
+caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,
+                                                queue_id id);
 caf::result<queue_bounds> ask_bounds(pointer self, const get_queue_bounds& query);
 caf::result<found_offset> ask_offset(pointer self, const search_offset& query);
 
@@ -35,6 +37,9 @@ bool bury_queue(pointer self, const caf::actor_addr& who);
 void flush_queues(pointer self, const topic_name& topic, const std::function<void()>& then);
 
 /// The long polls of these groups get an empty response.
-void end_pulls_of(pointer self, const topic_name& topic, const std::vector<group_name>& groups);
+void end_pulls_of(pointer self, const std::set<group_name>& groups);
+/// Likewise in the queues of one topic from `first` on. Without groups it ends all.
+void end_pulls_in(pointer self, const topic_name& topic, queue_id first,
+                  const std::set<group_name>& groups);
 
 } // namespace cafmq::front_door

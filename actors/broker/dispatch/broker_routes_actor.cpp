@@ -8,8 +8,8 @@
 
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_ordering_actor.hpp"
 #include "actors/broker/dispatch/broker_permission.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/registration_table.hpp"
 #include "actors/broker/dispatch/topic_watch_table.hpp"
@@ -409,7 +409,8 @@ void take_route(pointer self, const topic_route& route) {
 }
 
 void topic_became(pointer self, const topic_name& topic) {
-  refresh_layout(self, topic);
+  self->state.layouts->refresh(topic);
+  note_topic_change(self, topic);
   const auto* config = topics_of(self->state).find(topic);
   self->state.parts.counters->read_queues.set(topic, config == nullptr ? 0 : config->read_queues);
   tell(self, self->state.routes->watches.own_changed(topic, own_queues(self->state, topic)));

@@ -2,9 +2,11 @@
 
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
+#include "actors/rules/drain_rules.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -23,6 +25,7 @@ void obey_settings(pointer self, const std::function<void()>& then) {
   const auto before = std::exchange(broker.config, broker.parts.live.take());
   const auto& now = broker.config;
   broker.parts.gauge->set_limit(now.store.send_bytes_in_flight_max);
+  revoke_all_reads(broker);
   tend_drain(self);
   if (now.broker_permission != before.broker_permission) {
     for (const auto& topic : topics_of(broker).all())
@@ -67,6 +70,13 @@ broker_settings settings_in_force(const state& broker) {
 }
 
 caf::result<settings_changed> take_settings(pointer self, const change_settings& wanted) {
+  const auto begins_drain = [](std::string_view one) {
+    return (one.starts_with("drainTo=") || one.starts_with("broker.drainTo="))
+           && !one.ends_with('=');
+  };
+  if (std::ranges::any_of(wanted.assignments, begins_drain))
+    if (auto fault = drain_source_fault(topics_of(self->state).all()); !fault.empty())
+      return make_error(errc::invalid_parameter, std::move(fault));
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
   return ask_settings_keeper(self, wanted, wanted);

@@ -6,8 +6,11 @@
 #include <memory>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/broker/lanes/lane_coordinator_actor.hpp"
+#include "actors/broker/layouts/layout_coordinator_actor.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/producer_group_messages.hpp"
+#include "actors/broker/read_messages.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/message_carrier.hpp"
@@ -16,7 +19,7 @@
 
 // The inside of the broker actor. It holds several conversations, each with a desk of its own:
 //
-//   broker_queues   sends, pulls and questions, on their way to the queues
+//   broker_queues   sends and questions, on their way to the queues
 //   broker_topics   which topics there are, and their changes
 //   broker_groups   consumer and producer groups
 //   broker_routes   name servers: registration, and the routes that groups follow
@@ -28,9 +31,7 @@
 //   broker_replies  answers to requests
 //   broker_settings  changes of settings
 //   broker_definitions  what other brokers compare themselves with
-//   broker_ordering  queue layouts of FIFO topics
-//   broker_lanes    groups that share the messages of another group
-//   rate_limits     of consumer groups
+//   broker_reads    checks of pulls and pops, and the policy by which others serve them
 //   broker_drain    retiring this broker, and taking over from another one
 //
 // A desk's header says what the front door and the other desks may ask of it. Its state is defined
@@ -40,9 +41,6 @@ namespace cafmq::front_door {
 
 /// A reminder to itself: do what is due.
 struct tick {};
-struct ordering_reminder {
-  std::uint64_t number = 0;
-};
 
 using inbox = extended_handle<
   broker_handle, scheduled_page(list_scheduled), duty_changed(change_duty),
@@ -59,7 +57,9 @@ using inbox = extended_handle<
   void(producer_group_empty), broker_definitions(get_definitions),
   message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
   lane_report(describe_lanes), group_demand(get_group_demand), replica_probed(probe_replica),
-  store_findings(get_store_findings), void(ordering_reminder), void(tick)>;
+  store_findings(get_store_findings), read_granted(get_read_grant),
+  unfinished_messages(check_barrier), other_demands(exchange_demands), void(layout_reminder),
+  void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
@@ -70,9 +70,7 @@ struct delay_desk;
 struct transaction_desk;
 struct drain_desk;
 struct definitions_cache;
-struct ordering_state;
-struct lane_state_table;
-struct rate_limit_state;
+struct read_table;
 
 struct state {
   static inline const char* name = "broker";
@@ -99,10 +97,14 @@ struct state {
   std::shared_ptr<delay_desk> delays;
   std::shared_ptr<transaction_desk> transactions;
   std::shared_ptr<drain_desk> drain;
-  std::shared_ptr<ordering_state> ordering;
-  std::shared_ptr<lane_state_table> lanes;
-  std::shared_ptr<rate_limit_state> rate_limits;
+  std::shared_ptr<read_table> reads;
   std::shared_ptr<definitions_cache> definitions; ///< null until somebody asks
+
+  // These see the broker only through `context`.
+  std::unique_ptr<broker_context> context;
+  std::unique_ptr<broker_peers> peers;
+  std::unique_ptr<lane_coordinator> lanes;
+  std::unique_ptr<layout_coordinator> layouts;
 };
 
 using pointer = inbox::stateful_pointer<state>;
@@ -117,4 +119,3 @@ void stop(pointer self, caf::error why);
 } // namespace cafmq::front_door
 
 CAFMQ_LOCAL_MESSAGE(cafmq::front_door::tick)
-CAFMQ_LOCAL_MESSAGE(cafmq::front_door::ordering_reminder)

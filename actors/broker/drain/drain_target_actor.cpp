@@ -93,6 +93,8 @@ void link_target(pointer self, const drain_chain& chain, const std::string& name
 
 void copy_topics(pointer self, const topic_configs& own, const topic_configs& theirs,
                  const step& then) {
+  if (auto fault = drain_source_fault(own.topics); !fault.empty())
+    return end_round(self, std::move(fault));
   std::vector<topic_config> lacking;
   for (const auto& topic : own.topics) {
     if (!is_of_applications(topic.topic, self->state.config)

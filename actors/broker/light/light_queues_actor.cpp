@@ -7,6 +7,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <utility>
 
+#include "actors/broker/group_messages.hpp"
 #include "actors/broker/light/light_wait_list.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -43,7 +44,7 @@ struct light_queues_state {
   time_point reminder = time_point::max(); ///< the earliest one
 };
 
-using inbox = extended_handle<message_queue_handle, void(end_waits)>;
+using inbox = extended_handle<message_queue_handle, void(end_waits), void(end_waiting_pulls)>;
 using pointer = inbox::stateful_pointer<light_queues_state>;
 
 /// Whether a read would say more than that nothing is new.
@@ -113,6 +114,11 @@ inbox::behavior_type light_queues_actor(pointer self, light_queues_parts parts) 
     [=](const get_queue_bounds& query) { return self->delegate(to->cold_reader, query); },
     [=](const search_offset& query) { return self->delegate(to->cold_reader, query); },
     [=](const queue_advanced& grown) { wake(self, grown.max); },
+    [=](const end_waiting_pulls& request) {
+      const auto is_ended = [&](const waiting_pull& one) { return request.ends(one.request); };
+      for (auto& one : self->state.waiting.take_ready(std::nullopt, is_ended))
+        one.promise.deliver(nothing_yet(one.request));
+    },
     [=](end_waits) {
       const auto now = self->clock().now();
       if (self->state.reminder <= now) self->state.reminder = time_point::max();

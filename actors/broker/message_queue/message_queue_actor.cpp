@@ -255,7 +255,7 @@ inbox::behavior_type message_queue_actor(pointer self, const broker_config& conf
     [=](check_deadlines) { serve_due(self); },
     [=](const end_waiting_pulls& request) {
       for (const auto id : self->state.waiting.reached({INT64_MAX}))
-        if (const auto& pull = self->state.waiting.at(id); request.groups.contains(pull.group))
+        if (const auto& pull = self->state.waiting.at(id); request.ends(pull))
           answer(self, id, nothing_for(self->state, pull));
     },
   };

@@ -61,9 +61,11 @@ caf::expected<queue_offset> search_queue(const store_contents& contents,
   const auto queue = contents.queues.find(request.topic.value, request.queue);
   if (!queue) return queue_offset{};
   const auto min = first_kept(*queue), max = queue->units.shown_max();
-  auto found = search_locally(contents, request, min, max);
   // Segments are deleted before their units expire.
   const auto in_log = queue->units.first_at_or_behind(contents.log.read_begin());
+  if (request.timestamp == earliest_local_time)
+    return std::min(std::max({min, queue->units.min(), in_log ? *in_log : min}), max);
+  auto found = search_locally(contents, request, min, max);
   // Else a message in the log is older, and so is all of the tier before it.
   if (const auto log_min = std::max(queue->units.min(), in_log ? *in_log : queue_offset{});
       tier != nullptr && found <= log_min && log_min.value > 0) {

@@ -125,13 +125,19 @@ void queue_consumer::drop_fetched(queue_offset next) {
 void queue_consumer::answer(std::int64_t ticket, const queue_bounds& bounds, time_point now,
                             consumer_effects& out) {
   if (!schedule_.answered(ticket) || state_ != locating) return;
-  choose(start_offset(context_.start, queue_.topic, bounds), now, out);
+  if (!needs_first_local(context_.start, queue_.topic, bounds))
+    return choose(start_offset(context_.start, queue_.topic, bounds), now, out);
+  start_bounds_ = bounds;
+  ask(search_offset{queue_.topic, queue_.id, earliest_local_time}, context_.request_limit, now,
+      out);
 }
 
 void queue_consumer::answer(std::int64_t ticket, const found_offset& found, time_point now,
                             consumer_effects& out) {
   if (!schedule_.answered(ticket) || state_ != locating) return;
-  choose(found.offset, now, out);
+  if (question_of(context_.start, queue_.topic) == start_question::time)
+    return choose(found.offset, now, out);
+  choose(start_offset(context_.start, queue_.topic, start_bounds_, found.offset), now, out);
 }
 
 void queue_consumer::answer(std::int64_t ticket, const committed_offsets& committed, time_point now,

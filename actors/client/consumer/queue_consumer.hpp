@@ -229,7 +229,8 @@ private:
   bool linked_ = false;
   server_role server_ = server_role::master;
   bool confirmed_ = false;
-  queue_place start_; ///< where to begin once locked, located, or free of listeners
+  queue_place start_;         ///< where to begin once locked, located, or free of listeners
+  queue_bounds start_bounds_; ///< while it asks whether the queue is young
   committed_offset knowledge_ = committed_offset::known;
   unfinished rest_ = unfinished::skip;
 

@@ -1,5 +1,8 @@
 #include "actors/client/consumer/start_offset.hpp"
 
+#include <algorithm>
+
+#include "actors/rules/start_position.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -9,11 +12,15 @@ start_question question_of(const start_rule& rule, const topic_name& topic) {
                                                                         : start_question::bounds;
 }
 
+bool needs_first_local(const start_rule& rule, const topic_name& topic,
+                       const queue_bounds& bounds) {
+  return start_offset(rule, topic, bounds) != start_offset(rule, topic, bounds, bounds.max);
+}
+
 queue_offset start_offset(const start_rule& rule, const topic_name& topic,
-                          const queue_bounds& bounds) {
+                          const queue_bounds& bounds, queue_offset first_local) {
   if (is_retry_topic(topic)) return bounds.min; // the group has failed with each of them
-  if (rule.from == consume_from::first_offset) return bounds.min;
-  return bounds.min.value <= 0 ? queue_offset{0} : bounds.max;
+  return start_position(rule.from, bounds, std::max(bounds.min, first_local));
 }
 
 } // namespace cafmq

@@ -19,11 +19,12 @@ enum class start_question {
 };
 start_question question_of(const start_rule& rule, const topic_name& topic);
 
-/// The offset by the queue's bounds. FIRST: the oldest message. LAST: the end, except that a young
-/// queue, which has lost nothing to retention yet, is read from its beginning (RocketMQ:
-/// ConsumerManageProcessor.queryConsumerOffset answers 0 then). Retry topics are read whole, but by
-/// a time only from their end.
+/// Whether `start_offset` depends on the offset at `earliest_local_time`, which the bounds do not
+/// tell.
+bool needs_first_local(const start_rule& rule, const topic_name& topic, const queue_bounds& bounds);
+
+/// As `start_position`, but retry topics are read whole.
 queue_offset start_offset(const start_rule& rule, const topic_name& topic,
-                          const queue_bounds& bounds);
+                          const queue_bounds& bounds, queue_offset first_local = {});
 
 } // namespace cafmq

@@ -346,6 +346,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     natively<get_drain_status>(self),
     natively<configure_group>(self),
     natively<describe_lanes>(self),
+    natively<get_group_config>(self),
   };
 }
 

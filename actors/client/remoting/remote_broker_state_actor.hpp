@@ -32,7 +32,7 @@ using broker_inbox =
                   relayed_reply(relay_call), settings_changed(change_settings),
                   drain_status(get_drain_status), group_updated(configure_group),
                   scheduled_page(list_scheduled), message_recalled(recall_in_topic),
-                  lane_report(describe_lanes)>;
+                  lane_report(describe_lanes), group_config(get_group_config)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.

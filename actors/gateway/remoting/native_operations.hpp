@@ -18,7 +18,7 @@ using native_operations =
                  reset_offsets, list_transactions, get_broker_status, get_traffic, get_settings,
                  access_request, get_controller_status, promote_member, change_settings,
                  get_drain_status, get_controller_set, change_controllers, forget_reign,
-                 configure_group, describe_lanes>;
+                 configure_group, describe_lanes, get_group_config>;
 
 template <class Request, class... Others>
 inline constexpr bool is_one_of = (std::is_same_v<Request, Others> || ...);

@@ -52,6 +52,9 @@ TEST_CASE_FIXTURE(tier_stage, "tier: no segment goes before its upload is verifi
   CHECK(store->begin().value > 0);
   CHECK(store->tier().problem.empty());
   CHECK(replay() == numbered(0, 60));
+  const local_queue queue{{"orders"}, {0}};
+  CHECK(store->view()->offsets(queue).min.value == 0);
+  CHECK(store->view()->search(queue, earliest_local_time, time_boundary::lower).value > 0);
 }
 
 TEST_CASE_FIXTURE(tier_stage,

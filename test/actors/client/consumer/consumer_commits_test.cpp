@@ -143,6 +143,8 @@ TEST_CASE("C12 consumer_machine: a queue that comes back without an offset begin
   auto question = member.taken<ask_about_queue>().at(0);
   REQUIRE(std::holds_alternative<get_queue_bounds>(question.request));
   member.machine->answered(only_queue, question.ticket, queue_bounds{{0}, {5}, 0, 0}, member.now);
+  member.machine->answered(only_queue, member.taken<ask_about_queue>().at(0).ticket,
+                           found_offset{{0}}, member.now);
   auto again = member.taken<ask_about_queue>().at(0);
   REQUIRE(std::holds_alternative<pull_messages>(again.request));
   CHECK(std::get<pull_messages>(again.request).from == queue_offset{0});

@@ -44,6 +44,7 @@ TEST_CASE("queue_consumer: a question that fails or is not answered is asked aga
   s.pass(1s);
   auto third = s.asked<get_queue_bounds>();
   s.consumer->answer(third.first, queue_bounds{{0}, {4}, 0, 0}, s.now, s.out);
+  s.consumer->answer(s.asked<search_offset>().first, found_offset{{0}}, s.now, s.out);
   auto pull = s.asked<pull_messages>();
   CHECK(pull.second.from == queue_offset{0});
   s.consumer->fail(pull.first, errc::system_busy, s.now, s.out);

@@ -27,6 +27,8 @@ TEST_CASE("C12 start_offset: LAST begins at the end, but reads a young queue who
   CHECK(start_offset(last, topic, between(5, 9)) == queue_offset{9});
   CHECK(start_offset(last, topic, between(0, 9)) == queue_offset{0});
   CHECK(start_offset(last, topic, between(0, 0)) == queue_offset{0});
+  CHECK(needs_first_local(last, topic, between(0, 9)));
+  CHECK(start_offset(last, topic, between(0, 9), {4}) == queue_offset{9}); // the rest is in a tier
 }
 
 TEST_CASE("C12 start_offset: a time is looked up by the broker") {

@@ -176,6 +176,7 @@ row row_of(update_topic x) {
 }
 row row_of(const delete_topic&) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
 row row_of(const list_groups& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const get_group_config&) { return native(get_group_config{pay}, {on_group(may_get)}); }
 row row_of(const describe_lanes&) { return native(describe_lanes{pay}, {on_group(may_get)}); }
 row row_of(const describe_group&) { return native(describe_group{pay}, {on_group(may_get)}); }
 row row_of(const update_group&) { return native(update_group{pay, 3}, {on_group(may_update)}); }

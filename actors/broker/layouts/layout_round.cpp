@@ -1,4 +1,4 @@
-#include "actors/broker/dispatch/layout_round.hpp"
+#include "actors/broker/layouts/layout_round.hpp"
 
 #include "messages/errors.hpp"
 

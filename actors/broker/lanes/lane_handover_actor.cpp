@@ -1,13 +1,10 @@
 #include <algorithm>
 
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_queues_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
-#include "actors/broker/dispatch/lane_state_actor.hpp"
-#include "actors/support/request_actor.hpp"
+#include "actors/broker/lanes/lane_state_actor.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
 
-namespace cafmq::front_door {
+namespace cafmq::lanes {
 
 namespace {
 
@@ -24,7 +21,7 @@ settle_popped receipts_for(const group_name& lane, const popped_messages& popped
 /// topic, and acknowledges them. The log has the copies before the lane's progress.
 void move_to_retries(pointer self, const state_pointer& seen, const group_name& parent,
                      const pop_messages& pop) {
-  const auto host = caf::actor_cast<broker_handle>(self);
+  const auto host = self->broker.handle();
   const auto finish = [=](const caf::error& why) {
     auto& lane = seen->groups[pop.group];
     lane.handovers.erase(pop.topic);
@@ -36,28 +33,29 @@ void move_to_retries(pointer self, const state_pointer& seen, const group_name& 
       auto request = all;
       request.outcome = why ? pop_outcome::untried : pop_outcome::done;
       if (!why) seen->groups[pop.group].handed_over += std::ssize(all.receipts);
-      make_request(self, host, caf::infinite, std::move(request))
+      self->broker.request(host, std::move(request))
         .then(
           [=](const popped_settled&) {
             why ? finish(why) : move_to_retries(self, seen, parent, pop);
           },
           finish);
     };
-    make_request(self, host, caf::infinite,
-                 return_messages{
-                   .group = parent, .records = popped.records, .failures = 0, .is_handover = true})
+    self->broker
+      .request(host,
+               return_messages{
+                 .group = parent, .records = popped.records, .failures = 0, .is_handover = true})
       .then([=](const send_receipt&) { settle({}); }, settle);
   };
-  make_request(self, host, caf::infinite, pop).then(store, finish);
+  self->broker.request(host, pop).then(store, finish);
 }
 
 void begin_move(pointer self, const lane_family& family, const group_name& lane,
                 const topic_name& topic, const message_filter& filter) {
-  const auto seen = state_of(self->state, family);
+  const auto seen = state_of(self, family);
   if (!seen->groups[lane].handovers.insert(topic).second) return;
   // So little is stored as one batch, which keeps its order.
   const auto bytes_max =
-    std::min<std::int64_t>(65'536, self->state.config.store.mapped_file_size_commit_log / 16);
+    std::min<std::int64_t>(65'536, self->broker.config().store.mapped_file_size_commit_log / 16);
   move_to_retries(self, seen, family.parent,
                   {.group = lane,
                    .client = {"handover"},
@@ -66,9 +64,8 @@ void begin_move(pointer self, const lane_family& family, const group_name& lane,
                    .bytes_max = static_cast<std::int32_t>(bytes_max),
                    .filter = filter,
                    .from = consume_from::first_offset,
-                   .order = seen->is_ordered ? pop_order::in_runs : pop_order::none,
+                   .order = family.is_ordered ? pop_order::in_runs : pop_order::none,
                    .attempt = handover_attempt,
-                   .is_admitted = true,
                    .is_handover = true});
 }
 
@@ -81,15 +78,14 @@ group_starts replay_starts(pointer self, const lane_family& family,
     const auto* known = family.hands_over(lane, queue.topic) ? queue_in(group, queue) : nullptr;
     if (known == nullptr || known->first_waiting() >= end) continue;
     if (group.members.empty()
-        || state_of(self->state, family)->groups[lane].last_active
-             < self->clock().now() - handover_grace)
+        || state_of(self, family)->groups[lane].last_active < self->broker.now() - handover_grace)
       result.emplace(lane, known->first_waiting());
   }
   return result;
 }
 
 void update_replays(pointer self, const lane_family& family, const group_descriptions& groups) {
-  auto& seen = *state_of(self->state, family);
+  auto& seen = *state_of(self, family);
   auto former = std::exchange(seen.replays, {});
   for (const auto& one : groups.at(family.parent).queues) {
     const auto& name = one.queue.topic;
@@ -103,7 +99,7 @@ void update_replays(pointer self, const lane_family& family, const group_descrip
     auto& replay = seen.replays[one.queue] = former[one.queue];
     if (!replay || replay->starts() != starts) {
       replay = std::make_shared<lane_replay>(std::move(starts), end);
-      end_pulls_of(self, name, {family.parent});
+      self->ports.end_pulls(family.parent, name);
     }
     replay->note_commit(one.committed);
   }
@@ -111,25 +107,31 @@ void update_replays(pointer self, const lane_family& family, const group_descrip
 
 /// Else it would have a lag, for which alerts and drains would wait.
 void forget_finished_topics(pointer self, const lane_family& family, const group_summary& lane) {
+  const auto& watched = state_of(self, family)->groups[lane.group].subscriptions;
+  const auto is_finished = [&](const topic_name& topic) {
+    if (family.is_inactive(lane.group))
+      return lane.members == 0 && !family.hands_over(lane.group, topic);
+    return watched.contains(topic) && watched.at(topic).is_unread();
+  };
   for (const auto& one : lane.topics)
-    if (lane.members == 0 && !family.hands_over(lane.group, one.topic))
-      with_group(self, lane.group, [=](const caf::expected<consumer_group_handle>& group) {
-        if (group) self->send(*group, forget_topic{one.topic});
+    if (is_finished(one.topic))
+      self->broker.with_group(lane.group, [=](const caf::expected<consumer_group_handle>& group) {
+        if (group) self->broker.send(*group, forget_topic{one.topic});
       });
 }
 
 } // namespace
 
 void hand_over_lanes(pointer self, const family_pointer& family, const group_descriptions& groups) {
-  auto& seen = *state_of(self->state, *family);
+  auto& seen = *state_of(self, *family);
   for (const auto& [lane, definition] : family->lanes) {
     auto& known = seen.groups[lane];
     known.problem.clear();
-    if (!family->is_inactive(lane) || !known.last_active) known.last_active = self->clock().now();
-    if (!family->is_inactive(lane)) continue;
+    if (!family->is_inactive(lane) || !known.last_active) known.last_active = self->broker.now();
     forget_finished_topics(self, *family, groups.at(lane).summary);
+    if (!family->is_inactive(lane)) continue;
     if (const auto retries = retry_topic_of(lane);
-        !has_finished_before(groups.at(lane), retries, readable_ends(self->state, retries)))
+        !has_finished_before(groups.at(lane), retries, self->broker.readable_ends(retries)))
       begin_move(self, *family, lane, retries, {});
     for (const auto& [topic, periods] : family->history.topics) {
       if (!family->hands_over(lane, topic)) continue;
@@ -143,4 +145,4 @@ void hand_over_lanes(pointer self, const family_pointer& family, const group_des
   update_replays(self, *family, groups);
 }
 
-} // namespace cafmq::front_door
+} // namespace cafmq::lanes

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 #include <random>
 
-#include "actors/broker/dispatch/layout_round.hpp"
+#include "actors/broker/layouts/layout_round.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::layout_round_test {

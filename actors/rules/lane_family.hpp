@@ -2,11 +2,13 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "actors/rules/group_rules.hpp"
+#include "messages/admin.hpp"
 #include "messages/filter/property_filter.hpp"
 
 namespace cafmq {
@@ -21,6 +23,7 @@ struct lane_family {
   std::map<group_name, lane_definition> lanes{};
   lane_history history{};
   std::map<std::string, property_filter> filters{}; ///< of all periods, by their text
+  bool is_ordered = false; ///< one of its groups is FIFO, or has had ordered consumers
 
   /// The lanes, and then the parent.
   std::vector<group_name> groups() const;
@@ -37,17 +40,38 @@ struct lane_family {
   bool hands_over(const group_name& lane, const topic_name& topic) const;
   /// The same for any topic but its retry topic.
   bool hands_over(const group_name& lane) const;
-  /// Null: a lane that has finished with it.
-  const group_name* owner_of(const lane_period& period, std::string_view properties) const;
+  /// Whether the history says who gets the topic's newest messages.
+  bool is_settled(const topic_config& topic) const;
+  /// Whether the group can read with this filter without passing over messages of its own.
+  bool admits(const group_name& group, const topic_config& topic,
+              const message_filter& filter) const;
+
+  /// The group that a message of this period is for.
+  const group_name& owner_of(const lane_period& period, queue_id queue,
+                             std::string_view properties) const;
+  /// The same for any stored message. Null: its period is forgotten.
+  const group_name* owner_of(const queue_position& place, wall_time_ms stored,
+                             std::string_view properties) const;
 };
 using family_pointer = std::shared_ptr<const lane_family>;
 
 /// By the name of the parent, and by that of each lane.
 using lane_families = std::map<group_name, family_pointer>;
 
+/// The rules in force, as they apply to this topic. Without offsets.
+lane_period period_for(const lane_history& history, const topic_name& topic, bool is_ordered);
+bool selects_alike(const lane_period& one, const lane_period& other);
+/// Whether `wide` accepts all messages that `narrow` accepts. False if that is not obvious.
+bool covers(const message_filter& wide, const message_filter& narrow);
+/// Whether a read with this filter gets all that the lane has in this period.
+bool admits(const lane_period& period, const group_name& lane, const message_filter& filter);
+
 /// A family that has not changed keeps its pointer from `before`.
 lane_families families_in(const std::map<group_name, group_settings>& groups,
                           const lane_families& before);
+
+/// Enough to tell who owns a message.
+lane_family family_with(const group_name& parent, lane_history history);
 
 /// The first offset of each group whose messages a pull gets.
 using group_starts = std::map<group_name, queue_offset>;
@@ -58,6 +82,9 @@ record_selector selector_for(const family_pointer& family, const topic_config& t
 /// Whether a key can be the group's in this period, and another group's in an earlier one.
 bool may_gain_keys(const lane_family& family, const std::vector<lane_period>& periods,
                    std::size_t index, const group_name& group);
+
+/// Empty if a group that is no lane may become one. Else the reason.
+std::string lane_usage_conflict(const group_description& group);
 
 /// Empty if the group may get these settings. Else the reason.
 std::string lane_conflict(const lane_families& families,

@@ -1,15 +1,11 @@
 #include <algorithm>
 
-#include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_queues_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
-#include "actors/broker/dispatch/lane_state_actor.hpp"
+#include "actors/broker/lanes/lane_state_actor.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
-#include "actors/support/request_actor.hpp"
+#include "messages/errors.hpp"
 
-namespace cafmq::front_door {
+namespace cafmq::lanes {
 
 namespace {
 
@@ -22,9 +18,9 @@ struct lane_round {
 };
 using round_pointer = std::shared_ptr<lane_round>;
 
-bool is_current(const state& broker, const lane_round& round) {
-  return duty_of(broker) == broker_duty::leading
-         && family_of(broker, round.family->parent) == round.family;
+bool is_current(pointer self, const lane_round& round) {
+  return self->broker.duty() == broker_duty::leading
+         && family_of(self, round.family->parent) == round.family;
 }
 
 /// After a change of the family, its own too, another one begins at once.
@@ -33,18 +29,18 @@ void end_lane_round(pointer self, const round_pointer& round, const caf::error& 
   const auto& parent = round->family->parent;
   seen.has_round = false;
   seen.groups[parent].problem = why ? "its lanes cannot be updated: " + sentence(why) : "";
-  if (!why && !is_current(self->state, *round)) apply_lanes(self, parent, {});
+  if (!why && !is_current(self, *round)) apply_lanes(self, parent, {});
   if (seen.has_round) return;
   for (const auto& one : std::exchange(seen.waiting, {}))
     one();
 }
 
 void store_history(pointer self, const round_pointer& round) {
-  if (!is_current(self->state, *round) || round->history == round->family->history)
+  if (!is_current(self, *round) || round->history == round->family->history)
     return end_lane_round(self, round);
   const update_group change{.group = round->family->parent,
                             .lane_history = encode_lane_history(round->history)};
-  make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite, change)
+  self->broker.request(self->broker.handle(), change)
     .then([=](const group_updated&) { end_lane_round(self, round); },
           [=](const caf::error& why) { end_lane_round(self, round, why); });
 }
@@ -53,16 +49,15 @@ void store_history(pointer self, const round_pointer& round) {
 void store_behind_progress(pointer self, const round_pointer& round) {
   const auto& parent = round->family->parent;
   const auto fail = [=](const caf::error& why) { end_lane_round(self, round, why); };
-  with_group(self, parent, [=](const caf::expected<consumer_group_handle>& group) {
+  self->broker.with_group(parent, [=](const caf::expected<consumer_group_handle>& group) {
     if (!group) return fail(group.error());
-    make_request(self, caf::actor_cast<ordered_group_handle>(*group), caf::infinite,
-                 get_unfinished{})
+    self->broker.request(caf::actor_cast<ordered_group_handle>(*group), get_unfinished{})
       .then([=](const unfinished_messages&) { store_history(self, round); }, fail);
   });
 }
 
 /// A parent without members still consumes the topics in which it has offsets.
-std::vector<topic_config> topics_of_family(const state& broker, const lane_round& round) {
+std::vector<topic_config> topics_of_family(pointer self, const lane_round& round) {
   auto names = std::exchange(round.seen->new_topics, {});
   for (const auto& [topic, periods] : round.history.topics)
     names.insert(topic);
@@ -73,35 +68,45 @@ std::vector<topic_config> topics_of_family(const state& broker, const lane_round
     if (parent.subscriptions.empty()) names.insert(one.topic);
   std::vector<topic_config> result;
   for (const auto& name : names)
-    if (const auto* topic = open_topic(broker, name);
-        topic != nullptr && is_split_by_lanes(broker, name))
+    if (const auto* topic = self->broker.open_topic(name);
+        topic != nullptr && is_split_by_lanes(name, self->broker.config()))
       result.push_back(*topic);
   return result;
 }
 
-/// The new rules begin behind everything that was read under the former ones.
-void change_rules(pointer self, const round_pointer& round) {
-  const auto topics = topics_of_family(self->state, *round);
+void begin_wanted_period(pointer self, lane_round& round, const topic_config& topic) {
+  const bool is_ordered = round.family->is_ordered;
+  const auto& stored = round.family->periods_of(topic);
+  if (!stored.empty()) {
+    revise_periods(round.history, topic.topic, is_ordered,
+                   usage_of(self, *round.family, round.groups, topic));
+    if (selects_alike(round.history.topics.at(topic.topic).periods.back(),
+                      period_for(round.history, topic.topic, is_ordered)))
+      return;
+  }
+  const auto count =
+    std::max<std::int64_t>({topic.read_queues, topic.write_queues,
+                            stored.empty() ? 0 : std::ssize(stored.back().offsets)});
+  std::vector<std::int64_t> ends;
+  for (queue_id id; id.value < count; ++id.value)
+    ends.push_back(self->broker.stored_end({topic.topic, id}).value);
+  begin_period(round.history, topic, std::move(ends), is_ordered);
+}
+
+/// The new rules begin behind everything that was read under the former ones. Nothing is read
+/// meanwhile, because the stored history is not settled.
+void change_rules(pointer self, const round_pointer& round,
+                  const std::vector<topic_config>& topics) {
   const countdown open{topics.size(), [=](const caf::error&) {
-                         const auto& broker = self->state;
+                         if (!is_current(self, *round)) return end_lane_round(self, round);
                          round->history.rules = round->family->wanted_rules();
-                         round->history.since = broker.parts.clock();
-                         for (const auto& topic : topics) {
-                           const auto& periods = round->family->periods_of(topic);
-                           const auto count = std::max<std::int64_t>(
-                             {topic.read_queues, topic.write_queues,
-                              periods.empty() ? 0 : std::ssize(periods.back().offsets)});
-                           std::vector<std::int64_t> ends;
-                           for (queue_id id; id.value < count; ++id.value)
-                             ends.push_back(broker.parts.stored_end({topic.topic, id}).value);
-                           begin_period(round->history, topic, std::move(ends));
-                         }
+                         round->history.since = self->broker.wall_time();
+                         for (const auto& topic : topics)
+                           begin_wanted_period(self, *round, topic);
                          store_history(self, round);
                        }};
-  for (const auto& topic : topics) {
-    end_pulls_of(self, topic.topic, round->family->groups());
-    flush_queues(self, topic.topic, [=] { open.finish(); });
-  }
+  for (const auto& topic : topics)
+    self->broker.flush_queues(topic.topic, [=] { open.finish(); });
 }
 
 /// A lane's consumer may have begun at the end of a queue whose first messages have expired.
@@ -119,12 +124,12 @@ void add_topic(pointer self, const round_pointer& round, const topic_config& top
     std::make_shared<std::vector<std::int64_t>>(static_cast<std::size_t>(topic.read_queues));
   const countdown open{starts->size(), [=](const caf::error& why) {
                          if (why) return end_lane_round(self, round, why);
-                         begin_period(round->history, topic, *starts);
+                         begin_period(round->history, topic, *starts, round->family->is_ordered);
                          store_history(self, round);
                        }};
   for (local_queue queue{topic.topic, {0}}; auto& start : *starts) {
-    make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite,
-                 search_offset{queue.topic, queue.id, round->history.since})
+    self->broker
+      .request(self->broker.handle(), search_offset{queue.topic, queue.id, round->history.since})
       .then(
         [=, &start](const found_offset& found) {
           start = std::max(found.offset, where_lanes_began(*round, queue)).value;
@@ -138,7 +143,7 @@ void add_topic(pointer self, const round_pointer& round, const topic_config& top
 /// The time counts only while the parent has consumers, which could take over.
 void find_absent_lanes(pointer self, lane_round& round) {
   constexpr std::chrono::seconds long_poll{30};
-  const auto now = self->clock().now();
+  const auto now = self->broker.now();
   const auto& family = *round.family;
   auto& seen = round.seen->groups;
   for (const auto& [name, group] : round.groups)
@@ -159,44 +164,75 @@ void find_absent_lanes(pointer self, lane_round& round) {
   }
 }
 
-void retire_all_periods(const state& broker, lane_round& round) {
+/// A handover gives the parent what the consumers of a lane do not subscribe to. The lane then
+/// reopens for what they do.
+void find_unwanted_messages(lane_round& round) {
+  for (const auto& [lane, rule] : round.history.rules)
+    if (has_unwanted_messages(round.history, lane) && round.history.absent.insert(lane).second)
+      log::warn("lane-subscription-differs", "the consumers of lane ", lane,
+                " do not subscribe to all of its messages; its parent ", round.family->parent.value,
+                " gets the unfinished ones, and from now on those that the lane does not want");
+}
+
+/// Nobody could take such a topic over. If the parent subscribes to it later, it finds the lane's
+/// unfinished messages in their queues.
+void end_needless_handovers(lane_round& round, const topic_name& topic) {
+  const auto& parent = round.groups.at(round.family->parent);
+  if (parent.summary.subscriptions.empty() || round.seen->readers.contains(topic)
+      || std::ranges::any_of(parent.queues,
+                             [&](const auto& one) { return one.queue.topic == topic; })
+      || std::ranges::count(parent.summary.subscriptions, topic, &subscription::topic) > 0)
+    return;
+  for (auto& period : round.history.topics.at(topic).periods)
+    std::erase_if(period.rules, [&](const auto& one) {
+      return round.family->is_inactive(one.first) && !period.finished.contains(one.first);
+    });
+}
+
+void retire_all_periods(pointer self, lane_round& round) {
   const auto& family = *round.family;
   const auto retries = retry_topic_of(family.parent);
-  const bool has_retries =
-    !has_finished_before(round.groups.at(family.parent), retries, readable_ends(broker, retries));
+  const bool has_retries = !has_finished_before(round.groups.at(family.parent), retries,
+                                                self->broker.readable_ends(retries));
+  for (auto* topics : {&round.history.topics, &round.history.retired})
+    std::erase_if(*topics, [&](const auto& one) {
+      const auto* topic = self->broker.find_topic(one.first);
+      return topic == nullptr || topic->created != one.second.topic_created;
+    });
   for (const auto& [name, periods] : family.history.topics) {
-    const auto* topic = topics_of(broker).find(name);
-    if (topic == nullptr || topic->created != periods.topic_created)
-      round.history.topics.erase(name);
-    else
-      retire_periods(round.history, *topic, family.parent, round.groups,
-                     has_retries
-                       && (round.seen->is_ordered || !round.seen->readers.contains(name)));
+    if (!round.history.topics.contains(name)) continue;
+    end_needless_handovers(round, name);
+    retire_periods(round.history, *self->broker.find_topic(name), family.parent, round.groups,
+                   has_retries && (family.is_ordered || !round.seen->readers.contains(name)));
   }
 }
 
 void decide_lanes(pointer self, const round_pointer& round) {
   const auto& family = *round->family;
   const auto& parent = round->groups.at(family.parent);
-  round->seen->is_ordered |= std::ranges::any_of(parent.queues, &group_queue::is_locked);
   if (parent.summary.members > 0) round->seen->reads_retries = parent.reads_retries;
-  if (family.wanted_rules() != family.history.rules) return change_rules(self, round);
-  for (const auto& topic : topics_of_family(self->state, *round))
-    if (!family.history.rules.empty() && family.periods_of(topic).empty())
-      return add_topic(self, round, topic);
+  auto topics = topics_of_family(self, *round);
+  if (family.wanted_rules() != family.history.rules) return change_rules(self, round, topics);
+  std::erase_if(topics, [&](const topic_config& one) { return family.is_settled(one); });
+  for (const auto& topic : topics)
+    if (family.periods_of(topic).empty()) return add_topic(self, round, topic);
+  if (!topics.empty()) return change_rules(self, round, topics);
+  round->history.subscriptions = wanted_subscriptions(self, family, round->groups);
+  if (round->history != family.history) return store_history(self, round);
   find_absent_lanes(self, *round);
-  retire_all_periods(self->state, *round);
+  retire_all_periods(self, *round);
+  find_unwanted_messages(*round);
   if (round->history != family.history) return store_behind_progress(self, round);
   hand_over_lanes(self, round->family, round->groups);
   end_lane_round(self, round);
 }
 
-prepare_lane preparation_of(const state& broker, const lane_round& round, const group_name& lane) {
+prepare_lane preparation_of(pointer self, const lane_round& round, const group_name& lane) {
   const auto& family = *round.family;
   prepare_lane result;
   if (family.is_inactive(lane)) result.handed_over.insert(retry_topic_of(lane));
   for (const auto& [name, stored] : family.history.topics) {
-    const auto* topic = open_topic(broker, name);
+    const auto* topic = self->broker.open_topic(name);
     const auto first =
       std::ranges::find_if(stored.periods, [&](const auto& one) { return one.waits_for(lane); });
     if (topic == nullptr || topic->created != stored.topic_created || first == stored.periods.end())
@@ -214,19 +250,19 @@ prepare_lane preparation_of(const state& broker, const lane_round& round, const 
 }
 
 void describe_next(pointer self, const round_pointer& round) {
-  if (!is_current(self->state, *round)) return end_lane_round(self, round);
+  if (!is_current(self, *round)) return end_lane_round(self, round);
   const auto names = round->family->groups();
   if (round->groups.size() == names.size()) return decide_lanes(self, round);
   const auto& name = names[round->groups.size()];
   const bool is_handing_over =
     std::ranges::any_of(names, [&](const auto& one) { return round->family->hands_over(one); });
   const auto fail = [=](const caf::error& why) { end_lane_round(self, round, why); };
-  with_group(self, name, [=](const caf::expected<consumer_group_handle>& group) {
+  self->broker.with_group(name, [=](const caf::expected<consumer_group_handle>& group) {
     if (!group) return fail(group.error());
     if (name != round->family->parent)
-      self->send(caf::actor_cast<ordered_group_handle>(*group),
-                 preparation_of(self->state, *round, name));
-    make_request(self, *group, caf::infinite, describe_group{name, is_handing_over})
+      self->broker.send(caf::actor_cast<ordered_group_handle>(*group),
+                        preparation_of(self, *round, name));
+    self->broker.request(*group, describe_group{name, is_handing_over})
       .then(
         [=](group_description& found) {
           round->groups.emplace(name, std::move(found));
@@ -240,18 +276,27 @@ void describe_next(pointer self, const round_pointer& round) {
 
 void apply_lanes(pointer self, const group_name& group, const std::function<void()>& then) {
   const auto family =
-    duty_of(self->state) == broker_duty::leading ? family_of(self->state, group) : nullptr;
+    self->broker.duty() == broker_duty::leading ? family_of(self, group) : nullptr;
   if (!family) return then ? then() : void();
-  const auto seen = state_of(self->state, *family);
+  const auto seen = state_of(self, *family);
   if (then) seen->waiting.push_back(then);
   if (!std::exchange(seen->has_round, true))
     describe_next(self, std::make_shared<lane_round>(lane_round{family, seen, family->history}));
 }
 
-void tend_lanes(pointer self) {
-  if (duty_of(self->state) == broker_duty::following) return self->state.lanes->states.clear();
-  for (const auto& [group, family] : families_of(self->state))
+} // namespace cafmq::lanes
+
+namespace cafmq {
+
+void lane_coordinator::tend() {
+  auto* const self = state_.get();
+  if (self->broker.duty() == broker_duty::following) return self->states.clear();
+  for (const auto& [group, family] : self->families)
     if (group == family->parent) apply_lanes(self, group, {});
 }
 
-} // namespace cafmq::front_door
+void lane_coordinator::apply(const group_name& group, const std::function<void()>& then) {
+  apply_lanes(state_.get(), group, then);
+}
+
+} // namespace cafmq

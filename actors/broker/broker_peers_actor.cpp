@@ -1,0 +1,132 @@
+#include "actors/broker/broker_peers_actor.hpp"
+
+#include <algorithm>
+
+#include "actors/support/countdown.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr std::chrono::seconds peer_request_limit{2};
+
+} // namespace
+
+void broker_peers::link_to(const std::string& address, const on_link& then) {
+  if (const auto known = links_.find(address); known != links_.end()) return then(known->second);
+  dials_[address].push_back(then);
+  if (dials_[address].size() > 1) return;
+  const auto finish = [=, this](const caf::expected<broker_link>& link) {
+    // A broker of an earlier release is dialed again, because it may have been upgraded.
+    if (link && link->capabilities.has(capability::queue_layouts)) {
+      links_[address] = *link;
+      broker_.actor()->monitor(link->handle);
+    }
+    const auto waiting = dials_.extract(address);
+    for (const auto& one : waiting.mapped())
+      one(link);
+  };
+  make_request(broker_.actor(), connector_, peer_request_limit, connect_broker{address})
+    .then([=](const broker_link& link) { finish(link); },
+          [=](const caf::error& why) {
+            const bool is_apache = code_of(why) == errc::not_supported;
+            finish(is_apache ? why : make_error(errc::service_not_available, sentence(why)));
+          });
+}
+
+template <class Reply, class Request>
+void broker_peers::ask_peer(const broker_name& broker, capability needed, const Request& request,
+                            const std::function<void(const caf::expected<Reply>&)>& then) {
+  using peer_handle = typed_handle<Reply(Request)>;
+  const auto ask = [=, this](const peer_handle& to, const std::string& address) {
+    make_request(broker_.actor(), to, peer_request_limit, request)
+      .then([=](const Reply& reply) { then(reply); },
+            [=, this](const caf::error& why) {
+              if (why.category() != error_category) links_.erase(address);
+              then(why);
+            });
+  };
+  if (broker.value == broker_.config().broker_name)
+    return ask(caf::actor_cast<peer_handle>(broker_.handle()), {});
+  const auto& known = brokers_;
+  const auto route = std::ranges::find(known, broker, &broker_route::broker);
+  if (route == known.end()) return then(make_error(errc::broker_not_exist, "it is not registered"));
+  const auto replica = route->addresses.find(request.group.value.empty() ? 0 : route->acting);
+  if (replica == route->addresses.end())
+    return then(make_error(errc::is_slave, "it has no master"));
+  const auto address = replica->second;
+  link_to(address, [=](const caf::expected<broker_link>& link) {
+    if (!link) return then(link.error());
+    if (!link->capabilities.has(needed)) return then(make_error(errc::not_supported));
+    ask(caf::actor_cast<peer_handle>(link->handle), address);
+  });
+}
+
+bool broker_peers::forget(const caf::actor_addr& who) {
+  return std::erase_if(links_, [&](const auto& one) { return one.second.handle.address() == who; })
+         > 0;
+}
+
+void broker_peers::look_up(const topic_name& topic,
+                           const std::function<void(caf::expected<std::set<broker_name>>)>& then) {
+  if (broker_.config().namesrv_addr.empty()) return then(std::set<broker_name>{});
+  const auto server = name_server_(name_server_turn_);
+  if (!server) return then(make_error(errc::no_name_server));
+  const auto fail = [=](const caf::error& why) { then(why); };
+  const auto take = [=, this](const topic_route& route) {
+    std::set<broker_name> names;
+    for (const auto& one : route.brokers)
+      names.insert(one.broker);
+    make_request(broker_.actor(), server, peer_request_limit, get_cluster_info{})
+      .then(
+        [=, this](const cluster_info& cluster) {
+          brokers_ = cluster.brokers;
+          then(names);
+        },
+        fail);
+  };
+  make_request(broker_.actor(), server, peer_request_limit, get_topic_route{topic})
+    .then(take, fail);
+}
+
+void broker_peers::ask_for_layouts(const std::set<broker_name>& brokers, const get_layout& request,
+                                   const std::function<void(const layout_reports&)>& then) {
+  const auto reports = std::make_shared<layout_reports>();
+  const countdown open{brokers.size(), [=](const caf::error&) { then(*reports); }};
+  for (const auto& broker : brokers)
+    ask_peer<layout_report>(broker, capability::queue_layouts, request,
+                            [=](const caf::expected<layout_report>& report) {
+                              reports->emplace(broker, report);
+                              open.finish();
+                            });
+}
+
+void broker_peers::ask_for_demands(
+  const group_name& group, const std::function<void(const std::vector<std::int64_t>&)>& then) {
+  const auto ask = [=, this] {
+    const auto& brokers = brokers_;
+    const auto demands = std::make_shared<std::vector<std::int64_t>>();
+    const countdown open{brokers.size(), [=](const caf::error&) { then(*demands); }};
+    for (const auto& one : brokers)
+      if (one.broker.value == broker_.config().broker_name)
+        open.finish();
+      else
+        ask_peer<group_demand>(one.broker, capability::group_flow, get_group_demand{group},
+                               [=](const caf::expected<group_demand>& demand) {
+                                 if (demand) demands->push_back(demand->per_second);
+                                 open.finish();
+                               });
+  };
+  const auto server = name_server_(name_server_turn_);
+  if (!server) return ask();
+  make_request(broker_.actor(), server, peer_request_limit, get_cluster_info{})
+    .then(
+      [=, this](const cluster_info& cluster) {
+        brokers_ = cluster.brokers;
+        ask();
+      },
+      [=](const caf::error&) { ask(); });
+}
+
+} // namespace cafmq

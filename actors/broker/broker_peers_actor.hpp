@@ -1,0 +1,57 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors/broker/broker_context_actor.hpp"
+
+namespace cafmq {
+
+/// Reaches the masters of the other broker names, over one connection to each. It runs in the
+/// broker's actor.
+class broker_peers {
+public:
+  using layout_reports = std::map<broker_name, caf::expected<layout_report>>;
+  /// By turn; null if none is connected.
+  using name_servers = std::function<name_server_handle(std::size_t)>;
+
+  broker_peers(const broker_context& broker, connector_handle connector, name_servers servers)
+      : broker_(broker), connector_(std::move(connector)), name_server_(std::move(servers)) {}
+
+  /// Asks a name server for the brokers of the topic, and for all addresses.
+  void look_up(const topic_name& topic,
+               const std::function<void(caf::expected<std::set<broker_name>>)>& then);
+  /// Whether a name server has listed any broker yet.
+  bool knows_brokers() const { return !brokers_.empty(); }
+  void use_next_name_server() { ++name_server_turn_; }
+
+  void ask_for_layouts(const std::set<broker_name>& brokers, const get_layout& request,
+                       const std::function<void(const layout_reports&)>& then);
+  /// Of the other brokers that respond.
+  void ask_for_demands(const group_name& group,
+                       const std::function<void(const std::vector<std::int64_t>&)>& then);
+  /// False when the dead actor was not another broker.
+  bool forget(const caf::actor_addr& who);
+
+private:
+  using on_link = std::function<void(const caf::expected<broker_link>&)>;
+
+  void link_to(const std::string& address, const on_link& then);
+  /// The master, or for a group the replica that serves it.
+  template <class Reply, class Request>
+  void ask_peer(const broker_name& broker, capability needed, const Request& request,
+                const std::function<void(const caf::expected<Reply>&)>& then);
+
+  const broker_context& broker_;
+  connector_handle connector_;
+  name_servers name_server_;
+  std::size_t name_server_turn_ = 0;
+  std::vector<broker_route> brokers_;        ///< as a name server has listed them last
+  std::map<std::string, broker_link> links_; ///< by address
+  std::map<std::string, std::vector<on_link>> dials_;
+};
+
+} // namespace cafmq

@@ -1,0 +1,319 @@
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
+
+#include <algorithm>
+
+#include "actors/broker/dispatch/broker_drain_actor.hpp"
+#include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_queues_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/rules/lite_rules.hpp"
+#include "actors/rules/name_rules.hpp"
+#include "messages/message_type.hpp"
+#include "messages/names.hpp"
+
+namespace cafmq::front_door {
+
+struct read_table {
+  /// Its leases are revoked when it is destroyed.
+  class lease_flag {
+  public:
+    lease_flag() = default;
+    lease_flag(const lease_flag&) = delete;
+    lease_flag& operator=(const lease_flag&) = delete;
+    ~lease_flag() { *is_revoked_ = true; }
+    read_lease::flag get() const { return is_revoked_; }
+
+  private:
+    std::shared_ptr<std::atomic<bool>> is_revoked_ = std::make_shared<std::atomic<bool>>(false);
+  };
+  struct reader {
+    group_reader_handle actor;
+    std::int64_t demand = 0;
+  };
+
+  std::map<topic_name, lease_flag> topics;
+  std::map<group_name, lease_flag> groups;
+  std::map<group_name, reader> readers;
+};
+
+namespace {
+
+group_name reader_key(const state& broker, const group_name& group) {
+  return settings_of(broker, group) == nullptr ? group_name{} : group;
+}
+
+read_lease lease_for(const state& broker, const group_name& group, const topic_config& topic) {
+  return {broker.reads->groups[reader_key(broker, group)].get(),
+          broker.reads->topics[topic.topic].get()};
+}
+
+read_facts facts_of(const state& broker, const group_name& group, const topic_config& topic) {
+  const auto duty = duty_of(broker);
+  return {broker.config,
+          topic,
+          settings_of(broker, group),
+          broker.lanes->family_of(group),
+          broker.layouts->record_in_force(topic.topic),
+          duty == broker_duty::following,
+          broker.has_joined_cluster && broker.parts.counters->may_lack_groups
+            && duty == broker_duty::leading};
+}
+
+/// The same rules hold for pops and pulls.
+caf::expected<const topic_config*> topic_to_read(const state& broker, const pull_messages& pull) {
+  if (auto refused = check_pull_group(broker.config, settings_of(broker, pull.group), pull);
+      refused && !broker.lanes->is_handed_over(pull.group, pull.topic))
+    return refused;
+  if (auto refused = broker.lanes->check_member(pull.group, pull.broadcasting)) return refused;
+  const auto* topic = open_topic(broker, pull.topic);
+  if (auto refused = check_pull_topic(broker.config, topic, pull)) return refused;
+  if (pull.topic.value.starts_with(light_prefix))
+    if (const auto family = broker.lanes->family_of(pull.group);
+        family && family->parent != pull.group)
+      return make_error(errc::no_permission,
+                        "group " + pull.group.value
+                          + " is a lane, and lanes do not work with light queues");
+  return topic;
+}
+
+caf::expected<const topic_config*> topic_to_pop(const state& broker, const group_name& group,
+                                                const topic_name& name, queue_id queue = {}) {
+  pull_messages first;
+  first.group = group;
+  first.topic = name;
+  first.queue = queue;
+  return topic_to_read(broker, first);
+}
+
+/// Its lease is set only if `needs_lease`, or if the policy is not plain.
+caf::expected<read_grant> grant_for(pointer self, const pull_messages& pull,
+                                    const topic_config& topic, bool needs_lease) {
+  const auto facts = facts_of(self->state, pull.group, topic);
+  auto queue = queue_actor(self, topic, pull.queue);
+  if (!queue) return queue.error();
+  read_grant grant{policy_for(facts, pull), {}, std::move(*queue)};
+  if (needs_lease || !grant.policy.is_plain())
+    grant.lease = lease_for(self->state, pull.group, topic);
+  if (facts.family) self->state.lanes->note_grant(*facts.family, pull.group, topic, grant.policy);
+  return grant;
+}
+
+/// A new broker learns its cluster's topics before their groups' settings. Until then, any group of
+/// a FIFO topic may be a FIFO group, and order harms no other.
+bool may_be_fifo_elsewhere(const state& broker, const topic_name& topic,
+                           const group_settings& group) {
+  const auto* record = group.revision == 0 ? broker.layouts->record_of(topic) : nullptr;
+  return record != nullptr && topics_of(broker).adopts_topics()
+         && (!record->is_agreed || record->layout.size() > 1);
+}
+
+std::int32_t deliveries_max_of(const group_settings& group) {
+  return std::min(group.retry_times_max, INT32_MAX - 1) + 1;
+}
+
+template <class Reply, class Request>
+caf::result<Reply> pass_pop(pointer self, const Request& request, const topic_config& topic) {
+  const auto facts = facts_of(self->state, request.group, topic);
+  auto policy = policy_for(facts, request);
+  if (facts.family && !request.is_handover) {
+    const bool sets_filter =
+      request.purpose == pop_purpose::take || request.filter != message_filter{};
+    self->state.lanes->note_read(
+      *facts.family, {request.group, topic, sets_filter ? &request.filter : nullptr, true});
+  }
+  if (policy.is_plain()) return to_group<Reply>(self, request);
+  const auto grant = std::make_shared<const read_grant>(
+    read_grant{std::move(policy), lease_for(self->state, request.group, topic)});
+  const auto reader = reader_of(self, request.group);
+  // A held pop must not create its group, which may be about to arrive from another broker.
+  if (grant->policy.is_held) return self->delegate(reader, granted<Request>{request, grant});
+  return with_group_actor<Reply>(
+    self, request.group, [=](auto& delegator, const consumer_group_handle& group) {
+      return delegator.delegate(reader, granted<Request>{request, grant, group});
+    });
+}
+
+void end_reader(pointer self, const group_reader_handle& reader) {
+  self->demonitor(reader.address());
+  self->send_exit(reader, caf::exit_reason::user_shutdown);
+}
+
+} // namespace
+
+std::shared_ptr<read_table> make_read_table() { return std::make_shared<read_table>(); }
+
+caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
+  auto& broker = self->state;
+  const auto topic = topic_to_read(broker, pull);
+  if (!topic) return topic.error();
+  if (settings_of(broker, pull.group) == nullptr && !is_tools_group(pull.group)
+      && !check_duty(broker, service::groups))
+    remember_group(self, pull.group);
+  note_pull_for_drain(broker, pull);
+  const auto family = pull.broadcasting ? nullptr : broker.lanes->family_of(pull.group);
+  if (family) self->state.lanes->note_read(*family, {pull.group, **topic, &pull.filter});
+  auto grant = grant_for(self, pull, **topic, false);
+  if (!grant) return grant.error();
+  if (grant->policy.is_plain()) {
+    apply_policy(grant->policy, pull);
+    return self->delegate(grant->queue, std::move(pull));
+  }
+  if (family)
+    if (auto replayed = self->state.lanes->replay(family, pull, *grant))
+      return std::move(*replayed);
+  const auto reader = reader_of(self, pull.group);
+  return self->delegate(
+    reader,
+    granted<pull_messages>{std::move(pull), std::make_shared<const read_grant>(std::move(*grant))});
+}
+
+caf::result<read_granted> grant_read(pointer self, const get_read_grant& request) {
+  const auto topic = topic_to_read(self->state, request.pull);
+  if (!topic) return topic.error();
+  auto grant = grant_for(self, request.pull, **topic, true);
+  if (!grant) return grant.error();
+  return read_granted{std::make_shared<const read_grant>(std::move(*grant))};
+}
+
+caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
+  const auto& broker = self->state;
+  const auto* settings = settings_of(broker, request.group);
+  const auto found =
+    topic_to_pop(broker, request.group, request.topic, {std::max(request.queue.value, 0)});
+  if (!found) return found.error();
+  if (auto refused = check_not_lite_group(request.group, settings)) return refused;
+  const auto* topic = *found;
+  request.queues = topic->read_queues;
+  static const group_settings usual;
+  const auto& group = settings != nullptr ? *settings : usual;
+  request.deliveries_max = request.is_handover ? INT32_MAX : deliveries_max_of(group);
+  if (request.order != pop_order::none && !request.is_handover && !group.consume_orderly)
+    note_ordered_consumer(self, request.group);
+  if (request.order == pop_order::none
+      && (group.consume_orderly || may_be_fifo_elsewhere(broker, request.topic, group)))
+    request.order = pop_order::one_by_one;
+  request.is_by_priority = type_of(*topic) == message_type::priority;
+  if (request.is_by_priority) {
+    // Each run of 100 pops has each percentile once, and the same ones in every simulation.
+    const auto percentile =
+      static_cast<std::int32_t>(broker.groups->priority_pops++ % 100 * 37 % 100);
+    request.is_by_priority = percentile < priority_factor(group);
+    request.is_first_queue_highest = !broker.config.priority_order_asc;
+    request.takes_retries_last =
+      percentile >= broker.config.pop_from_retry_probability_for_priority;
+  }
+  return pass_pop<popped_messages>(self, request, *topic);
+}
+
+caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request) {
+  if (auto refused = check_lite_sync(request)) return refused;
+  const auto topic = topic_to_pop(self->state, request.group, request.topic);
+  if (!topic) return topic.error();
+  const auto* settings = settings_of(self->state, request.group);
+  if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
+  request.queues = (*topic)->read_queues;
+  request.is_exclusive = has_exclusive_lite_topics(*settings);
+  return to_group<lite_topics_synced>(self, request);
+}
+
+caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
+  if (request.filter != message_filter{})
+    return make_error(errc::invalid_parameter, "a lite consumer cannot have a filter");
+  const auto topic = topic_to_pop(self->state, request.group, request.topic);
+  if (!topic) return topic.error();
+  const auto* settings = settings_of(self->state, request.group);
+  if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
+  request.queues = (*topic)->read_queues;
+  request.deliveries_max = deliveries_max_of(*settings);
+  request.expiration = lite_expiration_of(**topic);
+  if (const auto* retries = open_topic(self->state, retry_topic_of(request.group));
+      retries != nullptr && retries->readable())
+    request.retry_queues = retries->read_queues;
+  return pass_pop<popped_lite>(self, request, **topic);
+}
+
+group_reader_handle reader_of(pointer self, const group_name& group) {
+  auto& broker = self->state;
+  const auto key = reader_key(broker, group);
+  auto& reader = broker.reads->readers[key].actor;
+  if (reader) return reader;
+  reader = broker.parts.make_group_reader(self->system(), broker.parts.home, key,
+                                          caf::actor_cast<read_host_handle>(self));
+  self->monitor(reader);
+  return reader;
+}
+
+caf::result<other_demands> take_demand(pointer self, const exchange_demands& request) {
+  auto& readers = self->state.reads->readers;
+  if (const auto known = readers.find(request.group); known != readers.end())
+    known->second.demand = request.per_second;
+  auto promise = self->make_response_promise<other_demands>();
+  self->state.peers->ask_for_demands(request.group,
+                                     [=](const std::vector<std::int64_t>& demands) mutable {
+                                       promise.deliver(other_demands{demands});
+                                     });
+  return promise;
+}
+
+group_demand demand_of(const state& broker, const group_name& group) {
+  const auto found = broker.reads->readers.find(group);
+  return {found == broker.reads->readers.end() ? 0 : found->second.demand};
+}
+
+void note_group_changes(pointer self, const std::map<group_name, group_settings>& before) {
+  const auto& broker = self->state;
+  auto& reads = *broker.reads;
+  std::set<group_name> changed;
+  bool concerns_lanes = false;
+  for (const auto& [group, former] : before) {
+    const auto* now = settings_of(broker, group);
+    concerns_lanes = concerns_lanes || broker.lanes->family_of(group)
+                     || (now != nullptr && (lane_in(*now) || !now->lane_history.empty()));
+    if (now != nullptr && changes_reads(former, *now)) changed.insert(group);
+    if (now != nullptr) continue;
+    reads.groups.erase(group);
+    if (const auto gone = reads.readers.extract(group)) end_reader(self, gone.mapped().actor);
+  }
+  if (concerns_lanes) changed.merge(broker.lanes->refresh());
+  if (changed.empty()) return;
+  for (const auto& group : changed) {
+    reads.groups.erase(group);
+    if (const auto reader = reads.readers.find(group); reader != reads.readers.end())
+      self->send(reader->second.actor, read_policy_changed{});
+    if (const auto entry = broker.groups->entries.find(group);
+        entry != broker.groups->entries.end() && entry->second.consumers)
+      self->send(caf::actor_cast<typed_handle<void(read_policy_changed)>>(entry->second.consumers),
+                 read_policy_changed{});
+  }
+  end_pulls_of(self, changed);
+}
+
+void note_topic_change(pointer self, const topic_name& topic) {
+  const auto& broker = self->state;
+  revoke_reads(broker, topic);
+  const auto* config = open_topic(broker, topic);
+  const bool is_readable = config != nullptr && config->readable()
+                           && (broker.config.broker_permission & permission::read) != 0;
+  end_pulls_in(self, topic, {is_readable ? config->read_queues : 0}, {});
+}
+
+void revoke_reads(const state& broker, const topic_name& topic) {
+  broker.reads->topics.erase(topic);
+}
+
+void revoke_all_reads(const state& broker) { broker.reads->topics.clear(); }
+
+void end_readers(pointer self) {
+  for (const auto& [group, reader] : std::exchange(self->state.reads->readers, {}))
+    end_reader(self, reader.actor);
+}
+
+bool bury_reader(const state& broker, const caf::actor_addr& who) {
+  return std::erase_if(broker.reads->readers,
+                       [&](const auto& one) { return one.second.actor.address() == who; })
+         > 0;
+}
+
+} // namespace cafmq::front_door

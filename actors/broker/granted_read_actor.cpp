@@ -1,0 +1,64 @@
+#include "actors/broker/granted_read_actor.hpp"
+
+#include <utility>
+
+#include "actors/support/request_actor.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq {
+
+namespace {
+
+struct granted_read {
+  caf::scheduled_actor* self = nullptr;
+  read_host_handle broker;
+  grant_pointer grant;
+  pull_messages pull;
+  on_read done;
+  pulled_messages found{};
+  bool is_cut = false;
+
+  void end_empty(read_end how) const {
+    auto nothing = nothing_yet(pull);
+    done(nothing, how);
+  }
+};
+
+void pass_barriers(const std::shared_ptr<granted_read>& read, std::size_t first) {
+  const auto& policy = read->grant->policy;
+  if (!read->grant->lease.is_valid()) return read->end_empty(read_end::revoked);
+  const auto index = barrier_within(policy, first, read->pull, read->found);
+  if (!index) {
+    const bool is_blocked = read->is_cut && read->found.next == read->pull.from;
+    return read->done(read->found, is_blocked ? read_end::blocked : read_end::complete);
+  }
+  const auto& barrier = policy.barriers[*index];
+  const auto wait = [read, at = barrier.at, next = *index + 1](const unfinished_messages& earlier) {
+    read->is_cut |= wait_at_barrier(at, earlier, read->pull, read->found);
+    pass_barriers(read, next);
+  };
+  make_request(read->self, read->broker, caf::infinite,
+               check_barrier{read->pull.group, {read->pull.topic, read->pull.queue}, barrier})
+    .then(wait, [wait](const caf::error&) { wait({true}); });
+}
+
+} // namespace
+
+void read_with_grant(caf::scheduled_actor* self, const read_host_handle& broker,
+                     const grant_pointer& grant, pull_messages pull, on_read done,
+                     std::function<void(const caf::error&)> failed) {
+  apply_policy(grant->policy, pull);
+  const auto read = std::make_shared<granted_read>(
+    granted_read{self, broker, grant, std::move(pull), std::move(done)});
+  if (grant->policy.is_held) return read->end_empty(read_end::blocked);
+  make_request(self, grant->queue, caf::infinite, read->pull)
+    .then(
+      [read](pulled_messages& found) {
+        read->found = std::move(found);
+        apply_policy(read->grant->policy, read->pull, read->found);
+        pass_barriers(read, 0);
+      },
+      std::move(failed));
+}
+
+} // namespace cafmq

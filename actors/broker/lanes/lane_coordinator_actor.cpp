@@ -1,0 +1,180 @@
+#include "actors/broker/lanes/lane_coordinator_actor.hpp"
+
+#include "actors/broker/lanes/lane_state_actor.hpp"
+#include "actors/support/countdown.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq::lanes {
+
+namespace {
+
+lane_state state_of_lane(const lane_family& family, const group_name& lane) {
+  if (family.hands_over(lane)) return lane_state::handing_over;
+  if (family.lanes.at(lane).is_closed) return lane_state::closed;
+  return family.history.absent.contains(lane) ? lane_state::absent : lane_state::open;
+}
+
+lane_status status_in(pointer self, const lane_family& family, const group_name& group) {
+  lane_status result{family.parent, group};
+  const auto& known = state_of(self, family)->groups[group];
+  result.handed_over = known.handed_over;
+  result.problem = known.problem;
+  if (group == family.parent) return result;
+  const auto& lane = family.lanes.at(group);
+  result.state = state_of_lane(family, group);
+  result.filter = lane.rule.filter;
+  result.percent = lane.rule.percent;
+  result.absence_ms = lane.absence.count();
+  for (const auto& [topic, lanes] : family.history.subscriptions)
+    if (result.problem.empty() && lanes.contains(group) && lanes.at(group).is_excluded)
+      result.problem = "it gets nothing of topic " + topic.value
+                       + "; give its consumers the subscription of group " + family.parent.value;
+  return result;
+}
+
+void add_figures(pointer self, lane_status& to, const group_description& group) {
+  to.members = group.summary.members;
+  to.lag = group.summary.lag;
+  to.failed = group.redelivered;
+  add_counts(to.failed, self->ports.send_backs(to.group));
+}
+
+} // namespace
+
+family_pointer family_of(pointer self, const group_name& group) {
+  const auto& all = self->families;
+  const auto found = all.find(group);
+  return found == all.end() ? nullptr : found->second;
+}
+
+state_pointer state_of(pointer self, const lane_family& family) {
+  auto& known = self->states[family.parent];
+  if (!known) known = std::make_shared<family_state>();
+  return known;
+}
+
+} // namespace cafmq::lanes
+
+namespace cafmq {
+
+lane_coordinator::lane_coordinator(const broker_context& broker, lane_ports ports)
+    : state_(std::make_unique<lanes::coordinator_state>(
+      lanes::coordinator_state{broker, std::move(ports)})) {
+  refresh();
+}
+
+lane_coordinator::~lane_coordinator() = default;
+
+family_pointer lane_coordinator::family_of(const group_name& group) const {
+  return lanes::family_of(state_.get(), group);
+}
+
+std::set<group_name> lane_coordinator::refresh() {
+  auto* const self = state_.get();
+  const auto before =
+    std::exchange(self->families, families_in(self->broker.groups(), self->families));
+  std::erase_if(self->states, [&](const auto& one) { return !self->families.contains(one.first); });
+  std::set<group_name> changed;
+  for (const auto& [group, family] : before)
+    if (family_of(group) != family) changed.insert(group);
+  for (const auto& [group, family] : self->families)
+    if (!before.contains(group)) changed.insert(group);
+  return changed;
+}
+
+caf::error lane_coordinator::check_change(const group_name& group,
+                                          const group_settings& wanted) const {
+  auto* const self = state_.get();
+  if (wanted.attributes.empty() && self->families.empty()) return {};
+  const auto conflict = lane_conflict(self->families, self->broker.groups(), group, wanted);
+  if (conflict.empty()) return {};
+  return make_error(errc::invalid_parameter,
+                    "group " + group.value + " was not changed: " + conflict);
+}
+
+std::optional<caf::result<group_updated>>
+lane_coordinator::examine_new_lane(const update_group& change, const group_settings& wanted) {
+  auto* const self = state_.get();
+  const auto* known = self->broker.settings_of(change.group);
+  // A change with a revision was accepted by another broker, and the lane's consumers may be here.
+  if (self->unused.erase(change.group) > 0 || known == nullptr || change.revision
+      || !lane_in(wanted) || lane_in(*known))
+    return std::nullopt;
+  const auto host = self->broker.handle();
+  auto promise = self->broker.promise<group_updated>();
+  self->broker.request(host, describe_group{change.group})
+    .then(
+      [=](const group_description& group) mutable {
+        if (const auto conflict = lane_usage_conflict(group); !conflict.empty()) {
+          promise.deliver(make_error(errc::invalid_parameter, "group " + change.group.value
+                                                                + " was not changed: " + conflict));
+          return;
+        }
+        self->unused.insert(change.group);
+        promise.delegate(host, change);
+      },
+      [=](const caf::error& why) mutable { promise.deliver(why); });
+  return caf::result<group_updated>{promise};
+}
+
+caf::error lane_coordinator::check_deletion(const group_name& group) const {
+  const auto family = family_of(group);
+  if (!family || family->lanes.empty()) return {};
+  if (group == family->parent)
+    return make_error(errc::no_permission, "group " + group.value + " has the lane "
+                                             + family->lanes.begin()->first.value
+                                             + "; close and delete that first");
+  if (family->is_inactive(group) && lanes::state_of_lane(*family, group) == lane_state::closed)
+    return {};
+  return make_error(errc::no_permission,
+                    "group " + group.value + " is a lane of group " + family->parent.value
+                      + "; close it, and wait until cafmq group show lists it as closed");
+}
+
+caf::error lane_coordinator::check_member(const group_name& group, bool is_broadcasting) const {
+  const auto family = is_broadcasting ? family_of(group) : nullptr;
+  if (!family || family->parent == group) return {};
+  return make_error(errc::no_permission,
+                    "group " + group.value + " is a lane, and lanes do not work with broadcasting");
+}
+
+bool lane_coordinator::is_handed_over(const group_name& group, const topic_name& topic) const {
+  const auto family = family_of(group);
+  return family && family->hands_over(group, topic);
+}
+
+caf::result<lane_report> lane_coordinator::report(const describe_lanes& request) {
+  auto* const self = state_.get();
+  const auto report = std::make_shared<lane_report>();
+  if (const auto* settings = self->broker.settings_of(request.group))
+    report->rate_limit = rate_limit_of(*settings);
+  for (const auto& [group, family] : self->families) {
+    if (group != (request.group.value.empty() ? family->parent : request.group)
+        || family->lanes.empty())
+      continue;
+    report->groups.push_back(lanes::status_in(self, *family, family->parent));
+    for (const auto& [lane, definition] : family->lanes)
+      report->groups.push_back(lanes::status_in(self, *family, lane));
+  }
+  auto promise = self->broker.promise<lane_report>();
+  const countdown open{report->groups.size(), [=](const caf::error& why) mutable {
+                         why ? promise.deliver(why) : promise.deliver(*report);
+                       }};
+  for (auto& one : report->groups)
+    self->broker.request(self->broker.handle(), describe_group{one.group})
+      .then(
+        [=, &one](const group_description& group) {
+          lanes::add_figures(self, one, group);
+          self->broker.request(self->ports.reader_of(one.group), get_received_counts{})
+            .then(
+              [=, &one](const received_counts& received) {
+                one.delivered = received.messages;
+                open.finish();
+              },
+              open);
+        },
+        open);
+  return promise;
+}
+
+} // namespace cafmq

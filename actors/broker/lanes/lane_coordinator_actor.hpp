@@ -1,0 +1,80 @@
+#pragma once
+
+#include <caf/result.hpp>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "actors/broker/broker_context_actor.hpp"
+#include "actors/broker/read_messages.hpp"
+
+namespace cafmq {
+
+namespace lanes {
+struct coordinator_state;
+}
+
+struct lane_ports {
+  /// The group's waiting pulls in this topic get an empty response.
+  std::function<void(const group_name&, const topic_name&)> end_pulls;
+  std::function<group_reader_handle(const group_name&)> reader_of;
+  /// The messages that the group's consumers have returned for a retry.
+  std::function<message_counts(const group_name&)> send_backs;
+};
+
+/// A consumer of a family asks for messages.
+struct lane_read {
+  const group_name& group;
+  const topic_config& topic;
+  const message_filter* filter = nullptr; ///< null: it only asks whether there are any
+  bool pops = false;
+};
+
+/// A broker's lanes: groups that get a part of their parent's messages (decision 0033). On a master
+/// it keeps their history and hands their messages over. It runs in the broker's actor.
+class lane_coordinator {
+public:
+  lane_coordinator(const broker_context& broker, lane_ports ports);
+  lane_coordinator(const lane_coordinator&) = delete;
+  lane_coordinator& operator=(const lane_coordinator&) = delete;
+  ~lane_coordinator();
+
+  /// Derives the lanes from the groups' settings. Returns the groups whose family has changed.
+  std::set<group_name> refresh();
+  /// Null if the group neither is a lane nor has any.
+  family_pointer family_of(const group_name& group) const;
+  /// Call it on each tick.
+  void tend();
+  /// The group's settings have changed. Calls `then` when the master has tried to apply them.
+  void apply(const group_name& group, const std::function<void()>& then);
+
+  /// Error: invalid_parameter.
+  caf::error check_change(const group_name& group, const group_settings& wanted) const;
+  /// A group that is in other use must not become a lane. Nothing: the change can go on. Else the
+  /// group is examined, and the change is refused or repeated.
+  std::optional<caf::result<group_updated>> examine_new_lane(const update_group& change,
+                                                             const group_settings& wanted);
+  /// Error: no_permission, for a group with lanes, or a lane that has messages.
+  caf::error check_deletion(const group_name& group) const;
+  /// Error: no_permission, for a broadcasting member of a lane.
+  caf::error check_member(const group_name& group, bool is_broadcasting) const;
+  /// Whether the broker takes the lane's messages of this topic, and its members get none.
+  bool is_handed_over(const group_name& group, const topic_name& topic) const;
+
+  void note_read(const lane_family& family, const lane_read& read);
+  /// The group gets a grant for the topic, or has to wait for the history.
+  void note_grant(const lane_family& family, const group_name& group, const topic_config& topic,
+                  const read_policy& policy);
+  /// Nothing: the pull takes no part in a handover. Else its response.
+  std::optional<caf::result<pulled_messages>> replay(const family_pointer& family,
+                                                     pull_messages& pull, read_grant& grant);
+  /// Where the group's family can have unfinished messages from before these ends.
+  std::vector<get_unfinished> holders_of(const get_unfinished& request) const;
+
+  caf::result<lane_report> report(const describe_lanes& request);
+
+private:
+  std::unique_ptr<lanes::coordinator_state> state_;
+};
+
+} // namespace cafmq

@@ -1,0 +1,186 @@
+#include <algorithm>
+
+#include "actors/broker/lanes/lane_state_actor.hpp"
+#include "actors/rules/subscription_expression.hpp"
+#include "messages/codec/record.hpp"
+
+namespace cafmq::lanes {
+
+namespace {
+
+queue_offset last_record_before(const pulled_messages& found, queue_offset end) {
+  auto last = no_offset;
+  for_each_record(found.records.span(), [&](const record_view& record) {
+    if (record.offset < end) last = record.offset;
+  });
+  return last;
+}
+
+pulled_messages move_back(pointer self, const pull_messages& pull, queue_offset to, bool restarts) {
+  auto moved = nothing_yet(pull);
+  moved.status = restarts ? pull_status::offset_illegal : pull_status::no_matched_message;
+  moved.next = to;
+  if (restarts)
+    self->broker
+      .request(self->broker.handle(),
+               commit_offsets{pull.group, {}, {{{pull.topic, pull.queue}, to}}})
+      .then([](const offsets_committed&) {}, [](const caf::error&) {});
+  return moved;
+}
+
+/// Nothing: the parent has not read the topic here, and has no stored filter for it.
+std::optional<message_filter> parent_filter(pointer self, const lane_family& family,
+                                            const topic_name& topic) {
+  const auto& readers = state_of(self, family)->readers;
+  if (const auto reader = readers.find(topic); reader != readers.end())
+    return reader->second.filter;
+  if (const auto* settings = self->broker.settings_of(family.parent))
+    for (const auto& one : settings->observed.filters)
+      if (one.topic == topic)
+        if (const auto parsed = subscription_expression::parse(one.expression, one.type))
+          return parsed->filter();
+  return std::nullopt;
+}
+
+lane_subscription wanted_subscription(pointer self, const lane_family& family,
+                                      const topic_name& topic, const group_name& lane) {
+  const auto& all = family.history.subscriptions;
+  const auto stored = all.contains(topic) && all.at(topic).contains(lane) ? all.at(topic).at(lane)
+                                                                          : lane_subscription{};
+  auto wanted = state_of(self, family)->groups[lane].subscriptions[topic].wanted().value_or(stored);
+  if (!family.is_ordered) return wanted;
+  // With a narrower filter, both groups would work on the messages of one key at the same time.
+  const auto of_parent = parent_filter(self, family, topic);
+  const auto is_narrower = [&](const message_filter& one) {
+    return of_parent ? !covers(one, *of_parent) : stored.is_excluded;
+  };
+  return std::ranges::any_of(wanted.filters, is_narrower) ? lane_subscription{.is_excluded = true}
+                                                          : wanted;
+}
+
+} // namespace
+
+std::map<topic_name, lane_subscriptions>
+wanted_subscriptions(pointer self, const lane_family& family, const group_descriptions& groups) {
+  const auto now = self->broker.now();
+  const auto is_gone = [&](const topic_name& topic) {
+    return self->broker.open_topic(topic) == nullptr;
+  };
+  std::set<topic_name> topics;
+  for (const auto& [topic, periods] : family.history.topics)
+    topics.insert(topic);
+  for (const auto& [topic, lanes] : family.history.subscriptions)
+    topics.insert(topic);
+  std::erase_if(topics, is_gone);
+  std::map<topic_name, lane_subscriptions> result;
+  for (const auto& [lane, definition] : family.lanes) {
+    auto& seen = state_of(self, family)->groups[lane];
+    if (definition.is_closed) {
+      seen.subscriptions.clear();
+      continue;
+    }
+    std::erase_if(seen.subscriptions, [&](const auto& one) { return is_gone(one.first); });
+    const auto& summary = groups.at(lane).summary;
+    const bool has_consumers = summary.members > summary.silent_members
+                               || seen.last_read > now - subscription_watch::unread_limit / 2;
+    for (const auto& topic : topics) {
+      const bool subscribes =
+        std::ranges::count(summary.subscriptions, topic, &subscription::topic) > 0;
+      seen.subscriptions[topic].note_consumers(has_consumers && !subscribes, now);
+      if (auto wanted = wanted_subscription(self, family, topic, lane);
+          wanted != lane_subscription{})
+        result[topic].emplace(lane, std::move(wanted));
+    }
+  }
+  return result;
+}
+
+period_usage usage_of(pointer self, const lane_family& family, const group_descriptions& groups,
+                      const topic_config& topic) {
+  const auto& first = family.periods_of(topic).front();
+  const auto has_read = [&](const group_name& group) {
+    return state_of(self, family)->groups[group].served.contains(topic.topic)
+           || std::ranges::any_of(groups.at(group).queues, [&](const group_queue& one) {
+                return one.queue.topic == topic.topic
+                       && one.committed > first.offset_in(one.queue.id);
+              });
+  };
+  return {has_read(family.parent), std::ranges::any_of(family.groups(), has_read),
+          parent_filter(self, family, topic.topic).value_or(message_filter{})};
+}
+
+} // namespace cafmq::lanes
+
+namespace cafmq {
+
+void lane_coordinator::note_read(const lane_family& family, const lane_read& read) {
+  auto* const self = state_.get();
+  auto& seen = *state_of(self, family);
+  auto& own = seen.groups[read.group];
+  own.last_seen = own.last_read = self->broker.now();
+  const auto& topic = read.topic.topic;
+  if (read.filter == nullptr || !is_split_by_lanes(topic, self->broker.config())) return;
+  if (read.group == family.parent) {
+    seen.readers[topic] = {*read.filter, read.pops};
+    return;
+  }
+  own.subscriptions[topic].note_read(*read.filter, self->broker.now());
+  if (!family.is_inactive(read.group) && !family.admits(read.group, read.topic, *read.filter))
+    apply_lanes(self, family.parent, {});
+}
+
+void lane_coordinator::note_grant(const lane_family& family, const group_name& group,
+                                  const topic_config& topic, const read_policy& policy) {
+  auto* const self = state_.get();
+  auto& seen = *state_of(self, family);
+  if (policy.selects) seen.groups[group].served.insert(topic.topic);
+  if (!policy.is_held || !is_split_by_lanes(topic.topic, self->broker.config())
+      || family.is_settled(topic))
+    return;
+  seen.new_topics.insert(topic.topic);
+  apply_lanes(self, family.parent, {});
+}
+
+std::optional<caf::result<pulled_messages>>
+lane_coordinator::replay(const family_pointer& family, pull_messages& pull, read_grant& grant) {
+  auto* const self = state_.get();
+  const auto& replays = state_of(self, *family)->replays;
+  const auto known = replays.find({pull.topic, pull.queue});
+  if (known == replays.end() || pull.group != family->parent || !grant.policy.selects)
+    return std::nullopt;
+  const auto replay = known->second;
+  const auto& sender = self->broker.actor()->current_sender();
+  const lane_replay::consumer who{pull.client, sender ? sender->id() : 0};
+  if (const auto next = replay->admit(who, pull.from); next != pull.from)
+    return lanes::move_back(self, pull, next, replay->is_restarted());
+  auto starts = replay->starts();
+  starts[pull.group] = replay->passed();
+  grant.policy.selects = std::make_shared<const record_selector>(
+    selector_for(family, *self->broker.open_topic(pull.topic), pull.queue, starts));
+  auto promise = self->broker.promise<pulled_messages>();
+  self->broker
+    .request(self->ports.reader_of(pull.group),
+             granted<pull_messages>{pull, std::make_shared<const read_grant>(std::move(grant))})
+    .then(
+      [=, from = pull.from](pulled_messages& found) mutable {
+        replay->delivered(who, from, lanes::last_record_before(found, replay->end()), found.next);
+        promise.deliver(std::move(found));
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return caf::result<pulled_messages>{promise};
+}
+
+std::vector<get_unfinished> lane_coordinator::holders_of(const get_unfinished& request) const {
+  auto* const self = state_.get();
+  const auto family = family_of(request.group);
+  if (!family) return {request};
+  std::vector<get_unfinished> result{{family->parent, retry_topic_of(family->parent), {}},
+                                     {family->parent, request.topic, request.ends}};
+  const auto& periods = family->periods_of(*self->broker.open_topic(request.topic));
+  for (const auto& lane : family->groups())
+    if (std::ranges::any_of(periods, [&](const auto& one) { return one.waits_for(lane); }))
+      result.push_back({lane, request.topic, request.ends});
+  return result;
+}
+
+} // namespace cafmq

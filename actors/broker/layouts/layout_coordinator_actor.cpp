@@ -1,0 +1,220 @@
+#include "actors/broker/layouts/layout_coordinator_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/layouts/layout_state_actor.hpp"
+#include "actors/support/log.hpp"
+#include "messages/errors.hpp"
+#include "messages/message_type.hpp"
+
+namespace cafmq::layouts {
+
+namespace {
+
+/// The rest between rounds that achieve nothing doubles up to the longest.
+constexpr std::chrono::milliseconds shortest_layout_rest{5};
+constexpr std::int32_t layout_rest_doublings = 7;
+/// One topic is compared this often without a cause, which finds a broker that was removed.
+constexpr std::uint32_t ticks_per_comparison = 5;
+
+void call_later(pointer self, std::chrono::milliseconds delay, std::function<void()> then) {
+  self->reminders.emplace(++self->last_reminder, std::move(then));
+  self->ports.remind(delay, {self->last_reminder});
+}
+
+bool leads_topic(pointer self, const ordered_pointer& topic) {
+  return self->broker.duty() == broker_duty::leading && find_ordered(self, topic->name) == topic;
+}
+
+/// Pre: `leads_topic`.
+layout_share own_share(pointer self, const ordered_topic& topic) {
+  const auto& config = *self->broker.open_topic(topic.name);
+  if (self->ports.is_writable(config)) return {.queues = config.write_queues};
+  const auto stored = topic.record.layout.find({self->broker.config().broker_name});
+  return {.is_retired = self->ports.is_drained(topic.name)
+                        || (stored != topic.record.layout.end() && stored->second.is_retired)};
+}
+
+bool needs_round(pointer self, const ordered_pointer& topic) {
+  if (!leads_topic(self, topic) || topic->is_suspended) return false;
+  const auto own = own_share(self, *topic);
+  const auto stored = topic->record.layout.find({self->broker.config().broker_name});
+  return !topic->record.is_agreed || stored == topic->record.layout.end()
+         || stored->second.queues != own.queues || stored->second.is_retired != own.is_retired;
+}
+
+void end_layout_round(pointer self, const ordered_pointer& topic, std::string problem = {}) {
+  if (!problem.empty()) self->peers.use_next_name_server(); // another may know more
+  topic->problem = std::move(problem);
+  const auto rest = shortest_layout_rest * (1 << topic->idle_rounds);
+  topic->idle_rounds = std::min(topic->idle_rounds + 1, layout_rest_doublings);
+  call_later(self, rest, [=] {
+    topic->has_round = false;
+    if (topic->wants_round || needs_round(self, topic))
+      want_round(self, topic);
+    else if (topic->problem.empty())
+      topic->idle_rounds = 0;
+  });
+}
+
+void store_layout(pointer self, const ordered_pointer& topic, const layout_record& record) {
+  self->ports.save(topic->name, encode_layout_record(record), [=](const caf::error& why) {
+    topic->is_adopting = false;
+    if (!why) topic->idle_rounds = 0;
+    end_layout_round(self, topic, why ? "cannot store its queue layout: " + sentence(why) : "");
+  });
+}
+
+/// The barrier must lie behind the sends that are still on their way to the log.
+void begin_adoption(pointer self, const ordered_pointer& topic, const queue_layout& layout) {
+  const auto store = [=](const caf::error& why) {
+    if (why || !leads_topic(self, topic)) {
+      topic->is_adopting = false;
+      return end_layout_round(self, topic, "cannot store its queue layout: " + sentence(why));
+    }
+    const auto& config = *self->broker.open_topic(topic->name);
+    std::vector<std::int64_t> ends;
+    for (queue_id id; id.value < std::max(config.read_queues, config.write_queues); ++id.value)
+      ends.push_back(self->broker.stored_end({topic->name, id}).value);
+    auto record = topic->record;
+    adopt_layout(record, layout, std::move(ends));
+    store_layout(self, topic, record);
+  };
+  topic->is_adopting = true;
+  self->broker.flush_queues(topic->name, [=] {
+    self->broker.request(self->ports.commit_log, sync_log{})
+      .then([=](const log_synced&) { store({}); }, store);
+  });
+}
+
+void take_layouts(pointer self, const ordered_pointer& topic, const layout_reports& reports) {
+  using step = layout_decision::step;
+  if (!leads_topic(self, topic)) return end_layout_round(self, topic);
+  auto decision = decide_layout(topic->record, own_share(self, *topic), reports,
+                                self->broker.config().retired_brokers);
+  if (const bool suspends = decision.next == step::suspend;
+      decision.next != step::wait && std::exchange(topic->is_suspended, suspends) != suspends)
+    self->ports.revoke_reads(topic->name);
+  if (decision.next == step::adopt) return begin_adoption(self, topic, decision.layout);
+  if (decision.next != step::agree) return end_layout_round(self, topic, decision.problem);
+  auto record = topic->record;
+  agree_on_layout(record, std::move(decision.holders));
+  store_layout(self, topic, record);
+}
+
+void begin_layout_round(pointer self, const ordered_pointer& topic) {
+  topic->wants_round = false;
+  self->peers.look_up(topic->name, [=](caf::expected<std::set<broker_name>> peers) {
+    if (!peers) return end_layout_round(self, topic, "has no route: " + sentence(peers.error()));
+    for (const auto& [broker, share] : topic->record.layout)
+      if (!share.is_retired) peers->insert(broker);
+    self->peers.ask_for_layouts(
+      *peers, {topic->name, version_of(topic->record.layout)},
+      [=](const layout_reports& reports) { take_layouts(self, topic, reports); });
+  });
+}
+
+/// The first topic with a problem is compared until it has none.
+void report_layout_problem(pointer self) {
+  std::string text;
+  for (const auto& [name, topic] : self->topics) {
+    if (topic->problem.empty() || !leads_topic(self, topic)) continue;
+    if (topic->idle_rounds == layout_rest_doublings)
+      text = "FIFO topic " + name.value + " " + topic->problem;
+    want_round(self, topic);
+    break;
+  }
+  auto& board = self->ports.counters->layout_problem;
+  if (!text.empty() && text != board.last()) log::warn("brokers-disagree", text);
+  board.post(std::move(text));
+}
+
+} // namespace
+
+ordered_pointer find_ordered(pointer self, const topic_name& topic) {
+  const auto found = self->topics.find(topic);
+  const bool is_open = found != self->topics.end() && self->broker.open_topic(topic) != nullptr;
+  return is_open ? found->second : nullptr;
+}
+
+void want_round(pointer self, const ordered_pointer& topic) {
+  topic->wants_round = leads_topic(self, topic);
+  if (topic->wants_round && !std::exchange(topic->has_round, true))
+    call_later(self, {}, [=] { begin_layout_round(self, topic); });
+}
+
+} // namespace cafmq::layouts
+
+namespace cafmq {
+
+layout_coordinator::layout_coordinator(const broker_context& broker, broker_peers& peers,
+                                       layout_ports ports)
+    : state_(std::make_unique<layouts::coordinator_state>(
+      layouts::coordinator_state{broker, peers, std::move(ports)})) {}
+
+layout_coordinator::~layout_coordinator() = default;
+
+void layout_coordinator::take_reminder(const layout_reminder& due) {
+  state_->reminders.extract(due.number).mapped()();
+}
+
+const layout_record* layout_coordinator::record_of(const topic_name& name) const {
+  const auto topic = find_ordered(state_.get(), name);
+  return topic ? &topic->record : nullptr;
+}
+
+const layout_record* layout_coordinator::record_in_force(const topic_name& name) const {
+  const auto topic = find_ordered(state_.get(), name);
+  return topic && !topic->is_suspended ? &topic->record : nullptr;
+}
+
+void layout_coordinator::refresh(const topic_name& name) {
+  auto* const self = state_.get();
+  const auto* config = self->broker.find_topic(name);
+  if (config == nullptr || type_of(*config) != message_type::fifo) {
+    self->topics.erase(name);
+    return;
+  }
+  auto& topic = self->topics[name];
+  if (!topic || topic->record.topic_created != config->created)
+    topic = std::make_shared<layouts::ordered_topic>();
+  topic->name = name;
+  topic->record = layout_record_of(*config, self->broker.config().broker_name);
+  topic->fingerprint = fingerprint_of(topic->record.layout);
+  topic->is_confirmed = false;
+  if (layouts::needs_round(self, topic)) want_round(self, topic);
+}
+
+void layout_coordinator::tend() {
+  auto* const self = state_.get();
+  for (const auto& [name, topic] : self->topics)
+    if (layouts::needs_round(self, topic)) want_round(self, topic);
+  layouts::report_layout_problem(self);
+  if (++self->ticks % layouts::ticks_per_comparison != 0 || self->topics.empty()) return;
+  auto next = self->topics.upper_bound(self->last_compared);
+  if (next == self->topics.end()) next = self->topics.begin();
+  self->last_compared = next->first;
+  want_round(self, next->second);
+}
+
+bool layout_coordinator::are_settled() const {
+  auto* const self = state_.get();
+  return std::ranges::none_of(
+    self->topics, [&](const auto& one) { return layouts::needs_round(self, one.second); });
+}
+
+caf::error layout_coordinator::check_send(const send_batch& batch) {
+  auto* const self = state_.get();
+  if (batch.layout == 0) return {};
+  const auto topic = find_ordered(self, batch.topic);
+  if (!topic || topic->is_suspended) return {};
+  if (topic->record.is_agreed && !topic->is_adopting && topic->fingerprint == batch.layout)
+    return {};
+  want_round(self, topic);
+  return make_layout_error(
+    "topic " + batch.topic.value + " "
+    + (topic->problem.empty() ? "needs a current route; try again" : topic->problem));
+}
+
+} // namespace cafmq

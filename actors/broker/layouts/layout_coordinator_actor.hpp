@@ -1,0 +1,75 @@
+#pragma once
+
+#include <caf/result.hpp>
+#include <functional>
+#include <memory>
+
+#include "actors/broker/broker_peers_actor.hpp"
+#include "actors/broker/load.hpp"
+#include "actors/broker/read_messages.hpp"
+
+namespace cafmq {
+
+namespace layouts {
+struct coordinator_state;
+}
+
+/// A reminder that the broker passes to `layout_coordinator::take_reminder`.
+struct layout_reminder {
+  std::uint64_t number = 0;
+};
+
+struct layout_ports {
+  using on_done = std::function<void(const caf::error&)>;
+
+  /// Whether the routes show the topic as writable here.
+  std::function<bool(const topic_config&)> is_writable;
+  /// Whether a drain has left nothing of the topic here.
+  std::function<bool(const topic_name&)> is_drained;
+  /// Stores the text of a `layout_record` with the topic.
+  std::function<void(const topic_name&, std::string, const on_done&)> save;
+  /// Waits until the replicas have what is stored.
+  std::function<void(const on_done&)> confirm;
+  std::function<void(const topic_name&)> revoke_reads;
+  /// As `lane_coordinator::holders_of`.
+  std::function<std::vector<get_unfinished>(const get_unfinished&)> holders_of;
+  std::function<void(std::chrono::milliseconds, layout_reminder)> remind;
+  commit_log_handle commit_log;
+  std::shared_ptr<broker_counters> counters;
+};
+
+/// Keeps the order of message groups while the queues of a FIFO topic change (decision 0031): it
+/// agrees on layouts with the other masters, and says what a barrier waits for. It runs in the
+/// broker's actor.
+class layout_coordinator {
+public:
+  layout_coordinator(const broker_context& broker, broker_peers& peers, layout_ports ports);
+  layout_coordinator(const layout_coordinator&) = delete;
+  layout_coordinator& operator=(const layout_coordinator&) = delete;
+  ~layout_coordinator();
+
+  /// The topic was created, changed or deleted here.
+  void refresh(const topic_name& name);
+  /// Call it on each tick.
+  void tend();
+  void take_reminder(const layout_reminder& due);
+
+  /// Null: it is no FIFO topic here.
+  const layout_record* record_of(const topic_name& name) const;
+  /// Null also while one of the topic's brokers cannot keep a layout.
+  const layout_record* record_in_force(const topic_name& name) const;
+  /// Whether the other brokers have adopted this one's present share of each topic.
+  bool are_settled() const;
+  /// A layout error, unless the sender has used the agreed layout or none.
+  caf::error check_send(const send_batch& batch);
+
+  caf::result<layout_report> report(const get_layout& request);
+  caf::result<unfinished_messages> check(const check_barrier& request);
+
+private:
+  std::unique_ptr<layouts::coordinator_state> state_;
+};
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::layout_reminder)

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "actors/broker/group_messages.hpp"
+#include "actors/broker/layouts/layout_coordinator_actor.hpp"
+#include "actors/broker/layouts/layout_round.hpp"
+
+// layout_coordinator_actor.cpp agrees on layouts, and barrier_checks_actor.cpp finds the messages
+// that a barrier waits for.
+
+namespace cafmq::layouts {
+
+using on_unfinished = std::function<void(const unfinished_messages&)>;
+
+struct ordered_topic {
+  topic_name name;
+  layout_record record;
+  std::int64_t fingerprint = 0;
+  bool is_confirmed = false; ///< the replicas have `record`
+  bool is_adopting = false;
+  bool is_suspended = false;
+  bool has_round = false;       ///< it runs, or rests afterwards
+  bool wants_round = false;     ///< after the present one
+  std::int32_t idle_rounds = 0; ///< in a row, which have stored nothing
+  std::string problem;          ///< of the last round
+  /// Who waits to hear whether a group may pass the barrier of a version.
+  std::map<std::pair<group_name, std::int64_t>, std::vector<on_unfinished>> checks;
+};
+using ordered_pointer = std::shared_ptr<ordered_topic>;
+
+struct coordinator_state {
+  const broker_context& broker;
+  broker_peers& peers;
+  layout_ports ports;
+  std::map<topic_name, ordered_pointer> topics{};
+  topic_name last_compared{};
+  std::uint32_t ticks = 0;
+  std::map<std::uint64_t, std::function<void()>> reminders{};
+  std::uint64_t last_reminder = 0;
+};
+using pointer = coordinator_state*;
+
+/// Null: it is no FIFO topic here.
+ordered_pointer find_ordered(pointer self, const topic_name& topic);
+/// Compares the layout with the other brokers soon, if this is the master.
+void want_round(pointer self, const ordered_pointer& topic);
+
+} // namespace cafmq::layouts

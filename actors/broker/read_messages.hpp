@@ -1,0 +1,101 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <vector>
+
+#include "actors/broker/group_messages.hpp"
+#include "actors/rules/read_policy.hpp"
+#include "messages/handles.hpp"
+#include "messages/lite.hpp"
+#include "messages/message_carrier.hpp"
+
+// The broker decides how a group may read, and others do the reading (decision 0035).
+
+namespace cafmq {
+
+/// The broker revokes it before anything changes that the policy follows from. So a response that
+/// arrives while it is valid has no message from after the change. Any thread may check it.
+struct read_lease {
+  using flag = std::shared_ptr<const std::atomic<bool>>;
+
+  flag is_group_changed;
+  flag is_topic_changed;
+
+  bool is_valid() const { return !*is_group_changed && !*is_topic_changed; }
+};
+
+struct read_grant {
+  read_policy policy;
+  read_lease lease;
+  message_queue_handle queue{}; ///< null for a pop
+};
+using grant_pointer = std::shared_ptr<const read_grant>;
+
+// To the broker.
+
+/// A group wants to read a queue for pops. Response: `read_granted`. Errors: as for the pull.
+struct get_read_grant {
+  pull_messages pull;
+};
+struct read_granted {
+  grant_pointer grant;
+};
+
+/// Response: `unfinished_messages`, of those that the group has to wait for.
+struct check_barrier {
+  group_name group;
+  local_queue queue;
+  read_barrier barrier;
+};
+
+/// A reader tells its part of a rate limit that it needs. Response: `other_demands`.
+struct exchange_demands {
+  group_name group;
+  std::int64_t per_second = 0;
+};
+struct other_demands {
+  std::vector<std::int64_t> per_second; ///< of the other brokers that respond
+};
+
+using read_host_handle =
+  typed_handle<read_granted(get_read_grant), unfinished_messages(check_barrier),
+               other_demands(exchange_demands)>;
+
+// To the reader of a group.
+
+/// The response goes to the consumer.
+template <class Request>
+struct granted {
+  Request request;
+  grant_pointer grant;
+  consumer_group_handle group{}; ///< serves a pop
+};
+
+/// Also to the group: its waiting requests get an empty response, and their consumers ask again.
+struct read_policy_changed {};
+
+/// Response: `received_counts`, of the requests whose policy `is_counted`.
+struct get_received_counts {};
+struct received_counts {
+  message_counts messages;
+};
+
+using group_reader_handle =
+  typed_handle<pulled_messages(granted<pull_messages>), popped_messages(granted<pop_messages>),
+               popped_lite(granted<pop_lite>), void(read_policy_changed),
+               received_counts(get_received_counts)>;
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::get_read_grant)
+CAFMQ_LOCAL_MESSAGE(cafmq::read_granted)
+CAFMQ_LOCAL_MESSAGE(cafmq::check_barrier)
+CAFMQ_LOCAL_MESSAGE(cafmq::exchange_demands)
+CAFMQ_LOCAL_MESSAGE(cafmq::other_demands)
+CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pull_messages>)
+CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pop_messages>)
+CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pop_lite>)
+CAFMQ_LOCAL_MESSAGE(cafmq::read_policy_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_received_counts)
+CAFMQ_LOCAL_MESSAGE(cafmq::received_counts)
