@@ -136,6 +136,7 @@ struct member {
   std::int32_t body_bytes_max = draft_limits{}.body_bytes_max;
   std::map<renewal_key, renewal> renewals;
   pb::ClientType type = pb::CLIENT_TYPE_UNSPECIFIED; ///< as its settings say
+  pb::Language language = pb::LANGUAGE_UNSPECIFIED;  ///< likewise
   std::optional<std::chrono::milliseconds> polling;  ///< likewise
   lite_topic_set lite_topics;
   std::uint32_t broker_turn = 0;
@@ -196,7 +197,6 @@ struct session_state {
   std::map<std::pair<caf::actor_id, stream_id>, stream_id> incoming_ids;
   stream_id last_incoming = 0;
   std::optional<std::uint32_t> send_turn;
-  std::vector<std::size_t> acknowledged; ///< digests of the last messages that it has finished
   std::uint32_t broker_turn = 0;
   std::uint32_t check_turn = 0;
   std::uint32_t upkeeps = 0;

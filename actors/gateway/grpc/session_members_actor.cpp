@@ -303,6 +303,7 @@ void apply_settings(pointer self, const call& to, const principal& user,
     is_new_stream = std::exchange(mine.telemetry, to.stream) != to.stream;
     mine.telemetry_from = to.from;
     mine.type = settings->client_type();
+    mine.language = settings->user_agent().language();
     mine.polling = polling_of(*settings);
   }
   join(self, to, key, names_in(self->state.members.at(key).topics), [=](const caf::error& why) {

@@ -17,6 +17,8 @@ using namespace std::chrono_literals;
 
 constexpr milliseconds renewal_interval = 10s;
 constexpr milliseconds renewal_limit = 3h;
+/// After the invisible time, calls wait this long for a broker that may never return.
+constexpr milliseconds lost_broker_wait = 5min;
 /// A consumer that is shutting down may still acknowledge.
 constexpr milliseconds release_delay = 1s;
 
@@ -26,11 +28,20 @@ void end_renewals(member& who, const broker_name& broker, const settle_popped& m
 }
 
 /// A client's call ends the renewals, even if it reaches no broker.
-/// Pre: it has a receipt, and all are of one topic.
+/// Pre: it has a receipt, and all are of one topic. `visible_at`: as in their handles, if known.
 void settle(pointer self, const call& to, const broker_name& broker, settle_popped messages,
-            const on_reply<popped_settled>& done, on_error failed) {
+            const on_reply<popped_settled>& done, on_error failed,
+            std::optional<wall_time_ms> visible_at = {}) {
   auto wanted =
     request_for(self, to, messages.receipts.front().queue.topic, replica_use::reader, broker);
+  if (visible_at && self->state.parts->clock() - *visible_at > lost_broker_wait.count())
+    wanted.choose = [=, choose = wanted.choose](const topic_route& route) {
+      if (std::ranges::count(route.brokers, broker, &broker_route::broker) > 0)
+        return choose(route);
+      return caf::expected<message_queue>{
+        make_error(errc::topic_not_exist,
+                   "broker " + broker.value + " no longer has topic " + route.topic.value)};
+    };
   const auto request = std::make_shared<const settle_popped>(std::move(messages));
   const auto sender = [=] {
     return to.stream == 0 ? nullptr : find_member(self, key_of(to, request->group));
@@ -60,67 +71,58 @@ verdict void_handle() {
           "the receipt handle is invalid or expired: the message was redelivered or acknowledged"};
 }
 
-/// Java's push consumer repeats a call for ever unless the handle is reported as invalid.
-verdict verdict_of_settling(const caf::error& why) {
+bool is_push_consumer(const member* who) {
+  return who != nullptr && (who->type == pb::PUSH_CONSUMER || who->type == pb::LITE_PUSH_CONSUMER);
+}
+
+/// For a call that can never take effect. Push consumers repeat a call until it gets OK, and most
+/// accept INVALID_RECEIPT_HANDLE instead. None does for a dead letter, and Rust's never does. The
+/// broker has finished the message, or delivers it again.
+verdict final_refusal(pointer self, const call& to, const group_name& group, pop_outcome outcome,
+                      verdict why = void_handle()) {
+  const auto* who = find_member(self, key_of(to, group));
+  if (outcome != pop_outcome::hopeless && !(is_push_consumer(who) && who->language == pb::RUST))
+    return why;
+  return {pb::OK, "the call has no effect and need not be repeated: " + why.reason};
+}
+
+verdict verdict_of_settling(pointer self, const call& to, const group_name& group,
+                            pop_outcome outcome, const caf::error& why) {
   const auto code = code_of(why);
   if (code == errc::group_not_exist || code == errc::topic_not_exist
       || code == errc::invalid_parameter)
-    return {pb::INVALID_RECEIPT_HANDLE, sentence(why)};
+    return final_refusal(self, to, group, outcome, {pb::INVALID_RECEIPT_HANDLE, sentence(why)});
   return verdict_of(why);
-}
-
-std::size_t digest_of(const group_name& group, const delivery& what) {
-  const auto& of = what.receipt;
-  std::size_t digest = 0;
-  for (const auto* name : {&group.value, &what.broker.value, &of.queue.topic.value})
-    digest = digest * 1'000'003 + std::hash<std::string>{}(*name);
-  for (const auto number : {of.since, std::int64_t{of.queue.id.value}, of.offset.value})
-    digest = digest * 1'099'511'628'211 + static_cast<std::size_t>(number);
-  return digest;
-}
-
-void note_acknowledged(pointer self, const group_name& group, const delivery& what) {
-  constexpr std::ptrdiff_t kept = 256;
-  auto& recent = self->state.acknowledged;
-  if (std::ssize(recent) == 2 * kept) recent.erase(recent.begin(), recent.begin() + kept);
-  recent.push_back(digest_of(group, what));
-}
-
-/// The broker does not know this receipt. A repeated acknowledgement succeeds within its invisible
-/// time, but only with proof that the message is finished: its pop may be lost or undone instead.
-verdict verdict_of_late(pointer self, const group_name& group, const delivery& what,
-                        queue_offset committed) {
-  const bool is_finished =
-    what.receipt.offset < committed
-    || std::ranges::count(self->state.acknowledged, digest_of(group, what)) > 0;
-  return is_finished && self->state.parts->clock() < what.visible_at ? verdict{} : void_handle();
 }
 
 using ack_entries = std::vector<std::pair<pb::Status*, delivery>>;
 
-/// Pre: all are of one broker and topic.
-void judge_late_acks(pointer self, const call& to, const group_name& group, const ack_entries& late,
-                     const countdown& open) {
-  if (late.empty()) return open.finish();
-  fetch_offsets query{group, {}};
-  for (const auto& [status, what] : late) {
-    write(*status, void_handle());
-    query.queues.push_back(what.receipt.queue);
-  }
-  auto wanted = request_for(self, to, query.queues.front().topic, replica_use::reader,
-                            late.front().second.broker);
-  wanted.failed = open;
-  wanted.run = [=](const relay_attempt& attempt) {
-    const auto judge = [=](const committed_offsets& known) {
-      if (!attempt.succeed()) return;
-      for (std::size_t i = 0; i < std::min(late.size(), known.positions.size()); ++i)
-        write(*late[i].first,
-              verdict_of_late(self, group, late[i].second, known.positions[i].offset));
-      open.finish();
-    };
-    attempt.port().request(attempt.who(), query, judge, attempt);
+/// Pre: all are of one broker and topic. A repeated acknowledgement succeeds within its invisible
+/// time, but only if the broker verifies that the message is finished: its pop may be lost instead.
+void settle_acks(pointer self, const call& to, const group_name& group, const ack_entries& entries,
+                 pop_outcome outcome, const countdown& open) {
+  if (entries.empty()) return open.finish();
+  settle_popped messages{group, {}, outcome};
+  for (const auto& one : entries)
+    messages.receipts.push_back(one.second.receipt);
+  const auto settled = [=](const popped_settled& result) {
+    ack_entries repeated;
+    for (std::int32_t index = 0; const auto& one : entries) {
+      if (!std::ranges::binary_search(result.late, index++)) continue;
+      if (outcome == pop_outcome::done && self->state.parts->clock() < one.second.visible_at)
+        repeated.push_back(one);
+      else
+        write(*one.first, final_refusal(self, to, group, outcome));
+    }
+    settle_acks(self, to, group, repeated, pop_outcome::verify, open);
   };
-  self->state.relay->submit(std::move(wanted));
+  const auto failed = [=](const caf::error& why) {
+    for (const auto& one : entries)
+      write(*one.first, verdict_of_settling(self, to, group, outcome, why));
+    open.finish();
+  };
+  settle(self, to, entries.front().second.broker, std::move(messages), settled, failed,
+         entries.front().second.visible_at);
 }
 
 std::optional<delivery> delivery_in(const group_name& group, const pb::Resource& topic,
@@ -137,7 +139,7 @@ bool has_valid_names(pointer self, const call& to, const Request& request) {
   return found.is_ok();
 }
 
-/// Calls `done(delivery, whether it was too late)`.
+/// Calls `done(delivery)` if the call has taken effect, and else responds.
 template <class Request, class Done>
 void settle_one(pointer self, const call& to, const Request& request, pop_outcome outcome,
                 milliseconds after, Done done) {
@@ -148,9 +150,13 @@ void settle_one(pointer self, const call& to, const Request& request, pop_outcom
   settle(
     self, to, what->broker, {group, {what->receipt}, outcome, after},
     [=, done = std::move(done)](const popped_settled& result) {
-      done(*what, !result.late.empty());
+      if (!result.late.empty()) return respond(self, to, final_refusal(self, to, group, outcome));
+      done(*what);
     },
-    [=](const caf::error& why) { respond(self, to, verdict_of_settling(why)); });
+    [=](const caf::error& why) {
+      respond(self, to, verdict_of_settling(self, to, group, outcome, why));
+    },
+    what->visible_at);
 }
 
 void respond_to_acks(pointer self, const call& to, pb::AckMessageResponse& response) {
@@ -219,36 +225,20 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
   }
   const countdown open{by_broker.size(),
                        [=](const caf::error&) { respond_to_acks(self, to, *response); }};
-  for (const auto& part : by_broker) {
-    settle_popped messages{group, {}};
-    for (const auto& one : part.second)
-      messages.receipts.push_back(one.second.receipt);
-    const auto settled = [=, entries = part.second](const popped_settled& result) {
-      ack_entries late;
-      for (std::int32_t index = 0; const auto& one : entries)
-        if (std::ranges::binary_search(result.late, index++))
-          late.push_back(one);
-        else
-          note_acknowledged(self, group, one.second);
-      judge_late_acks(self, to, group, late, open);
-    };
-    const auto failed = [=, entries = part.second](const caf::error& why) {
-      for (const auto& one : entries)
-        write(*one.first, verdict_of_settling(why));
-      open.finish();
-    };
-    settle(self, to, part.first.first, std::move(messages), settled, failed);
-  }
+  for (const auto& [place, entries] : by_broker)
+    settle_acks(self, to, group, entries, pop_outcome::done, open);
 }
 
 void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationRequest& request) {
-  const auto after = duration_of(request.invisible_duration());
+  auto after = duration_of(request.invisible_duration());
+  // A retry policy may have longer steps, and the SDK would repeat the refused call for ever.
+  if (is_push_consumer(find_member(self, key_of(to, {request.group().name()}))))
+    after = std::clamp(after, 0ms, invisible_limit);
   if (after < 0ms || after > invisible_limit)
     return respond(self, to, {pb::ILLEGAL_INVISIBLE_TIME, "the invisible time must be 0 to 12 h"});
   const auto outcome = request.suspend() ? pop_outcome::suspended : pop_outcome::again;
   const bool is_retry = request.receipt_handle().starts_with(retry_handle_prefix);
-  settle_one(self, to, request, outcome, after, [=](delivery what, bool is_late) {
-    if (is_late) return respond(self, to, void_handle());
+  settle_one(self, to, request, outcome, after, [=](delivery what) {
     what.visible_at = self->state.parts->clock() + after.count();
     pb::ChangeInvisibleDurationResponse response;
     write(*response.mutable_status(), {});
@@ -260,9 +250,8 @@ void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationReques
 
 void take_dead_letter(pointer self, const call& to,
                       pb::ForwardMessageToDeadLetterQueueRequest& request) {
-  settle_one(self, to, request, pop_outcome::hopeless, 0ms, [=](const delivery&, bool is_late) {
-    respond(self, to, is_late ? void_handle() : verdict{});
-  });
+  settle_one(self, to, request, pop_outcome::hopeless, 0ms,
+             [=](const delivery&) { respond(self, to, verdict{}); });
 }
 
 void give_back(pointer self, const call& from, const broker_name& broker, settle_popped messages) {

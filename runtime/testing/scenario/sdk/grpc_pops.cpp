@@ -98,7 +98,12 @@ public:
     if (outcome == pop_outcome::hopeless) {
       auto request = named<pb::ForwardMessageToDeadLetterQueueRequest>();
       request.set_receipt_handle(what.handle);
-      return channel_.ask<pb::StatusResponse>("ForwardMessageToDeadLetterQueue", request, ended);
+      // Only OK ends this call, and it does not say that the message is a dead letter.
+      return channel_.ask<pb::StatusResponse>(
+        "ForwardMessageToDeadLetterQueue", request, [=](const pb::StatusResponse& response) {
+          done(response.status().code() == pb::OK ? settling::ended : settling::failed,
+               what.handle);
+        });
     }
     auto request = named<pb::ChangeInvisibleDurationRequest>();
     request.set_receipt_handle(what.handle);

@@ -52,7 +52,7 @@ private:
     });
   }
 
-  /// Only a receive that has timed out is repeated with its attempt id.
+  /// As in Java's SDK, an attempt id is used until it has brought messages.
   void receive(pop_source from, std::string attempt_id) {
     if (takes_turns()) {
       const auto next = sources_.upper_bound(from);
@@ -63,9 +63,9 @@ private:
     const auto requested = host_.now();
     const callback next = [=, this] { receive(from, {}); };
     protocol_->receive(from, attempt_id, [=, this](call_end end, const std::vector<delivery>& all) {
-      if (end == call_end::timed_out)
-        return host_.after(failure_pause, [=, this] { receive(from, attempt_id); });
-      if (end == call_end::failed) return host_.after(failure_pause, next);
+      const callback again = [=, this] { receive(from, attempt_id); };
+      if (end != call_end::answered) return host_.after(failure_pause, again);
+      if (all.empty()) return again();
       if (!is_push()) return start({{all.begin(), all.end()}, requested, host_.now(), next});
       for (const auto& one : all)
         start({{one}, requested, host_.now(), [] {}});
