@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <optional>
 
+#include "actors/rules/lane_family.hpp"
+#include "actors/rules/subscription_expression.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/group_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
+#include "messages/gateway_requests.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/message_questions.hpp"
@@ -55,6 +59,49 @@ message_mark after_delivery(const cluster_questions& cluster, const broker_info&
   return {group, message_state::consumed, came ? came->failures : 0};
 }
 
+/// The defaults, if the broker is too old to have lanes or does not let the user see them.
+group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
+                           const group_name& group) {
+  const auto routes = cluster.core().routes();
+  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
+  if (!link
+      || (link->handle.node() != routes.node() && !link->capabilities.has(capability::group_flow)))
+    return {};
+  const auto found = cluster.ask<group_config>(caf::actor_cast<gateway_host_handle>(link->handle),
+                                               get_group_config{group});
+  return found ? decode_group_settings(found->json) : group_settings{};
+}
+
+bool has_retry_copy(const cluster_questions& cluster, const broker_info& broker,
+                    const group_name& group, const std::string& id) {
+  return newest_copy(cluster, broker, retry_topic_of(group), id).has_value();
+}
+
+/// Why the group does not get the message, by the rules of the broker. Nothing: it does.
+std::optional<message_state> exclusion_of(const cluster_questions& cluster,
+                                          const broker_info& broker, const group_summary& group,
+                                          const received_message& message) {
+  const queue_position place{{{std::string{message.queue_topic()}}, {message.queue_id()}},
+                             {message.queue_offset()}};
+  std::string properties;
+  for (const auto& [name, value] : message.properties())
+    append_property(properties, name, value);
+  const auto settings = settings_at(cluster, broker, group.group);
+  for (const auto& one : group.members > 0 ? group.subscriptions : settings.observed.filters)
+    if (one.topic == place.queue.topic && !selects_message(one, properties))
+      return message_state::filtered;
+  const auto lane = lane_in(settings);
+  const auto parent = lane ? lane->parent : group.group;
+  const auto family = family_with(
+    parent,
+    decode_lane_history((lane ? settings_at(cluster, broker, parent) : settings).lane_history));
+  const auto* owner = family.owner_of(place, message.store_timestamp(), properties);
+  if (owner == nullptr) return message_state::passed;
+  if (*owner != parent && has_retry_copy(cluster, broker, parent, message.msg_id()))
+    owner = &parent; // by a handover
+  return *owner == group.group ? std::nullopt : std::optional{message_state::other_lane};
+}
+
 std::vector<message_mark> marks_of(const cluster_questions& cluster, const broker_info& broker,
                                    const received_message& message) {
   std::vector<message_mark> marks;
@@ -68,9 +115,12 @@ std::vector<message_mark> marks_of(const cluster_questions& cluster, const broke
       continue;
     const auto reached = committed_offset(cluster, broker, known.group, queue);
     if (reached == no_offset && !subscribes) continue; // it has not begun in this queue
-    marks.push_back(reached > offset
-                      ? after_delivery(cluster, broker, known.group, message.msg_id())
-                      : message_mark{known.group, message_state::waits});
+    if (const auto excluded = exclusion_of(cluster, broker, known, message))
+      marks.push_back({known.group, *excluded});
+    else if (reached > offset)
+      marks.push_back(after_delivery(cluster, broker, known.group, message.msg_id()));
+    else
+      marks.push_back({known.group, message_state::waits});
   }
   return marks;
 }

@@ -56,4 +56,22 @@ TEST_CASE("message trace: who has sent and consumed a message, and who has not")
   nodes.ask({"message", "trace", "nothing"}, 3);
 }
 
+TEST_CASE("message trace: groups whose filter or lane excludes a message have not consumed it") {
+  cluster nodes;
+  nodes.start_name_server("ns");
+  nodes.start_broker("broker-a");
+  nodes.ask({"topic", "create", "orders", "--queues", "1"});
+  nodes.ask({"group", "reset", "billing", "--topic", "orders", "--to", "first"});
+  nodes.ask({"group", "lane", "create", "billing", "canary", "--filter", "TAGS = 'paid'"});
+  const auto sent = nodes.ask({"produce", "orders", "--count", "1", "--tag", "paid"});
+  nodes.ask({"produce", "orders", "--count", "1", "--tag", "refund"});
+  for (const auto* group : {"billing", "canary"})
+    nodes.ask({"consume", "orders", "--group", group, "--count", "1"});
+  nodes.ask({"consume", "orders", "--group", "refunds", "--tags", "refund", "--count", "1"});
+  const auto life = nodes.ask({"message", "trace", sent.at(0).at("msgId")});
+  CHECK(said(life, "canary") == "CONSUMED");
+  CHECK(said(life, "billing") == "OTHER_LANE");
+  CHECK(said(life, "refunds") == "FILTERED");
+}
+
 } // namespace trace_command_test

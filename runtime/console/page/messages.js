@@ -17,7 +17,7 @@ function addressOf(form) {
   const values = Object.fromEntries(new FormData(form));
   const key = values.key.trim();
   if (isId(key)) return link('message', {id: key, topic: values.topic});
-  const [broker, queue] = values.queue.includes('/') ? values.queue.split('/') : ['', values.queue];
+  const [broker, queue] = values.queue.includes('/') ? values.queue.split('/') : ['plain', values.queue];
   return link('messages', {
     topic: values.topic,
     key,
@@ -121,6 +121,9 @@ const states = {
   CONSUMED: ['good', 'consumed'],
   COMES_AGAIN: ['warn', 'retrying'],
   GIVEN_UP: ['bad', 'dead letter'],
+  FILTERED: ['plain', 'filtered out'],
+  OTHER_LANE: ['plain', 'in another lane'],
+  PASSED: ['', 'passed'],
 };
 
 export const messagePage = {
