@@ -51,7 +51,7 @@ caf::expected<static_mapping> read_static_mapping(std::string_view body) {
       return invalid_mapping("has a queue without a place");
     const auto& item = items.front();
     if (items.size() > 1 || text_at(item, "bname") != result.broker
-        || number_at(item, "logicOffset") != 0 || number_at(item, "startOffset") != 0)
+        || number_at(item, "logicOffset") > 0 || number_at(item, "startOffset") != 0)
       return remapping_refused();
     if (const auto queue = static_cast<std::size_t>(number_at(item, "queueId"));
         queue < hosted->size())
@@ -98,6 +98,7 @@ std::optional<static_mapping> static_mapping_of(const topic_config& topic) {
   return result;
 }
 
+/// With a logical offset, tools would list each queue twice: by the route, and by this mapping.
 std::string mapped_topic_body(const topic_config& topic) {
   const auto mapping = static_mapping_of(topic);
   if (!mapping) return topic_body(topic);
@@ -111,7 +112,7 @@ std::string mapped_topic_body(const topic_config& topic) {
       {{"bname", mapping->broker},
        {"queueId", queue},
        {"gen", 0},
-       {"logicOffset", 0},
+       {"logicOffset", -1},
        {"startOffset", 0},
        {"endOffset", -1},
        {"timeOfStart", -1},

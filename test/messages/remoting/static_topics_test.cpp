@@ -28,6 +28,7 @@ TEST_CASE("static topics: tools read back the mapping that they have written") {
   const auto shown = nlohmann::json::parse(mapped_topic_body(topic_with(*mapping)));
   CHECK(*read_static_mapping(shown.at("mappingDetail").dump()) == *mapping);
   CHECK(shown.at("attributes").empty());
+  CHECK(shown.at("mappingDetail").at("hostedQueues").at("1").at(0).at("logicOffset") == -1);
 }
 
 TEST_CASE("static topics: invalid mappings and remappings are refused") {
