@@ -6,6 +6,7 @@
 #include "messages/codec/lane_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
+#include "messages/topic_retention.hpp"
 #include "support/producing_stage.hpp"
 
 using namespace std::chrono_literals;
@@ -280,6 +281,41 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a handover ends if the parent does not con
   system.advance(3s);
   CHECK(lane().state == lane_state::closed);
   CHECK(pop("billing").contains("1"));
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: retries stay with a lane while its parent only pulls") {
+  queue_offset from;
+  CHECK(pull("billing", from).empty());
+  set_lane({{lane_percent_attribute, "100"}});
+  send(1);
+  queue_offset of_lane;
+  CHECK(pull("canary", of_lane) == keys{"0"});
+  const auto failed =
+    must<pulled_messages>(pull_messages{{"canary"}, {"test"}, {"orders"}, {0}, {0}, 1, 1, {}, {}});
+  must<send_receipt>(return_messages{{"canary"}, failed.records, 1, 1});
+  must<offsets_committed>(commit_offsets{{"canary"}, {"test"}, {{{{"orders"}, {0}}, {1}}}});
+  close();
+  CHECK(pull("billing", from).empty());
+  CHECK(lane().problem.starts_with("its retries wait until group billing has a push or pop"));
+  CHECK_FALSE(ask<group_deleted>(delete_group{{"canary"}}));
+  CHECK(pop("billing").empty());
+  CHECK(pop_handed_over() == keys{"0"});
+  must<group_deleted>(delete_group{{"canary"}});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a handover ends when its messages have expired") {
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  CHECK(pop("canary", "1").size() == 2);
+  must<offsets_committed>(reset_offsets{{"canary"}, {{{{"orders"}, {0}}, {0}}}});
+  close();
+  system.advance(3s);
+  CHECK(lane().state == lane_state::handing_over);
+  auto orders = must<topic_configs>(get_topic_configs{{"orders"}}).topics.at(0);
+  orders.attributes[retention_attribute] = "60s";
+  must<topic_changed>(update_topic{orders});
+  system.advance(5min);
+  CHECK(lane().state == lane_state::closed);
 }
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: a group in other use does not become a lane") {

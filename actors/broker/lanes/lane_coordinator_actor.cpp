@@ -124,8 +124,12 @@ caf::error lane_coordinator::check_deletion(const group_name& group) const {
     return make_error(errc::no_permission, "group " + group.value + " has the lane "
                                              + family->lanes.begin()->first.value
                                              + "; close and delete that first");
-  if (family->is_inactive(group) && lanes::state_of_lane(*family, group) == lane_state::closed)
-    return {};
+  if (family->is_inactive(group) && lanes::state_of_lane(*family, group) == lane_state::closed) {
+    const auto& seen = state_of(state_.get(), *family)->groups[group];
+    if (!seen.keeps_retries) return {};
+    return make_error(errc::no_permission,
+                      "lane " + group.value + " was not deleted: " + seen.problem);
+  }
   return make_error(errc::no_permission,
                     "group " + group.value + " is a lane of group " + family->parent.value
                       + "; close it, and wait until cafmq group show lists it as closed");

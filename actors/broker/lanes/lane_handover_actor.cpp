@@ -124,14 +124,23 @@ void forget_finished_topics(pointer self, const lane_family& family, const group
 
 void hand_over_lanes(pointer self, const family_pointer& family, const group_descriptions& groups) {
   auto& seen = *state_of(self, *family);
+  const bool takes_retries =
+    seen.reads_retries
+    || std::ranges::any_of(seen.readers, [](const auto& one) { return one.second.pops; });
   for (const auto& [lane, definition] : family->lanes) {
     auto& known = seen.groups[lane];
     known.problem.clear();
     if (!family->is_inactive(lane) || !known.last_active) known.last_active = self->broker.now();
     forget_finished_topics(self, *family, groups.at(lane).summary);
     if (!family->is_inactive(lane)) continue;
-    if (const auto retries = retry_topic_of(lane);
-        !has_finished_before(groups.at(lane), retries, self->broker.readable_ends(retries)))
+    const auto retries = retry_topic_of(lane);
+    const bool has_retries =
+      !has_finished_before(groups.at(lane), retries, self->broker.readable_ends(retries));
+    known.keeps_retries = has_retries && !takes_retries;
+    if (known.keeps_retries)
+      known.problem = "its retries wait until group " + family->parent.value
+                      + " has a push or pop consumer, or the lane is reopened";
+    else if (has_retries)
       begin_move(self, *family, lane, retries, {});
     for (const auto& [topic, periods] : family->history.topics) {
       if (!family->hands_over(lane, topic)) continue;

@@ -20,6 +20,7 @@ struct family_state {
     std::optional<time_point> last_active; ///< a lane's rule was in force
     std::set<topic_name> handovers;        ///< that are running
     std::int64_t handed_over = 0;
+    bool keeps_retries = false; ///< an inactive lane has some, which its parent would not read
     std::optional<time_point> last_read;
     std::set<topic_name> served; ///< it may have passed messages of these
     std::map<topic_name, subscription_watch> subscriptions; ///< of a lane
