@@ -35,7 +35,7 @@ inline constexpr bool is_inspection =
 
 /// A broker and a controller, with what they do besides their published interfaces.
 using whole_broker = broker_handle::extend_with<operations_handle>;
-using whole_controller = controller_handle::extend_with<controller_set_handle>;
+using whole_controller = controller_handle::extend_with<controller_set_handle, quorum_handle>;
 
 /// How a broker reaches its controllers.
 struct controller_access {
@@ -128,6 +128,8 @@ public:
     if (auto refused = authorize(who, message)) return failed(refused);
     const auto ask = [=, this](const controller_link& link) {
       const auto controller = caf::actor_cast<whole_controller>(link.handle);
+      if (std::is_same_v<Request, list_replicas> && !link.capabilities.has(capability::quorums))
+        return failed(make_error(errc::not_supported, "this controller lists no replicas"));
       if constexpr (administrative_change<Request>)
         change(who, controller, message, done, failed);
       else

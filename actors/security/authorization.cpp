@@ -141,6 +141,7 @@ access_needs needs_of(const get_traffic&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_settings&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const list_transactions&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_controller_status&) { return {cluster_need(may_get)}; }
+access_needs needs_of(const list_replicas&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_controller_set&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_drain_status&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const inspect_broker&) { return {cluster_need(may_get)}; }

@@ -15,6 +15,7 @@
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
+#include "messages/replica_state.hpp"
 #include "messages/scheduled.hpp"
 #include "messages/transactions.hpp"
 
@@ -101,6 +102,7 @@ access_needs needs_of(const get_settings&);
 access_needs needs_of(const list_transactions&);
 access_needs needs_of(const get_controller_status&);
 access_needs needs_of(const get_controller_set&);
+access_needs needs_of(const list_replicas&);
 access_needs needs_of(const get_drain_status&);
 access_needs needs_of(const inspect_broker&);
 

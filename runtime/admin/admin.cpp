@@ -67,7 +67,7 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
   if (const auto last = administration::forget_at_controllers(cluster, name); last && !forgotten) {
     forgotten.emplace();
     forgotten->broker = name;
-    forgotten->address = last->address;
+    forgotten->address = *last;
   }
   if (!forgotten)
     refuse(errc::broker_not_exist,
@@ -154,6 +154,13 @@ result<access_answer> admin::access(const broker_info& broker, const access_requ
 result<std::vector<controller_report>>
 admin::controllers(const std::vector<std::string>& addresses) {
   return result_of([&] { return administration::controllers(*cluster_, addresses); });
+}
+result<std::vector<broker_replicas>> admin::replicas(const std::string& leader) {
+  return result_of([&] {
+    auto found = administration::replicas_at(*cluster_, leader);
+    if (!found) refuse(found.error());
+    return std::move(found->brokers);
+  });
 }
 result<promotion> admin::promote(const broker_name& broker, std::int64_t member) {
   return result_of([&] { return administration::promote(*cluster_, broker, member); });

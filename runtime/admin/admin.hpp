@@ -82,6 +82,9 @@ public:
                                             const std::vector<std::string>& removed);
   /// Controllers at these addresses, as `broker_status` names them.
   result<std::vector<controller_report>> controllers(const std::vector<std::string>& addresses);
+  /// The replicas that the leading controller, at this address, has recorded. Failures: is_slave;
+  /// not_supported, before release 1.3.
+  result<std::vector<broker_replicas>> replicas(const std::string& leader);
   /// Makes this member the master of its broker name, and waits until it takes messages. Nothing is
   /// lost. Failures: invalid_parameter, when no controllers decide, or the member has not all
   /// messages yet; broker_not_exist; request_timeout, when no controller leads.

@@ -18,6 +18,7 @@
 #include "messages/operations.hpp"
 #include "messages/reachability.hpp"
 #include "messages/received_message.hpp"
+#include "messages/replica_state.hpp"
 #include "messages/store_findings.hpp"
 #include "messages/topic.hpp"
 #include "messages/transactions.hpp"

@@ -169,6 +169,18 @@ std::vector<std::string> controllers_of_brokers(const cluster_questions& cluster
   return found;
 }
 
+/// A replica that `forget_reign` removes while others of its broker name run.
+std::optional<known_replica> removable_replica(const cluster_questions& cluster,
+                                               const std::string& leader, const broker_name& name) {
+  if (const auto listing = replicas_at(cluster, leader))
+    for (const auto& [current, replicas] : listing->brokers)
+      for (const auto& one : replicas)
+        if (current.broker == name && !one.is_running
+            && std::ranges::count(current.in_sync, one.id) == 0)
+          return one;
+  return std::nullopt;
+}
+
 void await_controllers(const cluster_questions& cluster, const std::vector<std::string>& wanted) {
   constexpr std::chrono::milliseconds between_looks{50};
   const auto is_led = [&] {
@@ -189,18 +201,32 @@ void await_controllers(const cluster_questions& cluster, const std::vector<std::
 
 } // namespace
 
-std::optional<reign> forget_at_controllers(const cluster_questions& cluster,
-                                           const broker_name& name) {
-  if (std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0) return std::nullopt;
+caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
+                                           const std::string& leader) {
+  auto& core = cluster.core();
+  const auto link = cluster.ask<controller_link>(core.connector(), connect_controller{leader});
+  if (!link) return link.error();
+  // Over the remoting protocol, the broker that relays the request knows the capabilities.
+  if (!link->capabilities.has(capability::quorums) && link->handle.node() != core.system().node())
+    return make_error(errc::not_supported, "this controller lists no replicas");
+  return cluster.ask<replica_listing>(caf::actor_cast<quorum_handle>(link->handle),
+                                      list_replicas{});
+}
+
+std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
+                                                 const broker_name& name) {
+  const bool is_registered = std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;
   for (const auto& one : controllers(cluster, controllers_of_brokers(cluster, false))) {
     if (!one.status || one.status->leader != one.status->id
         || std::ranges::count(one.status->reigns, name, &reign::broker) == 0)
       continue;
+    const auto stopped = removable_replica(cluster, one.address, name);
+    if (is_registered && !stopped) break;
     const auto leader = leader_of(cluster, {one.address}).handle;
     auto last =
       cluster.ask<reign>(caf::actor_cast<controller_set_handle>(leader), forget_reign{name});
     if (!last) refuse(last.error());
-    return std::move(*last);
+    return is_registered ? stopped->address : last->address;
   }
   return std::nullopt;
 }

@@ -16,14 +16,18 @@ promotion force_promote(const cluster_questions& cluster, const broker_name& nam
                         std::int64_t member, const std::string& address);
 done send_again(const cluster_questions& cluster, send_batch message, const broker_name& broker);
 
+caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
+                                           const std::string& leader);
+
 /// As `admin::change_controllers`.
 controller_set change_controller_set(const cluster_questions& cluster,
                                      const std::vector<std::string>& added,
                                      const std::vector<std::string>& removed);
 
-/// The controllers forget a broker name of which no replica is registered. Returns its last master;
-/// nullopt: no leading controller knows it.
-std::optional<reign> forget_at_controllers(const cluster_questions& cluster,
-                                           const broker_name& name);
+/// The controllers forget a broker name of which no replica is registered, and else its stopped
+/// replicas. Returns the address of its last master, or of such a replica; nullopt: no leading
+/// controller has anything to forget.
+std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
+                                                 const broker_name& name);
 
 } // namespace cafmq::administration

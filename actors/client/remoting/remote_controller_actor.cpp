@@ -13,9 +13,10 @@ namespace cafmq::remote {
 
 namespace {
 
-using controller_inbox = typed_handle<controller_status(get_controller_status),
-                                      reign(promote_member), controller_set(get_controller_set),
-                                      controller_set(change_controllers), reign(forget_reign)>;
+using controller_inbox =
+  typed_handle<controller_status(get_controller_status), reign(promote_member),
+               controller_set(get_controller_set), controller_set(change_controllers),
+               reign(forget_reign), replica_listing(list_replicas)>;
 
 /// A broker responds with not_supported if it does not use this controller. The next one is
 /// asked then, and also if the connection has ended.
@@ -68,6 +69,9 @@ controller_inbox::behavior_type remote_controller(controller_inbox::pointer self
     },
     [=](const forget_reign& request) {
       return ask_controller<reign>(self, address, connector, request);
+    },
+    [=](const list_replicas& request) {
+      return ask_controller<replica_listing>(self, address, connector, request);
     },
     [=](const get_controller_set& request) {
       return ask_controller<controller_set>(self, address, connector, request);

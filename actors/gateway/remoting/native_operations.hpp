@@ -18,7 +18,7 @@ using native_operations =
                  reset_offsets, list_transactions, get_broker_status, get_traffic, get_settings,
                  access_request, get_controller_status, promote_member, change_settings,
                  get_drain_status, get_controller_set, change_controllers, forget_reign,
-                 configure_group, describe_lanes, get_group_config>;
+                 configure_group, describe_lanes, get_group_config, list_replicas>;
 
 template <class Request, class... Others>
 inline constexpr bool is_one_of = (std::is_same_v<Request, Others> || ...);
@@ -26,6 +26,6 @@ inline constexpr bool is_one_of = (std::is_same_v<Request, Others> || ...);
 template <class Request>
 inline constexpr bool is_for_controller =
   is_one_of<Request, get_controller_status, promote_member, get_controller_set, change_controllers,
-            forget_reign>;
+            forget_reign, list_replicas>;
 
 } // namespace cafmq::gateway

@@ -40,6 +40,13 @@ const reign* reign_of(const cluster_report& report, const broker_name& name) {
   return found == reigns.end() ? nullptr : &*found;
 }
 
+std::span<const known_replica> recorded_replicas(const broker_name& name,
+                                                 const cluster_report& report) {
+  for (const auto& one : report.replicas)
+    if (one.reign.broker == name) return one.replicas;
+  return {};
+}
+
 /// Of a replica that does not say it, from the controllers or from its master.
 std::int64_t id_at(const std::string& address, const broker_name& name, std::int64_t registered,
                    const cluster_report& report) {
@@ -47,6 +54,8 @@ std::int64_t id_at(const std::string& address, const broker_name& name, std::int
   if (const auto* current = reign_of(report, name);
       current != nullptr && current->address == address)
     return current->master;
+  for (const auto& one : recorded_replicas(name, report))
+    if (one.address == address) return one.id;
   for (const auto& [broker, status] : report.brokers)
     if (status)
       for (const auto& copy : status->replication.copies)
@@ -215,7 +224,6 @@ result<cluster_report> look_at(admin& cluster) {
   if (known == nullptr) return failure{errc::no_name_server, "no name server responds"};
   const auto brokers = brokers_of(*known);
   report.missing = known->missing;
-  report.stopped_slaves = known->stopped_slaves;
   report.asked = system_wall_clock()();
   auto answers = cluster.statuses(brokers);
   report.answered = system_wall_clock()();
@@ -239,6 +247,9 @@ result<cluster_report> look_at(admin& cluster) {
   auto asked = cluster.controllers({controllers.begin(), controllers.end()});
   if (!asked) return asked.error();
   report.controllers = *std::move(asked);
+  for (const auto& [address, status] : report.controllers)
+    if (status && status->leader == status->id)
+      if (auto recorded = cluster.replicas(address)) report.replicas = *std::move(recorded);
   return report;
 }
 
@@ -264,11 +275,13 @@ std::vector<stopped_replica> stopped_replicas_of(const cluster_report& report) {
   for (const auto& current : reigns_of(report)) {
     if (current.epoch == 0) continue;
     std::map<std::int64_t, std::string> known{{current.master, current.address}};
-    for (const auto& one : report.stopped_slaves)
-      if (one.broker == current.broker) known.try_emplace(one.broker_id, one.address);
+    for (const auto& one : recorded_replicas(current.broker, report))
+      if (!one.is_running) known.try_emplace(one.id, one.address);
     for (const auto id : current.in_sync)
       known.try_emplace(id);
-    const auto reported = reported_ids(current.broker, report);
+    auto reported = reported_ids(current.broker, report);
+    for (const auto& one : recorded_replicas(current.broker, report))
+      if (one.is_running) reported.insert(one.id); // it is starting
     for (const auto& [id, address] : known)
       if (!reported.contains(id))
         result.push_back({current.broker, id, address, id == current.master});

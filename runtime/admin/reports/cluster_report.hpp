@@ -23,7 +23,7 @@ struct cluster_report {
   wall_time_ms answered = 0;
   std::map<std::string, broker_settings> settings{}; ///< of the masters, by address
   std::vector<name_server_report> name_servers{};
-  std::vector<missing_broker> stopped_slaves{};
+  std::vector<broker_replicas> replicas{}; ///< as the controllers have recorded them
   /// Of replicas in other processes that have any, by address.
   std::map<std::string, std::vector<store_finding>> findings{};
 

@@ -201,6 +201,7 @@ row row_of(const configure_group&) {
     {on_group(may_update), {"Group:canary", may_update}});
 }
 row row_of(const get_drain_status& x) { return native(x, {on_cluster(may_get)}); }
+row row_of(const list_replicas& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const get_controller_set& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const change_controllers& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const forget_reign& x) { return native(x, {on_cluster(may_update)}); }

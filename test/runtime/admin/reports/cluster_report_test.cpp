@@ -153,7 +153,10 @@ TEST_CASE("cluster report: a name server is judged by what its clients get") {
 TEST_CASE("cluster report: what the controllers know and nobody runs is stopped") {
   cluster_report report{
     {controlled(member(1, broker_duty::leading))}, {}, {leading_controller({1, 2})}};
-  report.stopped_slaves = {{{"shops"}, {"broker-a"}, 3, "127.0.0.1:10913", 1'000}};
+  report.replicas = {
+    {report.controllers[0].status->reigns[0],
+     {{1, "127.0.0.1:10911", true, true, replica_fault::slow_disk}, {3, "127.0.0.1:10913"}}}};
+  CHECK(holds(all_problems(report), "replica 1 of broker broker-a at 127.0.0.1:10911 is slow"));
   CHECK(holds(all_problems(report), "replica 2 of broker broker-a is stopped"));
   CHECK(holds(replication_drawing(report, now), "└─ slave 3    127.0.0.1:10913  stopped"));
   CHECK(is_well(report));
