@@ -1,3 +1,4 @@
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
@@ -24,10 +25,11 @@ public class RemotingTraffic {
       messages.forEach(one -> Traffic.delivered(one.getBody()));
       return ConsumeOrderlyStatus.SUCCESS;
     });
-    consumer.start();
+    AtomicBoolean consumes = new AtomicBoolean();
     Traffic.send((body, group) -> {
       SendResult sent = producer.send(new Message(name, body), (queues, message, unused) -> queues.get(group % queues.size()), null);
       if (sent.getSendStatus() != SendStatus.SEND_OK) throw new IllegalStateException(sent.getSendStatus().name());
+      if (!consumes.getAndSet(true)) consumer.start(); // it cannot wait for a cold JVM's first TLS handshake
     });
   }
 }
