@@ -61,7 +61,7 @@ TEST_CASE("message trace: groups whose filter or lane excludes a message have no
   nodes.start_name_server("ns");
   nodes.start_broker("broker-a");
   nodes.ask({"topic", "create", "orders", "--queues", "1"});
-  nodes.ask({"group", "reset", "billing", "--topic", "orders", "--to", "first"});
+  nodes.ask({"group", "set", "billing"});
   nodes.ask({"group", "lane", "create", "billing", "canary", "--filter", "TAGS = 'paid'"});
   const auto sent = nodes.ask({"produce", "orders", "--count", "1", "--tag", "paid"});
   nodes.ask({"produce", "orders", "--count", "1", "--tag", "refund"});

@@ -254,7 +254,9 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered lane with a narrower filter get
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: a topic that its consumers ignore goes to the parent") {
   set_lane({{lane_percent_attribute, "100"}});
-  join_consumer_group member{.group = {"canary"}, .client = {"canary-1"}};
+  join_consumer_group member;
+  member.group = {"canary"};
+  member.client = {"canary-1"};
   member.subscriptions = {{{"invoices"}}};
   send(2);
   for (int round = 0; round < 12; ++round) {
@@ -275,7 +277,9 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a handover ends if the parent does not con
   close();
   system.advance(3s);
   CHECK(lane().state == lane_state::handing_over);
-  join_consumer_group member{.group = {"billing"}, .client = {"billing-1"}};
+  join_consumer_group member;
+  member.group = {"billing"};
+  member.client = {"billing-1"};
   member.subscriptions = {{{"invoices"}}};
   REQUIRE(system.ask_from<group_joined>(puller, broker("a"), member));
   system.advance(3s);
