@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/rules/light_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/security/authorization.hpp"
 #include "messages/codec/compression.hpp"
@@ -64,7 +65,8 @@ bool is_internal_topic(const topic_name& topic) {
 }
 
 bool mixes_topics(const topic_name& topic) {
-  return is_retry_topic(topic) || is_dead_letter_topic(topic) || is_internal_topic(topic);
+  return is_retry_topic(topic) || is_dead_letter_topic(topic) || is_internal_topic(topic)
+         || has_light_prefix(topic.value);
 }
 
 bool may_read(const principal& who, const message_origin& message) {

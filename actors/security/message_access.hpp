@@ -14,7 +14,8 @@ namespace cafmq::gateway {
 
 /// The broker's own topics, and the trace topic. No wildcard policy lets a user consume them.
 bool is_internal_topic(const topic_name& topic);
-/// Internal, retry and dead-letter topics: each of their messages needs `may_read`.
+/// Internal, retry and dead-letter topics, and light queues: each of their messages needs
+/// `may_read`.
 bool mixes_topics(const topic_name& topic);
 
 /// What decides who may read a message.

@@ -83,6 +83,16 @@ TEST_CASE("message_access: a forbidden retry or dead letter is neither given nor
   }
 }
 
+TEST_CASE("message_access: a light queue gives no message of a forbidden topic") {
+  const topic_name queue{"%LMQ%anna%"};
+  const auto allowed = pulled_from("orders", property::keys, {"key"});
+  const auto denied = pulled_from("wages", property::keys, {"key"});
+  CHECK(readable_part(reader(), queue, allowed)->count == 1);
+  CHECK(code_of(readable_part(reader(), queue, denied).error()) == errc::no_permission);
+  CHECK(readable_part(reader(), {{queue, {0}}, {}, 0, 1, allowed.records, {1}}).count == 1);
+  CHECK(readable_part(reader(), {{queue, {0}}, {}, 0, 1, denied.records, {1}}).count == 0);
+}
+
 TEST_CASE("message_access: traces belong to their topic, and a consumer's to its group") {
   const auto trace_of = [](trace_kind kind, const std::string& topic) {
     trace_record one;
