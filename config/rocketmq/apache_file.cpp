@@ -14,26 +14,15 @@ namespace {
 
 constexpr const char* command_line = "--set";
 
-/// Numbers, flags and names that decide about data, durability or access.
+/// Numbers, flags and names that decide about data, durability or access. They are told by their
+/// words, so that a new key of such a subject is covered.
 bool is_critical(std::string_view key) {
-  static const std::set<std::string_view> keys{"aclEnable",
-                                               "allAckInSyncStateSet",
-                                               "authenticationEnabled",
-                                               "authorizationEnabled",
-                                               "brokerPermission",
-                                               "brokerRole",
-                                               "cleanFileForciblyEnable",
-                                               "enableControllerInNamesrv",
-                                               "enableControllerMode",
-                                               "enableDLegerCommitLog",
-                                               "fileReservedTime",
-                                               "flushDiskType",
-                                               "inSyncReplicas",
-                                               "listenPort",
-                                               "minInSyncReplicas",
-                                               "trustedNetwork",
-                                               "useTLS"};
-  return keys.contains(key);
+  constexpr std::string_view words[] = {
+    "aclenable",   "authentication", "authorization", "brokerrole",    "cleanfile", "controller",
+    "diskmaxused", "diskspace",      "dleger",        "flushdisktype", "insync",    "listenport",
+    "permission",  "quota",          "reservedtime",  "tieredstore",   "tls",       "trusted"};
+  const auto name = lower_case(key);
+  return std::ranges::any_of(words, [&](auto word) { return name.find(word) != name.npos; });
 }
 
 /// What the writer of a value meant: without a comment, quotes, blanks and letter case.
@@ -143,20 +132,20 @@ std::string apache_file::text(const std::string& key) {
 }
 
 bool apache_file::flag(const std::string& key, bool usual) {
-  const auto* value = read(key);
-  if (value == nullptr) return usual;
-  if (lower_case(*value) == "true") return true;
-  if (intention_of(*value) != "false") report_misread(key, "false", value->empty());
+  if (!has(key)) return usual;
+  const auto value = text(key);
+  if (lower_case(value) == "true") return true;
+  if (intention_of(value) != "false") report_misread(key, "false", value.empty());
   return false;
 }
 
 std::int64_t apache_file::number(const std::string& key, std::int64_t usual) {
-  const auto* value = read(key);
-  if (value == nullptr) return usual;
-  if (const auto parsed = java_number(*value)) return *parsed;
-  const auto meant = java_number(intention_of(*value));
-  const bool keeps_longer = key == "fileReservedTime" && meant && *meant < usual;
-  if (meant != usual) report_misread(key, std::to_string(usual), value->empty() || keeps_longer);
+  if (!has(key)) return usual;
+  const auto value = text(key);
+  if (const auto parsed = java_number(value)) return *parsed;
+  const auto meant = java_number(intention_of(value));
+  const bool keeps_longer = key.ends_with("ReservedTime") && meant && *meant >= 0 && *meant < usual;
+  if (meant != usual) report_misread(key, std::to_string(usual), value.empty() || keeps_longer);
   return usual;
 }
 

@@ -15,9 +15,17 @@ TEST_CASE("apache_file: values are read by Apache's rules") {
   CHECK(broker.slave_timeout.count() == 2);
 }
 
+TEST_CASE("apache_file: blanks around a value are ignored") {
+  const auto broker = fake_machine{}.broker(
+    "slaveReadEnable= true \nfileReservedTime=168\t\nminInSyncReplicas=1 \nslaveTimeout=\\ 7 ");
+  CHECK(broker.slave_read_enable);
+  CHECK(broker.store.file_reserved_time.count() == 168);
+  CHECK(broker.slave_timeout.count() == 7);
+}
+
 TEST_CASE("apache_file: what Apache misreads without harm is read the same way, with a note") {
   const auto found = fake_machine{}.read(
-    "autoCreateTopicEnable=true \nmaxMessageSize=1024*1024\nfileReservedTime=48 \n"
+    "autoCreateTopicEnable=true # on\nmaxMessageSize=1024*1024\nfileReservedTime=48 # hours\n"
     "listenPort=10911 \nflushDiskType=ASYNC_FLUSH # fast");
   REQUIRE(to_lines(found.read.faults) == "");
   CHECK_FALSE(found.read.values.broker.auto_create_topic_enable);
@@ -28,10 +36,12 @@ TEST_CASE("apache_file: what Apache misreads without harm is read the same way, 
 
 TEST_CASE("apache_file: a line about data, durability or access that Apache misreads is refused") {
   for (const char* line :
-       {"aclEnable=true ", "authenticationEnabled=yes", "authorizationEnabled=\"true\"",
+       {"aclEnable=true # on", "authenticationEnabled=yes", "authorizationEnabled=\"true\"",
         "flushDiskType=sync_flush", "flushDiskType=SYNC_FLUSH # safe", "brokerRole=Slave",
-        "fileReservedTime=168 ", "fileReservedTime=7d", "enableControllerMode=true # new",
-        "\xEF\xBB\xBFstorePathRootDir=/data", "storePathRootDir=C:\\users"})
+        "fileReservedTime=168 # a week", "tieredStoreFileReservedTime=365d",
+        "deadLetterReservedTime=1y", "diskSpaceWarningLevelRatio=80%", "fileReservedTime=7d",
+        "enableControllerMode=true # new", "\xEF\xBB\xBFstorePathRootDir=/data",
+        "storePathRootDir=C:\\users"})
     CHECK_MESSAGE(fake_machine{}.refuses(line), line);
 }
 
