@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
-using names = std::vector<std::string>;
+using node_names = std::vector<std::string>;
 
 /// What docs/guarantees.md promises, beyond the check interval of a load balancer.
 constexpr auto promised_pause = 5s;
@@ -174,7 +174,7 @@ private:
   }
 
   void disturb_disk() {
-    names disks{replica(machine_)};
+    node_names disks{replica(machine_)};
     if (random_.chance(50)) disks.push_back(controller(machine_));
     if (random_.chance(35)) {
       // A controller exits when its disk fails.
@@ -184,15 +184,15 @@ private:
     add({.what = deed::stall_disk, .who = disks, .by = by}, deed::stall_disk);
   }
 
-  names other_servers() const {
-    names all;
+  node_names other_servers() const {
+    node_names all;
     for (std::size_t machine = 0; machine < liveness_machines; ++machine)
       if (machine != machine_) std::ranges::copy(processes_on(story_, machine), back_inserter(all));
     return all;
   }
 
-  names clients() const {
-    names all;
+  node_names clients() const {
+    node_names all;
     for (const auto& client : story_.clients)
       all.push_back(client.name);
     return all;
@@ -200,11 +200,11 @@ private:
 
   enum class direction : std::uint8_t { both, outgoing, incoming };
 
-  void cut(const names& own, const names& others, direction way = direction::both) {
+  void cut(const node_names& own, const node_names& others, direction way = direction::both) {
     for (const auto& here : own)
       for (const auto& there : others)
         add({.what = deed::cut,
-             .who = way == direction::incoming ? names{there, here} : names{here, there},
+             .who = way == direction::incoming ? node_names{there, here} : node_names{here, there},
              .one_way = way != direction::both},
             deed::heal);
   }
@@ -226,7 +226,8 @@ private:
     const auto spared = random_.one_of<std::size_t>({0, 0, 0, 1, 2});
     for (std::size_t distance = 1; distance < liveness_machines; ++distance) {
       const auto others = processes_on(story_, (machine_ + distance) % liveness_machines);
-      if (distance != spared) cut(own, role < others.size() ? names{others[role]} : others, way);
+      if (distance != spared)
+        cut(own, role < others.size() ? node_names{others[role]} : others, way);
     }
   }
 
