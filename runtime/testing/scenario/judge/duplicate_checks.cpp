@@ -46,7 +46,8 @@ public:
     if (is_grpc)
       add(allowance::grpc_resend, message.attempts - 1);
     else if (uses_remoting(client_of(message)))
-      add(allowance::remoting_resend, interruptions(seen_, message) + outages_met(message));
+      add(allowance::remoting_resend,
+          interruptions(seen_, message) + outages_met(message) + proxies_cut_off(message));
     else
       add(allowance::late_request, outages_met(message));
     add(allowance::torn_batch, tears_met(message));
@@ -108,6 +109,18 @@ private:
             && std::ranges::count(message.stored_on, broker_name_of(seen_.of, one.process)) > 0);
       return is_involved && one.from <= seen_.send_ended(message)
              && one.to + one.latency >= message.sent_at;
+    });
+  }
+
+  /// A proxy that is cut off closes its connections. Its clients send again through another one,
+  /// and what it has passed on arrives when the link is back.
+  std::int64_t proxies_cut_off(const message_fate& message) const {
+    if (!seen_.of.proxies) return 0;
+    return std::ranges::count_if(seen_.of.name_servers, [&](const std::string& proxy) {
+      return std::ranges::any_of(outages_, [&](const outage& one) {
+        return one.process == proxy && one.from <= seen_.send_ended(message)
+               && one.to >= message.sent_at;
+      });
     });
   }
 
