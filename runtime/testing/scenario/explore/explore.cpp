@@ -321,7 +321,8 @@ story invent_short(std::uint64_t seed, checking mode) {
 story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient); }
 
 story invent(std::uint64_t seed, family of) {
-  if (of == family::liveness) return invent_liveness(seed);
+  if (of == family::liveness || (of == family::strict && seed % 7 >= 5))
+    return invent_liveness(seed);
   if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);
   // 7 is coprime to the periods of the short family's features.

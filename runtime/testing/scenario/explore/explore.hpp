@@ -15,7 +15,7 @@ enum class family : std::uint8_t {
   by_seed,       ///< short below `mixed_seeds_from`; from there on three of seven are long-running
   short_running, ///< `invent`: seconds, with faults at exact moments
   long_running,  ///< `invent_long`: weeks, with retention and operator steps
-  strict,        ///< both kinds, on three replicas, of which one at a time is faulty
+  strict,        ///< both kinds and `liveness`, on three replicas; one at a time is faulty
   grpc,          ///< `invent_grpc`: gRPC clients and remoting pops, with message groups
   lanes,         ///< `invent_lanes`: the same with lanes, and also with push consumers
   liveness,      ///< `invent_liveness`: strict ones in which a fault stays, and service must go on

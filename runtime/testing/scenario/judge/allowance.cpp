@@ -17,7 +17,9 @@ static_assert(is_table_complete(), "allowance_table needs one row for each enume
 } // namespace
 
 bool applies(allowance which, const story& of) {
-  return !of.is_strict || !allowance_table[static_cast<std::size_t>(which)].excuses_loss;
+  return !of.is_strict
+         || (!allowance_table[static_cast<std::size_t>(which)].excuses_loss
+             && which != allowance::operator_election);
 }
 
 allowance_counts::allowance_counts(std::string_view text) {

@@ -127,7 +127,7 @@ inline constexpr std::array allowance_table{
   allowance_row{allowance::operator_election, "operator-election"},
 };
 
-/// False for the allowances that excuse a loss, if the scenario is strict.
+/// In a strict scenario, false for those that excuse a loss or the need for an operator.
 bool applies(allowance which, const story& of);
 
 /// How often each allowance was used, in one run or in many.

@@ -256,6 +256,8 @@ virtual_performance::force_master(const std::string& broker,
 
 /// No step has ordered this, so it excuses no loss: what the others set aside must be sent again.
 caf::error virtual_performance::elect_by_hand(const std::string& broker) {
+  if (!applies(allowance::operator_election, story_))
+    return make_error(errc::invalid_parameter, "a strict scenario has no operator for that");
   auto problem = force_master(broker, [](const std::string&) {});
   if (problem) return problem;
   has_elected_by_hand_ = true;

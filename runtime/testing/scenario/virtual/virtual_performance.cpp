@@ -380,9 +380,6 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
       wait = std::min(2 * wait, longest_wait);
       topics_.go_on();
       if (is_long) help_to_settle(so_far);
-      for (const auto& broker : broker_names(story_))
-        if (story_.is_strict && !is_long && master_of(broker).empty())
-          elect_if_stuck(broker, so_far);
       for (const auto& name : processes_) // some may have been about to stop
         static_cast<void>(start(name));
     }

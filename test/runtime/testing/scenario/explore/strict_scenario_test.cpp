@@ -9,6 +9,7 @@ namespace cafmq::scenario::strict_scenario_test {
 TEST_CASE("strict scenarios: they are valid, of both kinds, and stay strict in their file") {
   int long_ones = 0;
   int wipes = 0;
+  int live_ones = 0;
   for (std::uint64_t seed = 1; seed <= 70; ++seed) {
     CAPTURE(seed);
     const auto made = invent(seed, family::strict);
@@ -17,9 +18,11 @@ TEST_CASE("strict scenarios: they are valid, of both kinds, and stay strict in t
     CHECK(read.what == made);
     CHECK(read.what.is_strict);
     long_ones += is_long_running(made) ? 1 : 0;
+    live_ones += made.pause_max ? 1 : 0;
     wipes += has_step(made, {deed::wipe_disk}) ? 1 : 0;
   }
   CHECK(long_ones == 30);
+  CHECK(live_ones == 20);
   CHECK(wipes > 5);
 }
 
