@@ -110,7 +110,7 @@ TEST_CASE_FIXTURE(tier_stage, "L17 look-up: only a position that a queue lists h
   for (const std::int64_t offset : {0, 1, 2, -1, 1'000})
     for (const std::uint8_t crc_error : {0, 1}) {
       std::vector<std::uint8_t> inner;
-      encode_draft(inner, {.topic = "orders", .body = "forged"});
+      encode_draft(inner, {.topic = "orders", .body = "forged", .properties = {}});
       stamp_record(inner, {{0}, {offset}, store->end() + body_at, first.store_timestamp, 1, 1});
       inner[crc_at + 3] ^= crc_error;
       stored.insert(put("orders", {inner.begin(), inner.end()}).first_position);

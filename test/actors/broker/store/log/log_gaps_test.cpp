@@ -108,7 +108,7 @@ TEST_CASE("log_gaps: a unit's record is told from any other, and damage from a w
 TEST_CASE("L17 log_gaps: a record inside the body of a torn or corrupt one is not believed") {
   constexpr std::int64_t body_at = 88;
   std::vector<std::uint8_t> inner;
-  encode_draft(inner, {.topic = "wages", .body = "forged"});
+  encode_draft(inner, {.topic = "wages", .body = "forged", .properties = {}});
   stamp_record(inner, {{0}, {0}, {body_at}, memory_log::store_time, 0x7F000001, 10911});
   memory_log whole;
   whole.add(std::string{inner.begin(), inner.end()} + std::string(40, 'x'));
