@@ -68,6 +68,22 @@ void put_off_all(pointer self, const questions& all) {
     self->state.table.put_off(half, self->state.parts.clock());
 }
 
+void give_up_copies(pointer self, const questions& all) {
+  for (const auto& half : all.copied)
+    self->state.table.put_off(half, self->state.parts.clock());
+  decide_waiting(self);
+}
+
+/// Copies without a receipt may be stored before `end`. Their transactions stay held until that
+/// is read, or a copy would outlive the decision and be decided again.
+void find_copies(pointer self, const questions_ptr& all, queue_offset end) {
+  learn_open(self, true, [=] {
+    const auto unread = self->state.table.unread(1);
+    if (unread.empty() || unread.front() >= end) return give_up_copies(self, *all);
+    self->delayed_send(self, 10 * short_rest, recovery_step{[=] { find_copies(self, all, end); }});
+  });
+}
+
 void copy(pointer self, questions& all, const record_view& half) {
   if (all.copies.size() + static_cast<std::size_t>(half.size) > self->state.parts.batch_bytes_max
       && !all.copies.empty())
@@ -121,9 +137,8 @@ void store_copies(pointer self, const questions_ptr& all) {
       },
       [=](const caf::error& why) {
         log::debug("half-not-copied", "transaction checks are postponed: ", sentence(why));
-        for (const auto& half : all->copied)
-          self->state.table.put_off(half, self->state.parts.clock());
-        decide_waiting(self);
+        if (code_of(why) != errc::outcome_unknown) return give_up_copies(self, *all);
+        find_copies(self, all, self->state.parts.end(half_topic));
       });
 }
 
