@@ -61,7 +61,8 @@ public:
   std::optional<replica_record> due_record(const broker_name& broker, time_point now) const;
   /// Forgets the replicas that are neither running nor in sync. nullopt: there are none.
   std::optional<replica_record> without_stopped(const broker_name& broker, time_point now);
-  /// Whether some broker name has a master that this leader has not heard lately.
+  /// Whether some broker name has a master that is faulty, or that this leader has not heard
+  /// lately.
   bool misses_master(time_point now) const;
   /// Who of those in sync is known not to live.
   std::vector<std::int64_t> gone(const broker_name& broker, time_point now) const;

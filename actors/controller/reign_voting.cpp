@@ -21,7 +21,8 @@ const reign_course::member_state* reign_course::running_master(const registered_
 bool reign_course::misses_master(time_point now) const {
   return std::ranges::any_of(agreed_.all(), [&](const auto& one) {
     const auto name = names_.find(one.first);
-    return name == names_.end() || running_master(one.second, name->second, now) == nullptr;
+    return name == names_.end() || name->second.faulty_since
+           || running_master(one.second, name->second, now) == nullptr;
   });
 }
 

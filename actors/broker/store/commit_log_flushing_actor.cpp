@@ -23,7 +23,7 @@ constexpr std::int64_t unsynced_bytes_max = std::int64_t{8} * 1024 * 1024;
 void commit_log_state::flush_tick() {
   close_burst(); // under load one is always open, and nothing of this can be done within it
   // A probe writes behind the end and syncs what the flusher syncs.
-  if (store().needs_probe() && !under_way) store().probe();
+  if (store().refusal() && !under_way) store().probe();
   tell_change();
   tell_damage();
   watch_clock();

@@ -196,7 +196,13 @@ void message_store::undo_burst() {
 
 bool message_store::probe() {
   assert(!has_burst());
-  repair_.run(synced_, visible_);
+  if (repair_.is_due()) repair_.run(synced_, visible_);
+  // Another program may have made room. Until it is noticed, this replica is no use to a quorum.
+  if (repair_.is_disk_full() && contents_->directory.keeps_messages()
+      && contents_->directory.used_percent() <= contents_->config.disk_space_warning_level_ratio) {
+    contents_->directory.keep_reserve();
+    repair_.set_disk_full(false);
+  }
   look_at_disk(); // the room may come from the reserve, which is not for messages
   return !refusal();
 }
