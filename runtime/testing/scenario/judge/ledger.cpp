@@ -218,8 +218,18 @@ private:
     return !entry.member().broadcasting && entry.first(happening::failed) == nullptr
            && std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
                 return one.what == fact::progress && one.who == entry.member().group
-                       && has_passed(one, entry, place) && !expiry_at(entry, one.at);
+                       && has_passed(one, entry, place) && !expiry_at(entry, one.at)
+                       && !may_reuse_offset(entry, one.at);
               });
+  }
+
+  /// A delayed message gets its offset when it is due. If a store goes back after `since`, that
+  /// offset may have been another message's until then.
+  bool may_reuse_offset(const ledger_entry& entry, story_time since) const {
+    const bool is_delayed = entry.sender().delay > 0ms || entry.sender().delay_level > 0;
+    return is_delayed && std::ranges::any_of(story_.steps, [&](const step& one) {
+             return one.at >= since && (one.what == deed::restore || one.what == deed::wipe_disk);
+           });
   }
 
   /// A broker has stored a retry or a dead letter of it, and no step has destroyed one.
