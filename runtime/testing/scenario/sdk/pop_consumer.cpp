@@ -52,7 +52,8 @@ private:
     });
   }
 
-  /// As in Java's SDK, an attempt id is used until it has brought messages.
+  /// As in Java's gRPC SDK, an attempt id is used until it has brought messages. A remoting client
+  /// gives it up after an error.
   void receive(pop_source from, std::string attempt_id) {
     if (takes_turns()) {
       const auto next = sources_.upper_bound(from);
@@ -64,6 +65,8 @@ private:
     const callback next = [=, this] { receive(from, {}); };
     protocol_->receive(from, attempt_id, [=, this](call_end end, const std::vector<delivery>& all) {
       const callback again = [=, this] { receive(from, attempt_id); };
+      if (end == call_end::failed && !uses_grpc(host_.parts.role))
+        return host_.after(failure_pause, next);
       if (end != call_end::answered) return host_.after(failure_pause, again);
       if (all.empty()) return again();
       if (!is_push()) return start({{all.begin(), all.end()}, requested, host_.now(), next});
