@@ -113,8 +113,8 @@ TEST_CASE_FIXTURE(expiring_broker, "tier: a popped message is redelivered during
   await_expiry();
   const auto copies = store_of("broker-a") + "/popped";
   const auto has_copies = [&] { return fs::exists(copies) && !fs::is_empty(copies); };
-  command({"consume", "orders", "--group", "billing", "--pop", "--invisible", "4", "--count", "1",
-           "--idle-exit", "20", "--exec", "test $CAFMQ_OFFSET != 0"});
+  command({"consume", "orders", "--group", "billing", "--from", "first", "--pop", "--invisible",
+           "4", "--count", "1", "--idle-exit", "20", "--exec", "test $CAFMQ_OFFSET != 0"});
   fs::rename(path("tier"), path("away"));
   await(has_copies);
   REQUIRE(stop("broker-a") == 0);
