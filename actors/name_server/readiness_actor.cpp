@@ -38,6 +38,7 @@ std::vector<reach_table::registered_replica> registered_in(const name_server_sta
   for (const auto& one : state.routes.brokers())
     acting[one.broker] = one.acting;
   std::vector<reach_table::registered_replica> result;
+  result.reserve(state.registrants.size());
   for (const auto& [member, registrant] : state.registrants)
     result.push_back({member.address, member.broker, member.broker_id == 0,
                       member.broker_id != 0 && acting[member.broker] == member.broker_id,
