@@ -140,12 +140,12 @@ void commit_log_state::close_burst() {
   }
   // First, since a copy must not be older than its acknowledgement.
   const auto advanced = store().publish(parts.clock());
+  count_stored(); // before the responses: a sender may ask for the count at once
   sends.settle(store().progress(), [=, this](waiting_send& send) {
     send.receipt.status = status;
     acknowledge(std::move(send));
   });
   if (copies.size() == 1 && parts.home != nullptr) parts.home->expect_replica();
-  count_stored();
   tell_advanced(advanced);
   if (copies.rule() == copy_rule::all_copies) tell_advanced(store().confirm(copies.copied()));
   tell_source();
