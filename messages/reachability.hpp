@@ -11,8 +11,10 @@
 namespace cafmq {
 
 /// A name server to each registered replica, twice a second. Response: `replica_probed`.
-struct probe_replica {};
-CAFMQ_INSPECT_EMPTY(probe_replica)
+struct probe_replica {
+  bool gets_responses = false; ///< to the earlier ones, so the link works in both directions
+};
+CAFMQ_INSPECT(probe_replica, gets_responses)
 
 struct replica_probed {
   bool is_serving = false;               ///< a master with a lease, or a slave that acts for one

@@ -30,6 +30,7 @@ enum class replica_fault : std::uint8_t {
   no_quorum,    ///< a master with fewer than minInSyncReplicas in sync
   disk_refuses, ///< it is full or failing
   stalled_disk,
+  unreachable, ///< a master that far fewer name servers reach than another replica
 };
 
 /// What keeps a stale replica from winning an election. The defaults stand for release 1.0.
@@ -63,8 +64,10 @@ struct replica_condition {
   std::int32_t replicas_min = 1;         ///< that it would need as the master
   std::vector<std::int64_t> reachable{}; ///< the replicas that have answered its last probe
   epoch_fence fence{};                   ///< it has obeyed this one, and `tip` is from afterwards
+  std::int32_t name_servers = 0;         ///< that reach it
 };
-CAFMQ_INSPECT(replica_condition, tip, newest_epoch, log_id, fault, replicas_min, reachable, fence)
+CAFMQ_INSPECT(replica_condition, tip, newest_epoch, log_id, fault, replicas_min, reachable, fence,
+              name_servers)
 
 /// As `report_member`. Response: `replica_directive`.
 struct report_replica {

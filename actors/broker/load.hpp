@@ -3,8 +3,10 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 
 #include "actors/broker/queue_counts.hpp"
 #include "actors/broker/traffic_table.hpp"
@@ -52,6 +54,8 @@ struct broker_counters {
   report_board<log_report> log;
   report_board<std::string> disagreement;   ///< with other brokers, a sentence; empty: none
   report_board<std::string> layout_problem; ///< of a FIFO topic, likewise
+  /// When each name server that reaches this broker has probed it last.
+  report_board<std::map<std::string, std::chrono::steady_clock::time_point>> probed;
   /// When the earliest undelivered timer is due; 0: there is none, or the broker does not lead.
   std::atomic<wall_time_ms> next_timer{0};
   /// With controllers: their last response named this replica as in sync, so it can be elected.
