@@ -74,8 +74,9 @@ struct report_replica {
   report_member member;
   replica_standing standing;
   replica_condition condition;
+  bool gets_responses = true; ///< to the earlier ones, so the link works in both directions
 };
-CAFMQ_INSPECT(report_replica, member, standing, condition)
+CAFMQ_INSPECT(report_replica, member, standing, condition, gets_responses)
 
 /// A replica as the controller leader sees it.
 struct known_replica {
