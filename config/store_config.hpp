@@ -49,6 +49,9 @@ struct store_config {
   std::int32_t disk_space_warning_level_ratio = 90;
   bool clean_file_forcibly_enable = false; ///< RocketMQ: true
   bool check_crc_on_recover = true;
+  /// The background scan: its rate, where 0 turns it off, and the least time between two starts.
+  std::int64_t scan_bytes_per_second = std::int64_t{8} * 1024 * 1024;
+  std::chrono::milliseconds scan_interval{60'000};
   /// Most units examined in one pull, in bytes of 20 each (RocketMQ: 16 000 = 800 units).
   std::int32_t max_filter_message_size = 16'000;
   /// Most messages a key query returns.

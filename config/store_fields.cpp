@@ -101,7 +101,11 @@ void add_retention(field_builder<config>& f) {
          "When the disk is nearly full, the oldest files are deleted before they expire. When off, "
          "sends are refused instead. A store in memory always deletes its oldest messages.");
   f.flag("checkCRCOnRecover", &config::check_crc_on_recover,
-         "Recovery verifies the body checksum of each record that it reads.");
+         "Recovery verifies the checksums of each record that it reads.");
+  f.number("scanBytesPerSecond", &config::scan_bytes_per_second, "bytes", 0, tib,
+           "Rate of the background scan, which verifies records and indexes. 0 turns it off.");
+  f.number("scanInterval", &config::scan_interval, "ms", 100, 365 * day_ms,
+           "Minimum time between the starts of two background scans.");
 }
 
 void add_tier(field_builder<config>& f) {

@@ -328,6 +328,16 @@ struct tier_status {
   std::string problem{}; ///< empty: none
 };
 
+/// What a broker has verified and repaired in its store since the start.
+struct integrity_status {
+  std::int64_t scanned_bytes = 0;
+  std::int64_t scans = 0;            ///< that are complete
+  std::int64_t repaired_ranges = 0;  ///< of records, from other replicas
+  std::int64_t repaired_entries = 0; ///< of indexes, from the records
+  std::int64_t repaired_files = 0;   ///< at the start
+  std::string notice{};              ///< about the repairs of the last day; empty: none
+};
+
 /// How a broker's store stands.
 struct store_status {
   bool accepts_messages = true;
@@ -346,6 +356,7 @@ struct store_status {
   wall_time_ms last_backup = 0;    ///< 0: none is known
   bool hides_messages = false;     ///< while it is drained: some wait for replicas
   tier_status tier{};
+  integrity_status integrity{};
 };
 CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flushed, problems,
               disk_used_percent)

@@ -17,6 +17,7 @@ struct store_finding {
     messages_dropped,
     backup_overdue,
     disagreement,
+    repaired, ///< not among the problems of `store_status`, because nothing is wrong now
   };
   type kind = type::damage;
   std::string sentence;

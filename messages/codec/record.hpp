@@ -26,7 +26,8 @@ namespace cafmq {
 //   48      8  born host: IPv4 4, port 4  (20 with IPv6)
 //
 // A draft is a record whose CRC, queue id, queue offset, log position, store timestamp and store
-// host are still 0.
+// host are still 0. A stored record has its checksum in place of the prepared transaction offset
+// (record_checksum.hpp).
 
 inline constexpr std::int32_t record_magic_v1 = -626843481; ///< 0xDAA320A7
 inline constexpr std::int32_t record_magic_v2 =
@@ -99,15 +100,19 @@ struct checked_record {
   record_view record; ///< of a valid one
 };
 
-enum class body_check : std::uint8_t { skip, crc };
+enum class body_check : std::uint8_t {
+  skip,   ///< only the lengths must agree
+  crc,    ///< the body's CRC and the record's checksum, which together cover every byte
+  header, ///< only the record's checksum, which covers all but the body
+};
 
 /// What begins at the front of `bytes`? Trusts nothing in them. The rule of
 /// CommitLog.checkMessageAndReturnSize.
 checked_record check_record(std::span<const std::uint8_t> bytes,
                             body_check check = body_check::skip);
 
-/// Whether a valid record did not wholly reach the disk when the power failed. No CRC protects its
-/// topic and its properties. Where the disk lacks a sector of them, they are zeros up to its end.
+/// Whether a valid record did not wholly reach the disk when the power failed. Older records have
+/// no checksum of their texts. Where the disk lacks a sector of them, they are zeros up to its end.
 /// Where the record was the last to be written, its last text ends in a zero, and nothing but zeros
 /// follows: each property ends in 0x02 or, up to RocketMQ 5.1 the last one, in its value.
 bool is_torn(const record_view& record, std::span<const std::uint8_t> behind);

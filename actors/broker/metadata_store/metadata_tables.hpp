@@ -89,6 +89,8 @@ public:
   bool has_offsets(const group_name& group, const topic_name& topic) const;
   /// The pairs of a `%LMQ%` group and a topic in which it has offsets.
   std::size_t count_light_offsets() const;
+  /// `no_offset` where the group has none.
+  queue_position offset_of(const group_name& group, const local_queue& queue) const;
   /// All offsets of a group, sorted by queue.
   std::vector<queue_position> offsets_of(const group_name& group) const;
   group_progress progress_of(const group_name& group) const;

@@ -84,6 +84,10 @@ public:
     return healed;
   }
 
+  /// Writes the index entries that readers and the scan have corrected, and returns the queues that
+  /// grew. Pre: no burst is open.
+  std::vector<advanced_queue> save_repairs();
+
   /// Consumers that read more than `bytes` behind the end of the log are sent to this member. Pre:
   /// nobody reads yet.
   void send_old_reads_to(std::int64_t member, std::int64_t bytes) {

@@ -27,6 +27,7 @@
 namespace cafmq {
 
 class light_queues;
+struct store_integrity;
 
 /// A queue of the store: its units, and what the writer needs at hand for each message.
 struct stored_queue {
@@ -128,8 +129,9 @@ struct store_contents {
   std::atomic<bool> is_copy{false};          ///< of a master's log, which may be longer
   /// Whoever reads further behind the end of the log is sent to another member; 0: nobody is.
   std::int64_t old_reads_behind = 0;
-  std::int64_t old_reads_member = 0; ///< which one; set before anybody reads
-  mutable damage_table damage;       ///< readers add what they find
+  std::int64_t old_reads_member = 0;          ///< which one; set before anybody reads
+  mutable damage_table damage;                ///< readers add what they find
+  std::shared_ptr<store_integrity> integrity; ///< what readers and the scan have found
   /// Records from here on were checked when the store was opened, or written since then.
   std::atomic<std::int64_t> checked_from{0};
   /// From here on the log differs from its master's, though its records look sound.

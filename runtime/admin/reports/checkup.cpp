@@ -37,7 +37,8 @@ std::string lack_of_master(const cluster_report& report, const broker_name& name
 health_state state_of(store_finding::type kind) {
   using type = store_finding::type;
   switch (kind) {
-    case type::damage: break;
+    case type::damage:
+    case type::repaired: break;
     case type::tier: return health_state::tier_problem;
     case type::messages_stalled: return health_state::messages_stalled;
     case type::messages_dropped: return health_state::messages_dropped;

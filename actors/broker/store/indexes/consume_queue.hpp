@@ -2,10 +2,12 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/broker/store/store_directory.hpp"
@@ -63,6 +65,9 @@ public:
   /// shortly behind. nullopt: the unit is older, and to read it may take the disk. Asks no disk.
   std::optional<log_position> fresh_position(queue_offset offset) const;
 
+  /// The disk has corrupted a unit. Reads return `right` as long as `wrong` is stored there.
+  void correct(queue_offset offset, const queue_unit& wrong, const queue_unit& right) const;
+
   // -- for the writer ----------------------------------------------------------------------------
   /// Where the record of the first unit lies. Pre: the queue is not empty.
   log_position min_position() const { return min_position_; }
@@ -75,6 +80,8 @@ public:
   void show_all() { show_until({INT64_MAX}); }
   /// Puts another unit in the place of one that is there. Error: io_error.
   caf::expected<void> replace(queue_offset offset, const queue_unit& unit);
+  /// Writes what `correct` was told. Error: io_error; the rest stays in memory.
+  caf::expected<void> save_corrections();
   /// Adds units, at least one, that end at `min()`. Error: io_error.
   caf::expected<void> prepend(std::span<const queue_unit> units);
   std::size_t unwritten() const { return static_cast<std::size_t>(end() - written_); }
@@ -130,6 +137,8 @@ private:
     log_position position;
   };
   std::vector<mark> marks_;
+  /// By offset: what is stored, and what it should be.
+  mutable std::map<std::int64_t, std::pair<queue_unit, queue_unit>> corrections_;
   log_position end_position_; // behind the record of the last unit
   log_position min_position_; // the writer's: of the record of the first unit that counts
 

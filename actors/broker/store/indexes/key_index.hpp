@@ -93,6 +93,8 @@ public:
   void forget_slots() { slots_.reset(); }
 
 private:
+  friend class key_index_scan;
+
   struct release {
     void operator()(std::int32_t* memory) const { std::free(memory); }
   };
@@ -136,7 +138,8 @@ public:
   /// Enters keys in this order. Error: io_error. What could not be entered, because a new file
   /// cannot be made, then waits in memory, with all that follows, for `write_out`.
   caf::expected<void> put(std::span<const index_key> keys, wall_time_ms now);
-  /// For repaired records. The files are in the order of the log, so these keys stay in memory.
+  /// For keys that the files lack. These are in the order of the log, so such keys stay in memory,
+  /// and `write_out` saves them apart.
   void put_repaired(std::span<const index_key> keys);
   caf::expected<void> write_out();
   std::vector<store_file_ptr> take_written_files();
@@ -150,6 +153,8 @@ public:
                                                 wall_time_ms end, std::size_t count_max) const;
 
 private:
+  friend class key_index_scan;
+
   struct named_file {
     std::string name;
     std::unique_ptr<index_file> index;
@@ -172,7 +177,9 @@ private:
   std::vector<store_file_ptr> written_files_;
   std::vector<index_key> waiting_;                  // for a file to be made, in order
   std::multimap<std::int32_t, index_key> repaired_; // by hash
-  wall_time_ms now_ = 0;                            // of the last `put`: names new files
+  bool has_unsaved_repairs_ = false;
+  std::int64_t truncations_ = 0;
+  wall_time_ms now_ = 0; // of the last `put`: names new files
 };
 
 /// The name of an index file made at `now`: yyyyMMddHHmmssSSS, UTC.

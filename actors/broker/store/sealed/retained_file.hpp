@@ -66,6 +66,8 @@ public:
   std::int64_t rank_of(log_position position) const;
   /// Appends the positions of the records that have a key with this hash.
   void find(std::int32_t hash, std::vector<log_position>& found) const;
+  /// How many positions `find` would append.
+  std::int64_t count_keys(std::int32_t hash) const;
 
 private:
   bool read_index();
