@@ -28,6 +28,29 @@ enum class bug : std::uint8_t {
   skip_renewal,            ///< the proxy does not renew the messages of a gRPC push consumer
   elect_the_shorter_log,   ///< an election among a quorum prefers the replica with fewer records
   keep_faulty_master,      ///< a master that cannot do its job is never replaced
+  keep_closed_lane,        ///< the handover of a closed lane never begins
+  refuse_stored_send,      ///< a producer reports a send as refused although its outcome is unknown
+  store_repeated_send,     ///< a broker stores a repeated send again
+  skip_offset,             ///< a queue leaves out an offset
+  reorder_sends,           ///< a producer changes the order of the messages in a batch
+  pass_failed_orderly,     ///< an orderly consumer goes on before the retry of a failed message
+  keep_deleted_route,      ///< a name server keeps a topic that its broker no longer has
+  deliver_timer_early,     ///< delayed messages are delivered before their time
+  commit_rolled_back,      ///< a rollback counts as a commit
+  ignore_filter,           ///< a read ignores the SQL filter of its group
+  ignore_reset,            ///< a reset is confirmed, and the group stays where it is
+  drop_reply,              ///< a broker does not pass a reply on
+  spread_keys,             ///< a producer ignores the sharding key when it chooses a queue
+  forget_offsets,          ///< a group's actor starts without its stored offsets
+  confirm_unapplied_ack,   ///< the proxy confirms an acknowledgement that has reached no broker
+  share_lane_messages,     ///< a parent also gets the messages of its lanes
+  ignore_lane_share,       ///< a lane gets half of its percentage
+  ignore_pause,            ///< a paused group gets messages
+  ignore_rate_limit,       ///< a group gets messages faster than its limit
+  ignore_priority,         ///< a pop takes the queues of a priority topic in the wrong order
+  skip_reclaim,            ///< a message that was lost with a proxy waits for its invisible time
+  expire_tier_early,       ///< the tier keeps messages only as long as the local disk
+  compact_newest,          ///< compaction drops the newest message of a key
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

@@ -148,7 +148,6 @@ struct update_group {
   std::int32_t consume_orderly = -1;      ///< as `consume_enable`
   std::optional<std::int64_t> revision{}; ///< set if these are the settings of another broker
   std::optional<std::string> lane_history{};
-  std::optional<observed_consumers> observed{};
 };
 CAFMQ_INSPECT(update_group, group, retry_times_max, consume_enable)
 
@@ -211,6 +210,8 @@ struct group_queue {
   /// The oldest message that no member has got yet; `max` when there is none.
   queue_offset first_ready() const { return std::clamp(given, first_waiting(), max); }
   bool is_locked = false; ///< by an orderly consumer
+  /// Of `lag()`: the messages that the group's filter or lanes keep from it.
+  std::int64_t excluded = 0;
 };
 CAFMQ_INSPECT(group_queue, queue, owner, committed, max, min, waiting_since, unmoved_ms)
 

@@ -19,14 +19,15 @@ enum class capability : std::uint8_t {
   zones,                ///< a name server: `register_in_zone`
   replica_probes,       ///< a broker: `probe_replica` and `get_store_findings`
   reachability,         ///< a name server: `report_reach` and `get_name_server_status`
-  quorums, ///< a controller: `report_replica`, `change_replica_set` and `list_replicas`
+  quorums,      ///< a controller: `report_replica`, `change_replica_set` and `list_replicas`
+  pop_reclaims, ///< a broker: `reclaim_popped`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
 inline constexpr auto broker_capabilities = {
-  capability::metadata_log,  capability::definitions, capability::topic_recall,
-  capability::queue_layouts, capability::group_flow,  capability::scheduled_listing,
-  capability::replica_probes};
+  capability::metadata_log,   capability::definitions, capability::topic_recall,
+  capability::queue_layouts,  capability::group_flow,  capability::scheduled_listing,
+  capability::replica_probes, capability::pop_reclaims};
 
 class capability_set {
 public:

@@ -67,7 +67,7 @@ struct pull_messages {
 
   // These stay in the process.
   pull_purpose purpose = pull_purpose::consume;
-  bool is_admitted = false; ///< by its group's rate limit
+  bool is_admitted = false; ///< unused; programs of release 1.2 may name it
   std::shared_ptr<const record_selector>
     selects{}; ///< applies in addition to `filter`; may be null
 };

@@ -77,11 +77,23 @@ struct request_mode {
   bool operator==(const request_mode&) const = default;
 };
 
+/// Messages that a group has never got, because it began behind them or was reset past them.
+struct skipped_range {
+  topic_name topic;
+  queue_id queue;
+  queue_offset from;
+  queue_offset end;
+  wall_time_ms at = 0; ///< messages that were stored later belong to another topic of this name
+
+  bool operator==(const skipped_range&) const = default;
+};
+
 /// What a broker has learned from a group's consumers, and must know while they are away.
 struct observed_consumers {
   bool is_ordered = false; ///< they lock queues, or pop in order next to a lane
   /// The last subscriptions that select messages, by topic and without their versions.
   std::vector<subscription> filters{};
+  std::vector<skipped_range> skipped{}; ///< the newest ones
 
   bool operator==(const observed_consumers&) const = default;
 };

@@ -225,6 +225,9 @@ using operations_handle = typed_handle<settings_changed(change_settings),
 /// What a broker, and each of its consumer groups, does for lite consumers besides.
 using lite_handle = typed_handle<lite_topics_synced(sync_lite_topics), popped_lite(pop_lite)>;
 
+/// A broker with `capability::pop_reclaims`, and each of its consumer groups.
+using reclaim_handle = typed_handle<popped_settled(reclaim_popped)>;
+
 /// The broker, as the actor that delivers its delayed messages addresses it.
 using delay_host_handle = typed_handle<pulled_messages(pull_messages), send_receipt(deliver_due)>;
 

@@ -211,6 +211,7 @@
   X(receive_messages)                                                                              \
   X(received_batch)                                                                                \
   X(received_reply)                                                                                \
+  X(reclaim_popped)                                                                                \
   X(refresh_topic)                                                                                 \
   X(register_broker)                                                                               \
   X(register_in_zone)                                                                              \

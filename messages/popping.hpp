@@ -10,6 +10,7 @@
 #include "messages/ids.hpp"
 #include "messages/inspect.hpp"
 #include "messages/message.hpp"
+#include "messages/read_lease.hpp"
 
 namespace cafmq {
 
@@ -69,6 +70,7 @@ struct pop_messages {
   bool takes_retries_last = false;     ///< likewise
   bool is_admitted = false;            ///< as in `pull_messages`
   bool is_handover = false;            ///< the broker takes a lane's messages for its parent
+  read_lease lease{};                  ///< of the policy by which the broker has admitted it
 };
 CAFMQ_INSPECT(pop_messages, group, client, topic, count_max, bytes_max, invisible, suspend, filter,
               from, order, attempt, queues, is_by_priority, deliveries_max)
@@ -132,5 +134,17 @@ struct popped_settled {
   std::vector<std::int32_t> late;
 };
 CAFMQ_INSPECT(popped_settled, late)
+
+/// A proxy renews the messages of a push consumer, and does not know those that the consumer got
+/// through another proxy, or from another master. Each of them would block its message group until
+/// its invisible time is over. They are delivered again at once, to this consumer only, and its
+/// waiting pops end. Response: `popped_settled`, empty. It needs `capability::pop_reclaims`.
+struct reclaim_popped {
+  group_name group;
+  client_id client;
+  topic_name topic;                    ///< the group's retry topic counts, too
+  std::vector<pop_receipt> receipts{}; ///< these stay as they are: the proxy renews them
+};
+CAFMQ_INSPECT(reclaim_popped, group, client, topic, receipts)
 
 } // namespace cafmq

@@ -129,6 +129,8 @@ struct open_message {
   std::int32_t deliveries = 0;
   wall_time_ms visible_at = 0; ///< a member has it until then
   std::uint32_t order = 0;     ///< its message group, as a number; 0: unknown
+  /// The consumer that has an ordered message, as a number; 0: unknown. Not in this wire message.
+  std::uint32_t holder = 0;
 
   bool operator==(const open_message&) const = default;
 };

@@ -77,7 +77,7 @@ struct broker_counters {
     messages_out += found.count;
     bytes_out += bytes;
     if (topic != nullptr && !pull.group.value.empty())
-      topic->count_out(pull.group, pull.queue, found.next, found.count, bytes, now);
+      topic->count_out(pull.group, pull.queue, found.next, found.count, bytes, now, pull.from);
   }
 };
 

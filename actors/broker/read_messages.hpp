@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -13,17 +12,6 @@
 // The broker decides how a group may read, and others do the reading (decision 0035).
 
 namespace cafmq {
-
-/// The broker revokes it before anything changes that the policy follows from. So a response that
-/// arrives while it is valid has no message from after the change. Any thread may check it.
-struct read_lease {
-  using flag = std::shared_ptr<const std::atomic<bool>>;
-
-  flag is_group_changed;
-  flag is_topic_changed;
-
-  bool is_valid() const { return !*is_group_changed && !*is_topic_changed; }
-};
 
 struct read_grant {
   read_policy policy;

@@ -32,12 +32,22 @@ void topic_meter::count_in(message_type type, const size_tally& stored, time_poi
 }
 
 void topic_meter::count_out(const group_name& group, queue_id queue, queue_offset next,
-                            std::int64_t messages, std::int64_t bytes, time_point now) {
+                            std::int64_t messages, std::int64_t bytes, time_point now,
+                            queue_offset from) {
   std::lock_guard lock{mutex_};
   auto& sum = out_[group];
   sum.flow.messages.add(messages, now);
   sum.flow.bytes.add(bytes, now);
   sum.next[queue] = next;
+  auto& first = sum.first.try_emplace(queue, from).first->second;
+  first = std::min(first, from);
+}
+
+std::optional<queue_offset> topic_meter::first_read(const group_name& group, queue_id queue) const {
+  std::lock_guard lock{mutex_};
+  const auto reader = out_.find(group);
+  if (reader == out_.end() || !reader->second.first.contains(queue)) return std::nullopt;
+  return reader->second.first.at(queue);
 }
 
 queue_offset topic_meter::given(const group_name& group, queue_id queue) const {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -38,12 +39,14 @@ public:
   explicit topic_meter(topic_name topic) : topic_(std::move(topic)) {}
 
   void count_in(message_type type, const size_tally& stored, time_point now);
-  /// `next`: where the group reads on in the queue.
+  /// `next`: where the group reads on in the queue. `from`: where this read began.
   void count_out(const group_name& group, queue_id queue, queue_offset next, std::int64_t messages,
-                 std::int64_t bytes, time_point now);
+                 std::int64_t bytes, time_point now, queue_offset from = {});
   void count_rollback() { ++rolled_back_; }
   /// Behind what was read for the group last; 0: nothing was.
   queue_offset given(const group_name& group, queue_id queue) const;
+  /// The lowest offset that was read for the group; nothing: none was.
+  std::optional<queue_offset> first_read(const group_name& group, queue_id queue) const;
   flow_meter stored() const;
   flow_meter delivered(const group_name& group) const;
   void forget(const group_name& group);
@@ -54,6 +57,7 @@ private:
   struct reading {
     flow_meter flow;
     std::map<queue_id, queue_offset> next;
+    std::map<queue_id, queue_offset> first;
   };
 
   const topic_name topic_;

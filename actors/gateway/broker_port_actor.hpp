@@ -64,6 +64,8 @@ public:
   void set_capabilities(capability_set known) { capabilities_ = known; }
   bool has(capability one) const { return capabilities_.has(one); }
 
+  /// It differs for each process, and for each start of one.
+  caf::actor_addr broker_address() const { return broker_.address(); }
   const ip_address& client_address() const { return client_address_; }
 
   /// For a request that was refused before it had a principal. `user` is what it claims.
@@ -104,6 +106,10 @@ public:
       pop(who, std::move(message), std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, sync_lite_topics>)
       make_request(session_, caf::actor_cast<lite_handle>(broker_), caf::infinite,
+                   std::move(message))
+        .then(std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, reclaim_popped>)
+      make_request(session_, caf::actor_cast<reclaim_handle>(broker_), caf::infinite,
                    std::move(message))
         .then(std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, get_drain_status>)

@@ -80,6 +80,9 @@ access_needs needs_of(const pull_messages& x) {
 access_needs needs_of(const pop_messages& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
 }
+access_needs needs_of(const reclaim_popped& x) {
+  return consumer_needs(x.group, x.topic, may_subscribe);
+}
 access_needs needs_of(const sync_lite_topics& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
 }

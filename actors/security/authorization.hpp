@@ -70,6 +70,7 @@ access_needs needs_of(const leave_producer_group&);
 access_needs needs_of(const pull_messages&);
 access_needs needs_of(const pop_messages&); ///< also a `pop_lite`
 access_needs needs_of(const sync_lite_topics&);
+access_needs needs_of(const reclaim_popped&);
 access_needs needs_of(const query_assignment&);
 access_needs needs_of(const join_consumer_group&);
 access_needs needs_of(const settle_popped&);

@@ -273,6 +273,7 @@ enum class message_state : std::uint8_t {
   filtered,    ///< the group's subscription excludes it
   other_lane,  ///< the group's parent, or one of its lanes, has it
   passed,      ///< the group or one of its lanes has consumed it; the broker has forgotten which
+  skipped,     ///< the group began behind it, or was reset past it
 };
 struct message_mark {
   group_name group;

@@ -18,6 +18,7 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
     case capability::group_flow: return system.message_types<group_flow_handle>();
     case capability::scheduled_listing: return system.message_types<scheduled_handle>();
     case capability::zones: return system.message_types<zone_registry_handle>();
+    case capability::pop_reclaims: return system.message_types<reclaim_handle>();
     case capability::replica_probes: return system.message_types<replica_probe_handle>();
     case capability::reachability: return system.message_types<reachability_handle>();
     case capability::quorums: return system.message_types<quorum_handle>();
@@ -33,7 +34,8 @@ capability_set capabilities_in(const caf::actor_system& system,
        {capability::metadata_log, capability::replica_registration, capability::elections,
         capability::definitions, capability::topic_recall, capability::queue_layouts,
         capability::group_flow, capability::scheduled_listing, capability::zones,
-        capability::replica_probes, capability::reachability, capability::quorums})
+        capability::replica_probes, capability::reachability, capability::quorums,
+        capability::pop_reclaims})
     if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
   return result;
 }

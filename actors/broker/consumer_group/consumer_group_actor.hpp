@@ -41,6 +41,10 @@ struct consumer_group_parts {
   read_budgets reads{};
   /// The offset at `earliest_local_time`; null: where the queue begins.
   std::function<queue_offset(const local_queue&)> first_local{};
+  /// As `topic_meter::first_read`; null: nobody knows.
+  std::function<std::optional<queue_offset>(const local_queue&)> first_read{};
+  /// Stores them with the group's settings; null: they are not kept.
+  std::function<void(std::vector<skipped_range>)> note_skipped{};
 };
 
 /// Starts a consumer group: it watches its members, shares this broker's queues among them, and
