@@ -51,6 +51,9 @@ constexpr std::string_view live_keys[] = {
   "store.tieredStoreFileReservedTime",
   "store.tieredStoreDeleteDelay",
   "store.tieredStoreDeleteInherited",
+  "store.tieredStoreDeleteGrant",
+  "store.tieredStoreGiveUp",
+  "store.tieredStoreUploadInterval",
   "store.deleteWhen",
   "store.cleanResourceInterval",
   "store.deleteFileBatchMax",
@@ -77,8 +80,10 @@ constexpr std::string_view machine_keys[] = {
 
 /// They record what happens to one broker name.
 constexpr std::string_view state_keys[] = {
-  "broker.brokerPermission", "broker.drainTo",     "broker.clusterSettings",
-  "store.restoredAt",        "store.restoredFrom", "store.tieredStoreDeleteInherited",
+  "broker.brokerPermission",      "broker.drainTo",
+  "broker.clusterSettings",       "store.restoredAt",
+  "store.restoredFrom",           "store.tieredStoreDeleteInherited",
+  "store.tieredStoreDeleteGrant", "store.tieredStoreGiveUp",
 };
 
 /// A key without its section is the broker's, where several sections have it.

@@ -72,14 +72,20 @@ struct store_config {
   /// With a tier, the total retention of topics without their own; at least `file_reserved_time`.
   std::chrono::hours tiered_store_file_reserved_time{72};
   std::int64_t tiered_store_cache_bytes = std::int64_t{128} * 1024 * 1024;
-  /// How long an object stays after the catalog has ceased to list it.
+  /// How long an object stays after its messages have expired or were deleted.
   std::chrono::milliseconds tiered_store_delete_delay{3'600'000};
-  /// Whether a restored or rebuilt store may delete the objects of its original.
+  /// Setting it at run time sets `tiered_store_delete_grant`; it has no other effect.
   bool tiered_store_delete_inherited = false;
   /// Light message queues need both switches.
   bool enable_lmq = false;
   bool enable_multi_dispatch = false;
   std::int32_t max_lmq_consume_queue_num = 2'000'000;
+  /// `LINEAGE:OTHER,...`: the store of that lineage may delete in the folders of the others.
+  std::string tiered_store_delete_grant{};
+  /// Objects whose messages are skipped if they cannot be read: names, or `FIRST..LAST` uploads.
+  std::string tiered_store_give_up{};
+  /// A message is uploaded within this time; 0: when its segment is full.
+  std::chrono::milliseconds tiered_store_upload_interval{0};
 };
 
 } // namespace cafmq

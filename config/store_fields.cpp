@@ -120,8 +120,18 @@ void add_tier(field_builder<config>& f) {
   f.number("tieredStoreDeleteDelay", &config::tiered_store_delete_delay, "ms", 0, 365 * day_ms,
            "How long an object stays in the tier after its messages have expired or were deleted.");
   f.flag("tieredStoreDeleteInherited", &config::tiered_store_delete_inherited,
-         "A restored or rebuilt store may delete the expired objects of its original. Set it when "
-         "the original is gone for good.");
+         "With cafmq config set, true sets tieredStoreDeleteGrant for this store and all its "
+         "predecessors. In a file or a backup it has no effect.");
+  f.text("tieredStoreDeleteGrant", &config::tiered_store_delete_grant,
+         "LINEAGE:OTHER,...: the store with this lineage may delete the objects of the others, "
+         "which must be gone for good. A restored or copied store has another lineage.");
+  f.text("tieredStoreGiveUp", &config::tiered_store_give_up,
+         "Lost objects of the tier, whose messages consumers then skip: names, or FIRST..LAST for "
+         "all objects of these uploads, separated by commas.");
+  f.number("tieredStoreUploadInterval", &config::tiered_store_upload_interval, "ms", 0,
+           365 * day_ms,
+           "A message is uploaded within this time, also if its segment is not full. 0: only full "
+           "segments are uploaded.");
 }
 
 } // namespace

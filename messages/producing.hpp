@@ -53,6 +53,8 @@ struct send_batch {
   std::string half_user{}; ///< see messages/send_user.hpp
   /// The fingerprint of the queues among which a message group has chosen `queue`; 0: none has.
   std::int64_t layout = 0;
+  /// Of a compacted topic: a message is left out if the store has a newer one of its key.
+  bool is_key_copy = false;
 };
 CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
               any_type)

@@ -97,6 +97,10 @@ public:
   /// Stores a message that a replica has set aside, unless the master has it. `broker` may be empty
   /// if only one has the topic. Failures: those of a send.
   result<done> send_again(const send_batch& message, const broker_name& broker = {});
+  /// The same for a message that was stored at `time` and `position`. In a compacted topic it does
+  /// not replace a newer message of its key.
+  result<done> send_again(const send_batch& message, const broker_name& broker, wall_time_ms time,
+                          log_position position);
 
   /// On every master of the choice; waits until the name server shows it, too. Failures:
   /// invalid_parameter, topic_exist_already, no_permission.
@@ -135,6 +139,8 @@ public:
   result<std::vector<topic_queue>> topic_queues(const topic_name& topic);
   /// The queues of those brokers that answer, and which ones do not. Failure: topic_not_exist.
   result<topic_description> describe_topic(const topic_name& topic);
+  /// Its settings on the masters that have it and respond.
+  result<std::map<broker_name, topic_config>> topic_settings(const topic_name& topic);
 
   /// Groups of consumers and of producers. Members are asked to commit first, so the lag is that of
   /// this moment; when not `fresh` it is up to 5 s old, and nobody is asked. A broker that does not

@@ -72,6 +72,7 @@ struct unread_query {
   /// Only those that are older. Zero with a topic: than the retention of their broker.
   std::optional<std::chrono::seconds> older_than{};
   bool of_dead_letters = false; ///< without a topic: of the dead-letter topics instead
+  bool includes_read = false;   ///< all stored messages count, for no group
 };
 
 /// What `update_topic` does with unread messages in queues that it takes away.

@@ -56,6 +56,8 @@ struct broker_parts {
   std::function<wall_time_ms(const local_queue&)> last_stored;
   /// Where a queue ends with the messages that wait for replicas. Null: none does.
   std::function<queue_offset(const local_queue&)> stored_end;
+  /// The tieredStoreDeleteGrant for this store and its predecessors. Null or empty: it has no tier.
+  std::function<std::string()> tier_grant{};
 
   /// Whether any message waits for replicas before consumers see it. Null: none does.
   std::function<bool()> hides_messages;

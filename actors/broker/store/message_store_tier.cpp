@@ -3,6 +3,7 @@
 
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/broker/store/tier/tier_health.hpp"
 
 namespace cafmq {
 
@@ -102,7 +103,7 @@ tier_status message_store::tier() const {
                      state.removals,
                      state.failures,
                      state.cache_bytes,
-                     is_copy_ ? "" : state.problem()};
+                     is_copy_ ? "" : state.health().problem()};
   const auto is_needed = [this](const tier_queue& one) {
     const auto queue = contents_->queues.find(one.queue.topic.value, one.queue.id);
     return queue && queue->tier_first >= 0 && queue->first_kept < one.end.value;

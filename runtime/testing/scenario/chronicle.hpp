@@ -146,6 +146,8 @@ struct last_look {
   std::vector<audit_entry> audit{}; ///< by time
   bool has_read_disks = false;      ///< `audit` lists the records that were destroyed
   std::vector<compacted_replica> compacted{};
+  std::int64_t tier_objects = 0;            ///< in the bucket, after the last deletion
+  std::vector<std::string> tier_problems{}; ///< objects that it lacks, or should not have
 };
 
 /// Everything that happened in a run.

@@ -99,31 +99,36 @@ struct client_role {
 /// What a step does. Nodes and clients are processes; the disk of a broker or a controller outlives
 /// its process.
 enum class deed : std::uint8_t {
-  start,      ///< a process, with what its disk holds
-  stop,       ///< a process, cleanly
-  kill,       ///< a process, as SIGKILL does
-  freeze,     ///< a process, as SIGSTOP does
-  thaw,       ///< a frozen process
-  power_cut,  ///< brokers or controllers die, and their disks keep only what was synced; all at one
-              ///< moment
-  cut,        ///< links between processes: nothing arrives, and nobody is told
-  heal,       ///< what was cut, delayed or made lossy
-  delay,      ///< links, by `by`
-  lose,       ///< `amount` percent of the packets of links; TCP sends them again
-  fill_disk,  ///< of a broker: another program takes all room
-  free_disk,  ///< the room is there again
-  fail_tier,  ///< `amount` percent of a broker's requests to its bucket fail
-  slow_tier,  ///< they take up to `by` longer
-  slow_disk,  ///< each sync of a broker takes `by` longer; 0: as before
-  stall_disk, ///< each write or sync blocks the actor that does it for `by`; 0: as before
-  tear_disk,  ///< of a dead broker: `amount` bytes at the end of its log were never written
-  damage_disk,  ///< of a broker: one bit flips in `amount` messages of its log
-  wipe_disk,    ///< of a dead broker: it begins with an empty one
-  move_clock,   ///< of a process, by `by`, which may be negative
-  promote,      ///< a broker: it takes over from the master, which hands over everything
-  replay,       ///< a group: it goes back to the first message of each queue
-  create_topic, ///< `topic` with `queues` queues on all running brokers
-  change_topic, ///< `topic` gets `queues` queues
+  start,     ///< a process, with what its disk holds
+  stop,      ///< a process, cleanly
+  kill,      ///< a process, as SIGKILL does
+  freeze,    ///< a process, as SIGSTOP does
+  thaw,      ///< a frozen process
+  power_cut, ///< brokers or controllers die, and their disks keep only what was synced; all at one
+             ///< moment
+  cut,       ///< links between processes: nothing arrives, and nobody is told
+  heal,      ///< what was cut, delayed or made lossy
+  delay,     ///< links, by `by`
+  lose,      ///< `amount` percent of the packets of links; TCP sends them again
+  fill_disk, ///< of a broker: another program takes all room
+  free_disk, ///< the room is there again
+  fail_tier, ///< `amount` percent of a broker's requests to its bucket fail
+  slow_tier, ///< they take up to `by` longer
+  misplace_tier, ///< a broker gets the location `file` at its next start
+  lose_object,   ///< of a broker's tier; `file` is its kind
+  corrupt_object,
+  run_copy,          ///< of a broker's store, in a cluster of its own and with the same tier
+  mistype_retention, ///< as `retain`, but it is corrected in time, and excuses no loss
+  slow_disk,         ///< each sync of a broker takes `by` longer; 0: as before
+  stall_disk,        ///< each write or sync blocks the actor that does it for `by`; 0: as before
+  tear_disk,         ///< of a dead broker: `amount` bytes at the end of its log were never written
+  damage_disk,       ///< of a broker: one bit flips in `amount` messages of its log
+  wipe_disk,         ///< of a dead broker: it begins with an empty one
+  move_clock,        ///< of a process, by `by`, which may be negative
+  promote,           ///< a broker: it takes over from the master, which hands over everything
+  replay,            ///< a group: it goes back to the first message of each queue
+  create_topic,      ///< `topic` with `queues` queues on all running brokers
+  change_topic,      ///< `topic` gets `queues` queues
   delete_topic,
   lose_response, ///< of an SDK client: its next one about a message, and its connection with it
   set_lane,      ///< a lane is open, and gets `amount` percent

@@ -133,6 +133,15 @@ const std::vector<step_form>& step_forms() {
      "{amount} of the requests of {who} to the tier fail"},
     {deed::slow_tier, "slowTier", object::brokers, "by",
      "each request of {who} to the tier takes up to {amount} more"},
+    {deed::misplace_tier, "misplaceTier", object::brokers, "location",
+     "the tier of {who} gets the location {amount}"},
+    {deed::lose_object, "loseObject", object::brokers, "object",
+     "the tier of {who} loses one {amount} object"},
+    {deed::corrupt_object, "corruptObject", object::brokers, "object",
+     "the tier of {who} corrupts one {amount} object"},
+    {deed::run_copy, "runCopy", object::brokers, "", "a copy of {who} runs beside it"},
+    {deed::mistype_retention, "mistypeRetention", object::topic, "by",
+     "{who} gets a retention of {amount} for a while"},
     {deed::slow_disk, "slowDisk", object::disks, "by", "each sync of {who} takes {amount} more"},
     {deed::stall_disk, "stallDisk", object::disks, "by", "each write of {who} blocks for {amount}"},
     {deed::tear_disk, "tearDisk", object::brokers, "bytes",
@@ -192,8 +201,8 @@ std::vector<story_key> keys_of(step& of) {
     keys.push_back({"pops", &of.by, required});
   else if (form.amount == "settings")
     keys.push_back({"settings", setting_list{&of.settings}, required});
-  else if (form.amount == "file")
-    keys.push_back({"file", &of.file, required});
+  else if (form.amount == "file" || form.amount == "location" || form.amount == "object")
+    keys.push_back({form.amount, &of.file, required});
   else if (form.amount == "queues")
     keys.push_back({"queues", &of.queues, required, 1, topic_queues_max});
   else if (form.amount == "percent")

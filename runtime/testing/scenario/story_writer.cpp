@@ -173,7 +173,7 @@ std::string amount_words(const step& what, std::string_view unit) {
   }
   if (unit == "pops") return what.by.count() > 0 ? "pop consumption" : "push consumption";
   if (unit == "settings") return and_joined(what.settings);
-  if (unit == "file") return what.file;
+  if (unit == "file" || unit == "location" || unit == "object") return what.file;
   const auto count = unit == "queues" ? what.queues : what.amount;
   if (count == 0 && unit == "bytes") return std::string{unit};
   if (unit == "percent") return std::to_string(count) + " %";

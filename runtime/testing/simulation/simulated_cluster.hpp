@@ -50,6 +50,10 @@ public:
   void configure_broker(const std::string& name, broker_config config);
   /// For its next start: whether it uses the controllers, as it does by default.
   void use_controllers(const std::string& broker, bool uses);
+  /// For its next start: its tieredStoreFilePath; nullopt: the configured one.
+  void set_tier_location(const std::string& broker, std::optional<std::string> location);
+  /// As `add_broker`, but it keeps the broker name of `config`, and knows no other node.
+  void add_isolated_broker(const std::string& name, broker_config config);
   bool has(const std::string& name) const { return machines_.contains(name); }
 
   /// Starts a process, a broker again from what its disk holds. Error: why its store does not open.

@@ -33,10 +33,13 @@ public:
   /// Exactly `bytes` bytes from `at` on. Pre: `bytes` is positive.
   virtual void get(std::string name, std::int64_t at, std::int64_t bytes,
                    callback<byte_block> done) = 0;
-  /// All objects of a folder that has no subfolders, in any order. `folder` has no final `/`.
+  /// All objects of a folder, in any order. `folder` has no final `/`; empty: those of all folders.
+  /// Error: also message_not_found, if the place itself is missing.
   virtual void list(std::string folder, callback<std::vector<listed_object>> done) = 0;
   /// An absent object is no error.
   virtual void remove(std::string name, callback<void> done) = 0;
+  /// Creates the place of a new tier, where that is needed.
+  virtual void prepare(const callback<void>& done) { done(caf::unit); }
 };
 
 } // namespace cafmq

@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <numeric>
 
+#include "actors/broker/store/tier/tier_health.hpp"
+
 namespace cafmq {
+
+tier_state::tier_state() : health_(std::make_shared<tier_health>()) {}
 
 queue_offset tier_queue::next_present(queue_offset from) const {
   from = std::max(from, first);

@@ -15,7 +15,25 @@ namespace cafmq {
 /// Of the metadata topic.
 inline constexpr queue_id catalog_queue_id{1};
 
-/// The messages of one queue that the tier has.
+/// What lies before `end`, a log position or a sequence number, has been obsolete since `time`.
+struct obsolete_mark {
+  std::int64_t end = 0;
+  wall_time_ms time = 0;
+
+  bool operator==(const obsolete_mark&) const = default;
+};
+
+/// Where the messages of a queue begin, as in `tier_queue`.
+struct tier_start {
+  queue_offset first{};
+  log_position since{};
+  wall_time_ms first_time = 0;
+
+  bool operator==(const tier_start&) const = default;
+};
+
+/// The messages of one queue that the tier has. Expired ones lie before `first` until their objects
+/// are given up for deletion, so `first` may equal `end`.
 struct tier_queue {
   struct gap {
     queue_offset begin;
@@ -31,7 +49,13 @@ struct tier_queue {
   log_position last{};         ///< of the newest record
   wall_time_ms first_time = 0; ///< no message is older
   wall_time_ms last_time = 0;
-  std::vector<gap> gaps{}; ///< corrupt at the upload
+  std::vector<gap> gaps{};              ///< corrupt at the upload
+  std::vector<obsolete_mark> expired{}; ///< by position; empty: no expired message waits
+  tier_start expired_from{};            ///< counts only with `expired`
+
+  tier_start start() const { return {first, since, first_time}; }
+  /// With the expired messages that wait.
+  tier_start kept() const { return expired.empty() ? start() : expired_from; }
 
   /// The first offset from `from` on that the tier has; INT64_MAX: none.
   queue_offset next_present(queue_offset from) const;
@@ -51,10 +75,29 @@ struct tier_range {
   std::int64_t index_bytes = 0;
   std::vector<std::int64_t> object_bytes{}; ///< 0: all its messages have expired
   bool needs_review = false;                ///< more of its objects may have expired
+  std::string new_index{};                  ///< the index that has replaced a lost one
 
-  std::string index_name() const { return name + "-index"; }
+  std::string index_name() const { return new_index.empty() ? name + "-index" : new_index; }
   std::string object_name(std::int64_t number) const { return name + "-" + std::to_string(number); }
   bool operator==(const tier_range&) const = default;
+};
+
+/// A queue of a deleted topic, whose objects wait for their deletion.
+struct deleted_queue {
+  local_queue queue;
+  log_position since{};
+  log_position last{};
+  wall_time_ms time = 0;
+
+  bool operator==(const deleted_queue&) const = default;
+};
+
+/// An object or a lineage that has been obsolete since `time`.
+struct obsolete_name {
+  std::string name;
+  wall_time_ms time = 0;
+
+  bool operator==(const obsolete_name&) const = default;
 };
 
 /// What the tier holds. It grows with the ranges plus the queues, not with their product, so each
@@ -75,6 +118,13 @@ struct tier_catalog {
   log_position complete_until{};
   std::vector<tier_queue> queues{}; ///< sorted
   std::vector<tier_range> ranges{}; ///< in log order
+  // Release 1.2 lacks the rest.
+  std::int64_t established = 0; ///< the first catalog that reached the location; 0: none has
+  std::vector<obsolete_mark> superseded{}; ///< by sequence number: catalogs, and failed uploads
+  std::vector<deleted_queue> deleted{};
+  std::vector<obsolete_name> replaced{}; ///< objects that were written again under another name
+  std::vector<obsolete_name> granted{};  ///< other lineages in which this one may delete
+  std::vector<std::string> given_up{};   ///< sorted; readers skip what these objects lack
 
   const tier_queue* find(const local_queue& queue) const;
   /// The ranges that overlap `first`..`last`, both included.
@@ -92,9 +142,13 @@ struct saved_catalog {
   std::string metadata{}; ///< a snapshot, as `encode_metadata_change` writes it
 };
 
+class tier_health;
+
 /// What the threads of a store share about its tier.
 class tier_state {
 public:
+  tier_state();
+
   /// The newest confirmed one.
   std::shared_ptr<const tier_catalog> catalog() const {
     const std::lock_guard lock{mutex_};
@@ -105,14 +159,7 @@ public:
     const std::lock_guard lock{mutex_};
     catalog_.swap(fresh);
   }
-  std::string problem() const {
-    const std::lock_guard lock{mutex_};
-    return problem_;
-  }
-  void set_problem(std::string text) {
-    const std::lock_guard lock{mutex_};
-    problem_ = std::move(text);
-  }
+  tier_health& health() const { return *health_; }
 
   /// The catalog is older than the log's beginning, so a missing message may not have expired.
   std::atomic<bool> is_incomplete{false};
@@ -122,7 +169,7 @@ public:
 private:
   mutable std::mutex mutex_;
   std::shared_ptr<const tier_catalog> catalog_ = std::make_shared<tier_catalog>();
-  std::string problem_;
+  std::shared_ptr<tier_health> health_;
 };
 
 } // namespace cafmq

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/store/tier/tier_health.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/digest.hpp"
 
@@ -125,7 +126,7 @@ void tier_uploader::end_step(const caf::error& why) {
   } else if (problems.erase(ended) > 0 && problems.empty()) {
     log::info("tier-recovered", "tiered storage works again");
   }
-  state_.set_problem(
+  state_.health().set_problem(
     problems.empty()
       ? ""
       : "tiered storage is failing, and segments stay on the disk until they are uploaded: "

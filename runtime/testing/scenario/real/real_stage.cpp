@@ -30,6 +30,11 @@ std::string needs_virtual_time(const step& what) {
     case deed::stall_disk: return "stallDisk" + end;
     case deed::fail_tier: return "failTier" + end;
     case deed::slow_tier: return "slowTier" + end;
+    case deed::misplace_tier:
+    case deed::lose_object:
+    case deed::corrupt_object:
+    case deed::run_copy:
+    case deed::mistype_retention: return std::string{form_of(what.what).key} + end;
     case deed::move_clock: return "moveClock" + end;
     default: return what.what >= deed::skip ? std::string{form_of(what.what).key} + end : "";
   }

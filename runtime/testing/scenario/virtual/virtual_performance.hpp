@@ -173,7 +173,17 @@ private:
   caf::error cancel_drain(const std::string& broker);
   caf::error set_controllers(const std::vector<std::string>& controllers);
 
+  // Mistakes with a tier, in virtual_tier.cpp.
+  struct tier_mistakes;
+  tier_mistakes& mistakes();
+  caf::error make_tier_mistake(const step& what);
+  caf::error run_copy(const std::string& broker);
+  void correct_tier_mistakes();
+  void correct_retentions();
+  void look_at_tier(const std::string& broker, last_look& result);
+
   simulation::simulated_cluster cluster_;
+  std::shared_ptr<tier_mistakes> tier_mistakes_;
   story story_;
   topic_changes topics_{cluster_, story_,
                         [this](const std::string& broker) { return master_of(broker); }};
