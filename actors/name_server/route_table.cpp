@@ -298,6 +298,10 @@ void route_table::keep_layout(topic_route& route) const {
                && named->second.route.addresses.contains(0));
   };
   if (!std::ranges::all_of(layout, takes_part)) apply_layout(route.queues, layout);
+  for (auto& part : route.queues) // an operator overrules the layout
+    if (const auto named = brokers_.find(part.broker);
+        named != brokers_.end() && !named->second.may_write)
+      part.perm &= ~permission::write;
 }
 
 std::vector<topic_name> route_table::admit_writers(const broker_name& broker, bool may_write) {

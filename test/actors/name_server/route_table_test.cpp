@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/name_server/route_table.hpp"
+#include "actors/rules/queue_layout.hpp"
 #include "messages/names.hpp"
 
 using namespace std::chrono_literals;
@@ -303,6 +304,23 @@ TEST_CASE("route_table: topics and brokers are listed sorted") {
   REQUIRE(brokers.size() == 2);
   CHECK(brokers[0].broker.value == "x");
   CHECK(brokers[1].broker.value == "a");
+}
+
+TEST_CASE("route_table: a broker without write permission takes no sends to a FIFO topic") {
+  route_table routes;
+  queue_layout layout;
+  for (const auto* name : {"a", "b"})
+    set_share(layout, {name}, 4, false);
+  auto fifo = topic("orders");
+  fifo.attributes[layout_attribute] = encode_layout_record({.layout = layout});
+  for (const auto* name : {"a", "b"})
+    routes.add(master(name, 1, {fifo}), start);
+  for (const bool may_write : {false, true}) {
+    routes.admit_writers({"a"}, may_write);
+    const auto queues = routes.find({"orders"})->queues;
+    CHECK(queues.at(0).perm == (may_write ? permission::read_write : permission::read));
+    CHECK(queues.at(1).perm == permission::read_write);
+  }
 }
 
 } // namespace
