@@ -1,5 +1,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <cstdio>
 #include <memory>
 
@@ -36,25 +37,43 @@ std::string body_cell(const received_message& message) {
   return shortened(is_utf8(message.body()) ? message.body() : "(bytes)", body_columns);
 }
 
+/// It has all fields of `message_line`, because `message find` prints both kinds. The queue is the
+/// one that the message will enter, where it has no offset yet.
+std::string scheduled_line(const received_message& message, const topic_name& topic,
+                           wall_time_ms due, bool can_be_recalled) {
+  json_line properties;
+  for (const auto& [name, value] : message.properties())
+    properties.text(name, value);
+  std::int32_t queue = -1;
+  const auto queue_text = message.property("REAL_QID");
+  std::from_chars(queue_text.data(), queue_text.data() + queue_text.size(), queue);
+  const bool is_text = is_utf8(message.body());
+  return json_line{}
+    .text("msgId", message.msg_id())
+    .text("offsetMsgId", message.offset_msg_id())
+    .text("topic", topic.value)
+    .text("broker", message.broker())
+    .text("keys", message.keys())
+    .text("tags", message.tags())
+    .number("storeTimestamp", message.store_timestamp())
+    .number("due", due)
+    .flag("canBeRecalled", can_be_recalled)
+    .text(is_text ? "body" : "bodyBase64",
+          is_text ? std::string{message.body()} : base64(message.body()))
+    .text("brokerName", message.broker())
+    .number("queueId", queue)
+    .number("queueOffset", -1)
+    .raw("properties", properties.str())
+    .number("bornTimestamp", message.born_timestamp())
+    .text("bornHost", message.born_host())
+    .number("reconsumeTimes", message.reconsume_times())
+    .str();
+}
+
 void print_scheduled(const message_options& options, const scheduled_list& found) {
   text_table table{{"scheduled for", "topic", "broker", "message id", "keys", "tags", "body"}};
   for (const auto& [message, topic, due, can_be_recalled] : found.messages) {
-    const bool is_text = is_utf8(message.body());
-    if (options.json)
-      print(json_line{}
-              .text("msgId", message.msg_id())
-              .text("offsetMsgId", message.offset_msg_id())
-              .text("topic", topic.value)
-              .text("broker", message.broker())
-              .text("keys", message.keys())
-              .text("tags", message.tags())
-              .number("storeTimestamp", message.store_timestamp())
-              .number("due", due)
-              .flag("canBeRecalled", can_be_recalled)
-              .text(is_text ? "body" : "bodyBase64",
-                    is_text ? std::string{message.body()} : base64(message.body()))
-              .str()
-            + "\n");
+    if (options.json) print(scheduled_line(message, topic, due, can_be_recalled) + "\n");
     table.add({readable_time(due), topic.value, message.broker(), message.msg_id(),
                std::string{message.keys()}, std::string{message.tags()}, body_cell(message)});
   }
