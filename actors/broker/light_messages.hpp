@@ -12,8 +12,16 @@ struct save_light_offsets {
   std::size_t offsets_max = 0;
 };
 
-using light_offsets_handle = typed_handle<offsets_committed(save_light_offsets)>;
+/// To the metadata store, for a group without an actor. Response: `committed_offsets`.
+struct look_up_offsets {
+  group_name group;
+  std::vector<local_queue> queues;
+};
+
+using light_offsets_handle =
+  typed_handle<offsets_committed(save_light_offsets), committed_offsets(look_up_offsets)>;
 
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::save_light_offsets)
+CAFMQ_LOCAL_MESSAGE(cafmq::look_up_offsets)

@@ -11,6 +11,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/light_groups_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/light_messages.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
@@ -220,21 +221,13 @@ caf::result<popped_settled> take_settling(pointer self, settle_popped& request) 
 caf::result<committed_offsets> ask_offsets(pointer self, const fetch_offsets& request) {
   if (settings_of(self->state, request.group) != nullptr)
     return to_group<committed_offsets>(self, request);
-  const auto among = [queues = request.queues](const std::vector<queue_position>& kept) {
-    committed_offsets result;
-    for (const auto& queue : queues) {
-      const auto found = std::ranges::find(kept, queue, &queue_position::queue);
-      result.positions.push_back(found == kept.end() ? queue_position{queue, no_offset} : *found);
-    }
-    return result;
-  };
-  if (!was_deleted(self->state, request.group) && !is_light_group(self->state, request.group))
-    return among({});
-  auto promise = self->make_response_promise<committed_offsets>();
-  make_request(self, self->state.parts.metadata_store, caf::infinite, load_offsets{request.group})
-    .then([=](const group_progress& kept) mutable { promise.deliver(among(kept.offsets)); },
-          [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
-  return promise;
+  if (was_deleted(self->state, request.group) || is_light_group(self->state, request.group))
+    return self->delegate(caf::actor_cast<light_offsets_handle>(self->state.parts.metadata_store),
+                          look_up_offsets{request.group, request.queues});
+  committed_offsets none;
+  for (const auto& queue : request.queues)
+    none.positions.push_back({queue, no_offset});
+  return none;
 }
 
 caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {

@@ -156,6 +156,14 @@ caf::result<offsets_committed> save_light(pointer self, save_light_offsets& requ
   return offsets_committed{};
 }
 
+committed_offsets look_up(pointer self, const look_up_offsets& query) {
+  keep_epoch(self);
+  committed_offsets result;
+  for (const auto& queue : query.queues)
+    result.positions.push_back(self->state.parts.tables.offset_of(query.group, queue));
+  return result;
+}
+
 void complete_log(pointer self) {
   auto& parts = self->state.parts;
   parts.identity.is_replaced = false;
@@ -199,6 +207,7 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
       change(self, std::move(changed));
     },
     [=](save_light_offsets& request) { return save_light(self, request); },
+    [=](const look_up_offsets& query) { return look_up(self, query); },
     [=](const forget_offsets& what) { change(self, what); },
     [=](const load_offsets& query) {
       keep_epoch(self);

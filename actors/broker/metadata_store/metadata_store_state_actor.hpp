@@ -38,7 +38,7 @@ using inbox =
   extended_handle<metadata_store_handle::extend_with<metadata_history_handle>, void(write_offsets),
                   void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
                   void(end_topic_wait), retention_facts(get_consumer_positions),
-                  offsets_committed(save_light_offsets)>;
+                  offsets_committed(save_light_offsets), committed_offsets(look_up_offsets)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;

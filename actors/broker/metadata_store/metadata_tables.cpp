@@ -164,6 +164,14 @@ std::size_t metadata_tables::count_light_offsets() const {
   return count;
 }
 
+queue_position metadata_tables::offset_of(const group_name& group, const local_queue& queue) const {
+  if (!has_offsets(group, queue.topic)) return {queue, no_offset};
+  const auto& queues = offsets_.at(group).at(queue.topic);
+  const auto found = queues.find(queue.id);
+  if (found == queues.end()) return {queue, no_offset};
+  return {queue, found->second, {created_at(queue.topic), log_epoch_}};
+}
+
 std::vector<queue_position> metadata_tables::offsets_of(const group_name& group) const {
   std::vector<queue_position> result;
   auto found = offsets_.find(group);
