@@ -21,6 +21,9 @@ constexpr std::int32_t retry_queues_max = 1'024;
 
 constexpr std::int32_t rate_limit_max = 1'000'000'000;
 constexpr std::size_t lane_filter_bytes_max = 4'096;
+constexpr std::size_t group_attribute_bytes_max = 1'024; ///< of the others
+constexpr std::size_t declared_bytes_max = std::size_t{256} * 1024;
+constexpr std::size_t request_modes_max = 4'096;
 
 std::optional<std::int32_t> number_up_to(std::int32_t max, std::string_view text) {
   std::int32_t value = 0;
@@ -50,6 +53,12 @@ std::string problem_in_settings(const group_settings& settings) {
   const auto& declared = settings.declared_subscriptions;
   if (std::max(customized.size(), declared ? declared->size() : 0) > group_list_entries_max)
     return "a list must not have more than " + std::to_string(group_list_entries_max) + " entries";
+  std::size_t declared_bytes = 0;
+  for (const auto& one : declared.value_or(std::vector<subscription>{}))
+    declared_bytes += one.topic.value.size() + one.expression.size();
+  if (declared_bytes > declared_bytes_max)
+    return "its subscriptions have " + std::to_string(declared_bytes) + " bytes; the limit is "
+           + std::to_string(declared_bytes_max);
   return {};
 }
 
@@ -73,6 +82,10 @@ std::string problem_in_attribute(const std::string& name, const std::string& val
     return number_up_to(max, value) ? ""
                                     : name + " must be a number from 0 to " + std::to_string(max);
   };
+  if (const auto size = name.size() + value.size();
+      size > group_attribute_bytes_max && name != lane_filter_attribute)
+    return "an attribute has " + std::to_string(size) + " bytes; the limit is "
+           + std::to_string(group_attribute_bytes_max);
   if (name == priority_factor_attribute || name == lane_percent_attribute)
     return check_number(all_percent);
   if (name == rate_limit_attribute) return check_number(rate_limit_max);
@@ -128,6 +141,11 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
       result.attributes.erase(name);
   for (const auto& [topic, mode] : change.request_modes)
     result.request_modes[topic] = mode;
+  if (result.request_modes.size() > std::max(request_modes_max, before.request_modes.size()))
+    return make_error(errc::invalid_parameter,
+                      "group " + change.group.value
+                        + " has request modes for too many topics; the limit is "
+                        + std::to_string(request_modes_max));
   // cafmq changes a group on all brokers. RocketMQ's tools may mean only this one.
   const bool is_for_cluster = !change.settings && change.request_modes.empty();
   if (is_for_cluster && result != before && result.revision < INT64_MAX) ++result.revision;

@@ -259,10 +259,12 @@ result<lane_status> admin::update_lane(const group_name& parent, const group_nam
 result<dead_letter_overview> admin::dead_letter_counts() {
   return result_of([&] { return administration::dead_letter_counts(*cluster_); });
 }
-result<std::vector<received_message>>
-admin::dead_letters(const group_name& group, std::int64_t count_max, bool with_resent) {
-  return result_of(
-    [&] { return administration::dead_letters(*cluster_, group, count_max, with_resent); });
+result<std::vector<received_message>> admin::dead_letters(const group_name& group,
+                                                          std::int64_t count_max, bool with_resent,
+                                                          std::size_t bytes_max) {
+  return result_of([&] {
+    return administration::dead_letters(*cluster_, group, count_max, with_resent, bytes_max);
+  });
 }
 result<std::int64_t> admin::resend_dead_letters(const group_name& group, std::int64_t count_max) {
   return result_of(
@@ -308,9 +310,11 @@ result<std::vector<received_message>> admin::query_messages(const topic_name& to
 }
 result<std::vector<received_message>> admin::messages_between(const topic_name& topic,
                                                               wall_time_ms begin, wall_time_ms end,
-                                                              int count_max) {
-  return result_of(
-    [&] { return administration::messages_between(*cluster_, topic, begin, end, count_max); });
+                                                              int count_max,
+                                                              std::size_t bytes_max) {
+  return result_of([&] {
+    return administration::messages_between(*cluster_, topic, begin, end, count_max, bytes_max);
+  });
 }
 result<std::vector<received_message>> admin::messages_at(const message_queue& queue,
                                                          std::int64_t offset, int count_max) {

@@ -173,9 +173,11 @@ public:
   result<dead_letter_overview> dead_letter_counts();
   /// Messages that the group has given up, the oldest of each broker first, without those that were
   /// sent again unless asked for. `queue_topic` is the group's, `topic` too: the property
-  /// RETRY_TOPIC says where they came from.
-  result<std::vector<received_message>>
-  dead_letters(const group_name& group, std::int64_t count_max = 32, bool with_resent = false);
+  /// RETRY_TOPIC says where they came from. The list ends once it holds `bytes_max`.
+  result<std::vector<received_message>> dead_letters(const group_name& group,
+                                                     std::int64_t count_max = 32,
+                                                     bool with_resent = false,
+                                                     std::size_t bytes_max = SIZE_MAX);
   /// Gives them to the group again, and to no other, as if they had never failed. Returns how many.
   /// Each is sent once, also when a call fails and is repeated, but for the last hundred.
   result<std::int64_t> resend_dead_letters(const group_name& group,
@@ -212,11 +214,11 @@ public:
                                                        const std::string& key, int count_max = 32,
                                                        wall_time_ms begin = 0,
                                                        wall_time_ms end = INT64_MAX);
-  /// The first messages of a topic that were stored from `begin` to `end`, oldest first.
-  result<std::vector<received_message>> messages_between(const topic_name& topic,
-                                                         wall_time_ms begin,
-                                                         wall_time_ms end = INT64_MAX,
-                                                         int count_max = 32);
+  /// The first messages of a topic that were stored from `begin` to `end`, oldest first. The list
+  /// ends once it holds `bytes_max`.
+  result<std::vector<received_message>>
+  messages_between(const topic_name& topic, wall_time_ms begin, wall_time_ms end = INT64_MAX,
+                   int count_max = 32, std::size_t bytes_max = SIZE_MAX);
   /// Up to `count_max` messages of a queue from an offset on; without a broker name, of the queue
   /// with this id on each broker in turn. It is no consuming: no group notices.
   result<std::vector<received_message>> messages_at(const message_queue& queue, std::int64_t offset,

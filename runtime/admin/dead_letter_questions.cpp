@@ -62,18 +62,20 @@ using visitor =
 
 /// Reads a box from an offset on; at most `count_max` letters. Returns where the next one is.
 queue_offset read(const cluster_questions& cluster, const letter_box& box, queue_offset from,
-                  std::int64_t count_max, const visitor& visit) {
+                  std::int64_t count_max, const visitor& visit, std::size_t* bytes_left = nullptr) {
   pull_messages question;
   question.group.value = tools_group;
   question.client.value = cluster.core().id();
   question.topic = box.queue.topic;
   question.queue = box.queue.id;
   question.from = std::max(from, box.bounds.min);
-  while (count_max > 0 && question.from < box.bounds.max) {
+  while (count_max > 0 && question.from < box.bounds.max
+         && (bytes_left == nullptr || *bytes_left > 0)) {
     question.count_max =
       static_cast<std::int32_t>(std::min<std::int64_t>(count_max, pull_count_limit));
     const auto found = cluster.ask_broker<pulled_messages>(box.broker, question);
     if (found.next <= question.from) break;
+    if (bytes_left != nullptr) *bytes_left -= std::min(*bytes_left, found.records.size());
     std::uint32_t at = 0;
     for_each_record(found.records.span(), [&](const record_view& record) {
       visit(found.records, at, record);
@@ -107,14 +109,16 @@ dead_letter_overview dead_letter_counts(const cluster_questions& cluster) {
 
 std::vector<received_message> dead_letters(const cluster_questions& cluster,
                                            const group_name& group, std::int64_t count_max,
-                                           bool with_resent) {
+                                           bool with_resent, std::size_t bytes_max) {
   std::vector<received_message> letters;
   for (const auto& box : boxes_of(cluster, group)) {
     const auto name = std::make_shared<const std::string>(box.broker.name.value);
-    read(cluster, box, with_resent ? box.bounds.min : box.resent, count_max - std::ssize(letters),
-         [&](const byte_block& records, std::uint32_t at, const record_view&) {
-           letters.emplace_back(records, at, name);
-         });
+    read(
+      cluster, box, with_resent ? box.bounds.min : box.resent, count_max - std::ssize(letters),
+      [&](const byte_block& records, std::uint32_t at, const record_view&) {
+        letters.emplace_back(records, at, name);
+      },
+      &bytes_max);
   }
   return letters;
 }

@@ -11,7 +11,7 @@ namespace cafmq::administration {
 dead_letter_overview dead_letter_counts(const cluster_questions& cluster);
 std::vector<received_message> dead_letters(const cluster_questions& cluster,
                                            const group_name& group, std::int64_t count_max,
-                                           bool with_resent);
+                                           bool with_resent, std::size_t bytes_max);
 std::int64_t resend_dead_letters(const cluster_questions& cluster, const group_name& group,
                                  std::int64_t count_max);
 

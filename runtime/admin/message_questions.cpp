@@ -60,17 +60,18 @@ caf::expected<pulled_messages> pull(const cluster_questions& cluster, const brok
 /// The first `count_max` messages of a queue that were stored in this time.
 void add_messages_between(const cluster_questions& cluster, const broker_info& broker,
                           const topic_name& topic, queue_id queue, wall_time_ms begin,
-                          wall_time_ms end, std::size_t count_max,
+                          wall_time_ms end, std::size_t count_max, std::size_t bytes_left,
                           std::vector<received_message>& found) {
   auto at =
     cluster
       .ask_broker<found_offset>(broker, search_offset{topic, queue, begin, time_boundary::lower})
       .offset;
-  for (const auto full = found.size() + count_max; found.size() < full;) {
+  for (const auto full = found.size() + count_max; found.size() < full && bytes_left > 0;) {
     auto answer = pull(cluster, broker, topic, queue, at, static_cast<int>(full - found.size()));
     if (!answer) refuse(broker, answer.error());
     if (answer->next <= at) return; // the end of the queue
     at = answer->next;
+    bytes_left -= std::min(bytes_left, answer->records.size());
     for (auto& message : unpack(answer->records, broker.name)) {
       if (message.store_timestamp() > end) return;
       if (message.store_timestamp() >= begin) found.push_back(std::move(message));
@@ -201,16 +202,22 @@ std::vector<received_message> query_messages(const cluster_questions& cluster,
 
 std::vector<received_message> messages_between(const cluster_questions& cluster,
                                                const topic_name& topic, wall_time_ms begin,
-                                               wall_time_ms end, int count_max) {
+                                               wall_time_ms end, int count_max,
+                                               std::size_t bytes_max) {
   std::vector<received_message> found;
   const auto limit = static_cast<std::size_t>(std::max(count_max, 0));
   const auto shown = cluster.route(topic);
   for (const auto& part : shown.queues) {
     const auto broker = master_or_refuse(shown, part.broker);
     for (std::int32_t queue = 0; queue < part.read_queues; ++queue) {
-      add_messages_between(cluster, broker, topic, {queue}, begin, end, limit, found);
+      add_messages_between(cluster, broker, topic, {queue}, begin, end, limit, bytes_max, found);
       std::ranges::stable_sort(found, {}, &received_message::store_timestamp);
-      if (found.size() > limit) found.resize(limit); // so that no more than that is kept
+      std::size_t kept = 0;
+      for (std::size_t bytes = 0; kept < std::min(found.size(), limit) && bytes < bytes_max; ++kept)
+        bytes += static_cast<std::size_t>(found[kept].store_size());
+      // Later queues must not fill the list with messages behind those that it leaves out.
+      if (kept > 0 && kept < found.size()) end = found[kept - 1].store_timestamp();
+      found.resize(kept);
     }
   }
   return found;

@@ -22,7 +22,8 @@ std::vector<received_message> query_messages(const cluster_questions& cluster,
                                              int count_max, wall_time_ms begin, wall_time_ms end);
 std::vector<received_message> messages_between(const cluster_questions& cluster,
                                                const topic_name& topic, wall_time_ms begin,
-                                               wall_time_ms end, int count_max);
+                                               wall_time_ms end, int count_max,
+                                               std::size_t bytes_max);
 std::vector<received_message> messages_at(const cluster_questions& cluster,
                                           const message_queue& queue, std::int64_t offset,
                                           int count_max);

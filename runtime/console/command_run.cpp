@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
+#include <fstream>
 #include <poll.h>
 #include <spawn.h>
 #include <stdexcept>
@@ -23,6 +24,13 @@ namespace cafmq::web {
 namespace {
 
 constexpr std::size_t output_max = 4 << 20;
+/// A limit on the address space would depend on the number of cores, through the threads' stacks.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr std::int64_t memory_mib_max = 1'024;
+#else
+constexpr std::int64_t memory_mib_max = 96;
+#endif
+constexpr std::chrono::milliseconds memory_check_interval{5};
 constexpr int settings_file = STDERR_FILENO + 1; ///< of the command
 
 /// Commands that change a cluster, and nothing else on this machine.
@@ -117,6 +125,12 @@ public:
     if (id_ > 0) end();
   }
 
+  /// Resident, and not shared with files.
+  std::int64_t memory_mib() const {
+    std::int64_t size = 0, resident = 0, shared = 0;
+    std::ifstream{"/proc/" + std::to_string(id_) + "/statm"} >> size >> resident >> shared;
+    return (resident - shared) * ::sysconf(_SC_PAGESIZE) >> 20;
+  }
   void kill() const { ::kill(id_, SIGKILL); }
   int end() {
     int status = 0;
@@ -182,17 +196,20 @@ command_end run_command(const std::vector<std::string>& command, const client_co
   if (rest.empty()) in.in.close();
   const auto deadline = std::chrono::steady_clock::now() + limit;
   while (out.out.get() >= 0 || errors.out.get() >= 0) {
-    const auto left =
-      std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd files[] = {{out.out.get(), POLLIN, 0},
                       {errors.out.get(), POLLIN, 0},
                       {in.in.get(), POLLOUT, 0}}; // poll passes over closed ones
-    if (left.count() <= 0 || ::poll(files, std::size(files), static_cast<int>(left.count())) == 0) {
+    const bool is_late = std::chrono::steady_clock::now() >= deadline;
+    if (is_late || child.memory_mib() > memory_mib_max) {
       child.kill();
       child.end();
-      end.errors += "the command timed out and was stopped; check what it has changed";
+      end.errors += is_late ? "the command timed out"
+                            : "the command needed more than the console's limit of "
+                                + std::to_string(memory_mib_max) + " MiB";
+      end.errors += " and was stopped; check what it has changed";
       return end;
     }
+    ::poll(files, std::size(files), static_cast<int>(memory_check_interval.count()));
     if (files[0].revents != 0) read_some(out.out, end.output);
     if (files[1].revents != 0) read_some(errors.out, end.errors);
     if (files[2].revents != 0) write_some(in.in, rest);

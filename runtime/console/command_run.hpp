@@ -10,7 +10,8 @@ namespace cafmq::web {
 
 /// What a command has done.
 struct command_end {
-  int code = -1; ///< as a shell shows it; -1: it was ended, because it took too long
+  int code =
+    -1; ///< as a shell shows it; -1: it was ended, because it took too long or too much memory
   std::string output;
   std::string errors;
 };

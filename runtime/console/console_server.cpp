@@ -19,6 +19,7 @@
 #include "runtime/console/pages.hpp"
 #include "runtime/console/readiness.hpp"
 #include "runtime/console/user_list.hpp"
+#include "runtime/console/work_slots.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/metrics/metrics_text.hpp"
@@ -35,6 +36,9 @@ using httplib::Response;
 
 constexpr const char* json = "application/json";
 constexpr const char* plain_text = "text/plain; charset=utf-8";
+/// They start a process, or hold the bodies of messages.
+constexpr std::string_view costly_pages[] = {"run", "messages", "message", "dead-letters"};
+constexpr std::chrono::seconds slot_patience{5};
 
 /// Always true: it was refused.
 bool refuse(Response& to, int status, const std::string& sentence) {
@@ -142,6 +146,7 @@ struct console_server::inside {
   std::atomic<bool> are_users_old{false};
   std::atomic<std::chrono::steady_clock::time_point> next_refusal{};
   std::vector<page> looks, changing;
+  work_slots slots;
 
   std::shared_mutex node_mutex; ///< shared by those who look at the node
   const node* shown = nullptr;  ///< null: it starts, or stops
@@ -285,6 +290,13 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
   if (login) reached = login->client_for_changes(std::move(reached));
   page_ground ground{*cluster, reached, values};
   const auto user = has_users() ? name_in(request.get_header_value("Authorization")) : "";
+  std::shared_ptr<void> slot;
+  if (std::ranges::count(costly_pages, name) > 0 && !(slot = slots.take(user, slot_patience))) {
+    refuse(to, status::unavailable,
+           "the console is at its limit of " + std::to_string(work_slots::slots_max)
+             + " commands and searches at once, and half of that for one user; try again");
+    return;
+  }
   page_request asked{{},
                      request.body,
                      (user.empty() ? "somebody" : user) + " at " + request.remote_addr,

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 
 #include "messages/names.hpp"
 #include "runtime/admin/reports/json_views.hpp"
@@ -28,6 +29,7 @@ wall_time_ms time_in(const page_request& request, const std::string& name, wall_
 namespace {
 
 constexpr int found_max = 100;
+constexpr std::size_t found_bytes_max = std::size_t{16} << 20;
 
 std::string listed(const received_message& message) {
   return place_line(message)
@@ -51,6 +53,31 @@ std::string list_of(const page_request& request, const std::vector<received_mess
   return json_line{}.raw("messages", json_array(rows)).str();
 }
 
+/// Reads only the queues that can have one of the newest messages, and keeps no bodies.
+std::string newest_of(admin& cluster, const page_request& request, const topic_name& topic) {
+  constexpr std::int64_t of_each = 20;
+  auto queues = value_of(cluster.describe_topic(topic)).queues;
+  std::ranges::stable_sort(queues, std::greater{},
+                           [](const auto& one) { return one.bounds.max_timestamp; });
+  queues.resize(std::min<std::size_t>(queues.size(), found_max));
+  std::multimap<wall_time_ms, std::string, std::greater<>> newest;
+  bool has_unreadable = false;
+  for (const auto& one : queues) {
+    const auto from = std::max(one.bounds.min.value, one.bounds.max.value - of_each);
+    if (from == one.bounds.max.value) continue;
+    for (const auto& message : value_of(cluster.messages_at(one.queue, from, of_each)))
+      if (request.may_read(message))
+        newest.emplace(message.store_timestamp(), listed(message));
+      else
+        has_unreadable = true;
+  }
+  if (newest.empty() && has_unreadable) throw unreadable_message();
+  std::vector<std::string> rows;
+  for (auto one = newest.begin(); one != newest.end() && std::ssize(rows) < found_max; ++one)
+    rows.push_back(std::move(one->second));
+  return json_line{}.raw("messages", json_array(rows)).str();
+}
+
 /// By id, by key, by place, or by time; without any of these the newest of the topic.
 std::string find_messages(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
@@ -70,18 +97,9 @@ std::string find_messages(page_ground& ground, const page_request& request) {
                                {static_cast<std::int32_t>(request.number_or("queue", 0))}},
                               request.number_or("offset", 0), count)));
   if (begin != 0 || end != INT64_MAX)
-    return list_of(request, value_of(cluster.messages_between(within, begin, end, found_max)));
-  std::vector<received_message> newest;
-  for (const auto& one : value_of(cluster.describe_topic(within)).queues) {
-    constexpr std::int64_t of_each = 20;
-    const auto from = std::max(one.bounds.min.value, one.bounds.max.value - of_each);
-    if (from == one.bounds.max.value) continue;
-    for (auto& message : value_of(cluster.messages_at(one.queue, from, of_each)))
-      newest.push_back(std::move(message));
-  }
-  std::ranges::stable_sort(newest, std::greater{}, &received_message::store_timestamp);
-  if (std::ssize(newest) > found_max) newest.resize(found_max);
-  return list_of(request, newest);
+    return list_of(
+      request, value_of(cluster.messages_between(within, begin, end, found_max, found_bytes_max)));
+  return newest_of(cluster, request, within);
 }
 
 std::string show_message(page_ground& ground, const page_request& request) {
@@ -107,8 +125,9 @@ std::string show_message(page_ground& ground, const page_request& request) {
 std::string show_dead_letters(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
   if (const auto group = request.field_or("group", ""); !group.empty())
-    return list_of(request, value_of(cluster.dead_letters(
-                              {group}, found_max, request.field_or("resent", "") == "true")));
+    return list_of(request, value_of(cluster.dead_letters({group}, found_max,
+                                                          request.field_or("resent", "") == "true",
+                                                          found_bytes_max)));
   std::vector<std::string> rows;
   const auto found = value_of(cluster.dead_letter_counts());
   for (const auto& count : found.groups)

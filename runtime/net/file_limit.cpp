@@ -29,4 +29,10 @@ std::int64_t file_number_max_for_clients() {
   return files - std::min(files / 4, files_for_store_max);
 }
 
+std::size_t client_connections_by_files() {
+  constexpr std::int64_t own_files_max = 2'048;
+  const auto files = file_number_max_for_clients();
+  return static_cast<std::size_t>(files - std::min(files / 4, own_files_max));
+}
+
 } // namespace cafmq

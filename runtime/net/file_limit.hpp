@@ -11,4 +11,8 @@ void raise_file_limit();
 /// which must be able to open its files when clients have taken all else.
 std::int64_t file_number_max_for_clients();
 
+/// How many remoting and gRPC connections fit below that number, beside the node's own files and
+/// links.
+std::size_t client_connections_by_files();
+
 } // namespace cafmq

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <utility>
 
+#include "runtime/net/file_limit.hpp"
 #include "runtime/system/resource_limits.hpp"
 
 namespace cafmq {
@@ -88,7 +89,8 @@ std::shared_ptr<gateway::memory_budget> client_memory_of(const node_config& conf
   const auto bytes = config.client_memory_bytes > 0
                        ? static_cast<std::size_t>(config.client_memory_bytes)
                        : memory_budget::default_bytes(memory);
-  return std::make_shared<memory_budget>(bytes, memory_budget::connections_for(bytes, memory));
+  return std::make_shared<memory_budget>(
+    bytes, std::min(memory_budget::connections_for(bytes, memory), client_connections_by_files()));
 }
 
 } // namespace

@@ -6,6 +6,7 @@ Operations and fields are read from the sources, so new ones are covered. A perm
 import base64
 import contextlib
 import gzip
+import http.client
 import json
 import re
 import resource
@@ -21,11 +22,13 @@ from pathlib import Path
 from typing import Any
 
 import secured_cluster as wire
-from secured_cluster import BROKER, NAMES, OK, PROXY, ROOT, SCHEMA, Cluster, Grpc, Json, Remoting, expect
+from secured_cluster import BROKER, CONSOLE, NAMES, OK, PROXY, ROOT, SCHEMA, Cluster, Grpc, Json, Remoting, expect
 
 KIB, MIB = 1 << 10, 1 << 20
 MEMORY_MAX = 512 * MIB
 CONNECTIONS_MAX = 2_048  # with that memory
+PROXY_FILES_MAX = 1_024
+SEARCH_STEPS_MAX = 1 << 20
 SECONDS_MAX = 10  # of any response
 LOG_BYTES_PER_SECOND_MAX = 4 * KIB
 REMOTE_NAMES, REMOTE_PROXY = 9877, 8082  # of another process
@@ -333,6 +336,56 @@ class Checks:
             self.cluster.await_log(f"too many connections; the limit is {CONNECTIONS_MAX}")
             expect(self.ask(other, 105, FIELDS)["code"] == self.ask(self.remoting(), 30, FIELDS)["code"] == 0, "the others")
 
+    def stored_names(self) -> None:
+        """What a broker would keep: each attribute that it knows, and the lists of a group."""
+        self.cluster.add_user("operator", "Topic:* All", "Group:* All", "Cluster:* All")
+        client = self.remoting(user="operator")
+        topic = FIELDS | {"readQueueNums": "4", "writeQueueNums": "4", "perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"}
+        names = found_in("messages/*.hpp", r'_attribute = "([\w.]+)"')
+        for name in names:
+            value = "0" * 8 * KIB + "1"
+            self.ask(client, 17, topic | {"attributes": f"+{name}={value}"})
+            got = self.ask(client, 200, {}, json.dumps({"groupName": "scratch", "attributes": {f"+{name}": value}}).encode())
+            expect(got["code"] != 0, name)
+        expect(len(self.ask(client, 351, {"topic": "scratch"})["body"]) < 4 * KIB, "a topic has kept a long attribute")
+        self.ask(client, 17, topic | {"attributes": "+reserve.time=" + "0" * KIB + "1"}, limit=KIB)
+        declared = [SUBSCRIPTION | {"topic": f"t{i}", "expression": "t" * 64 * KIB} for i in range(5)]
+        self.ask(client, 200, {}, json.dumps({"groupName": "scratch", "subscriptionDataSet": declared}).encode(), limit=256 * KIB)
+        locks = LOCKS | {"mqSet": [{"topic": "scratch" + "n" * KIB, "brokerName": "broker-a", "queueId": 0}]}
+        expect(b"nnn" not in self.ask(self.remoting(), 41, {}, json.dumps(locks).encode())["body"], "a lock of a long name")
+
+    def console_commands(self) -> None:
+        """A user without any policy runs commands that need much memory, and more at once than the console allows."""
+        def run(line: str) -> str:
+            browser = http.client.HTTPSConnection("127.0.0.1", CONSOLE, timeout=60, context=self.cluster.tls)
+            login = base64.b64encode(f"nobody:{wire.SECRET}".encode()).decode()
+            browser.request("POST", "/api/run", json.dumps({"command": line.split()}), {"Authorization": f"Basic {login}", "X-CafMQ": "1"})
+            return browser.getresponse().read().decode()
+
+        for options in (f"--count 1 --size {2_000 * MIB}", f"--count 100000 --batch 100000 --size {MIB}"):
+            expect("limit of 96 MiB" in (got := run(f"produce orders {options}")), got)
+        with ThreadPoolExecutor() as pool:
+            results = list(pool.map(run, ["produce orders --count 9 --rate 1 --mode oneway"] * 3))
+        expect(sum("limit of 4 commands" in one for one in results) == 1, results)
+
+    def open_files(self) -> None:
+        """A stranger opens more connections than the proxy has files."""
+        with contextlib.ExitStack() as stack:
+            for _ in range(PROXY_FILES_MAX + 100):
+                connection = stack.enter_context(self.cluster.connect(REMOTE_PROXY, source="127.0.0.2"))
+                connection.sendall(wire.remoting_frame("", 310, {}, bytes(KIB))[:-1])
+            expect(self.ask(self.remoting(REMOTE_PROXY), 30, FIELDS)["code"] == 0, "a permitted user")
+
+    def long_search(self) -> None:
+        """One key has more index entries than a query may examine, and all are newer than its time range."""
+        client = self.remoting()
+        expect(self.ask(client, 310, wire.send_fields("scratch"), b"x")["code"] == 0, "a send")
+        query = FIELDS | {"key": "k", "maxNum": "1", "endTimestamp": str(int(time.time() * 1000))}
+        time.sleep(1.1)
+        for _ in range(SEARCH_STEPS_MAX // 15_000 + 1):
+            expect(self.ask(client, 310, wire.send_fields("scratch") | {"i": "KEYS\1" + "k " * 15_000 + "\2"}, b"x")["code"] == 0, "keys")
+        self.ask(client, 12, query, limit=SEARCH_STEPS_MAX)
+
 
 def grown_json(value: Any, size: int) -> Iterator[Any]:
     """`value` with one text or list as large as a body allows."""
@@ -375,10 +428,11 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (4 * CONNECTIONS_MAX,) * 2)
     # Thread stacks count towards the cap, so their number must not depend on the machine.
     settings = {"node": {"ioThreads": 2, "schedulerThreads": 2}, "namesrv": {"proxyListenPort": PROXY},
-                "broker": {"brokerName": "broker-a", "namesrvAddr": f"127.0.0.1:{NAMES};127.0.0.1:{REMOTE_NAMES}"}, "store": wire.STORE}
+                "broker": {"brokerName": "broker-a", "namesrvAddr": f"127.0.0.1:{NAMES};127.0.0.1:{REMOTE_NAMES}"},
+                "store": wire.STORE | {"maxIndexNum": 2 * SEARCH_STEPS_MAX}, "console": {"clusterUsers": True, "useTLS": True}}
     proxy = {"namesrv": {"listenPort": REMOTE_NAMES, "proxyListenPort": REMOTE_PROXY}}
     with Cluster({"node": settings, "proxy": proxy}) as cluster, ThreadPoolExecutor() as pool:
-        cluster.start("proxy")
+        cluster.start("proxy", "prlimit", f"--nofile={PROXY_FILES_MAX}")
         node = cluster.start("node", "prlimit", f"--data={MEMORY_MAX}", "--core=0")
         for topic in ("orders", "scratch"):
             cluster.cafmq(f"topic create {topic}")
@@ -391,7 +445,8 @@ def main() -> None:
             for step in [getattr(checks, name) for name in sys.argv[2:]] or (
                     checks.header_fields, checks.bodies, checks.native_requests, checks.products, checks.grpc_fields,
                     checks.incomplete_requests, checks.small_requests_for_much_work, checks.many_readers, checks.redeliveries,
-                    checks.remote_proxy, checks.proxied_memberships, checks.many_connections, checks.connections_of_one_user):
+                    checks.remote_proxy, checks.proxied_memberships, checks.many_connections, checks.connections_of_one_user,
+                    checks.stored_names, checks.console_commands, checks.open_files, checks.long_search):
                 began, before = time.monotonic(), cluster.log.stat().st_size
                 step()
                 seconds, logged = time.monotonic() - began, cluster.log.stat().st_size - before

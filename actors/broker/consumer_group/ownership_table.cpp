@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "config/planted_bug.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 
@@ -112,6 +113,11 @@ ownership_table::assignment ownership_table::assignment_of(const group_member& w
 
 ownership_table::claim_outcome ownership_table::claim(const group_member& who,
                                                       const local_queue& queue, time_point now) {
+  // A client may name any queue, and locked ones are stored.
+  constexpr std::size_t claimed_queues_max = 100'000;
+  if (queue.topic.value.size() > retry_topic_name_bytes_max
+      || (queues_.size() >= claimed_queues_max && !queues_.contains(queue)))
+    return {};
   auto& what = queues_[queue];
   told_members told;
   if (what.owner != who) {

@@ -37,6 +37,16 @@ caf::error busy_with_changes(const state& broker) {
                                          + broker.config.broker_name + "; try again later");
 }
 
+/// The retry and dead-letter topics of groups count, but are never refused.
+caf::error check_room(const state& broker, const topic_name& topic) {
+  constexpr std::size_t topics_max = 250'000;
+  const auto& table = broker.topics->journal.table();
+  if (table.size() < topics_max || table.find(topic) != nullptr) return {};
+  return make_error(errc::invalid_parameter, "broker " + broker.config.broker_name
+                                               + " has too many topics; the limit is "
+                                               + std::to_string(topics_max));
+}
+
 void settle(pointer self, const std::vector<topic_journal::outcome>& outcomes) {
   auto& changes = self->state.topics->changes;
   for (const auto& outcome : outcomes) {
@@ -118,6 +128,7 @@ void save_topics_when_due(pointer self) {
 
 caf::result<topic_changed> change_topic(pointer self, const update_topic& request) {
   audit::native_change(self->system(), self->current_sender(), change_text(request));
+  if (auto refused = check_room(self->state, request.config.topic)) return refused;
   auto promise = self->make_response_promise<topic_changed>();
   // Consumers ask for their retry topics again and again.
   const bool is_retries = is_retry_topic(request.config.topic);
@@ -160,6 +171,7 @@ caf::error create_by_sending(pointer self, const topic_name& topic,
     return make_error(errc::topic_not_exist,
                       "topic " + topic.value + " is not on broker " + broker.config.broker_name
                         + ", which does not create topics automatically; create it first");
+  if (auto refused = check_room(broker, topic)) return refused;
   auto finish = [done = std::move(done)](const topic_journal::outcome& outcome) {
     done(outcome.topic);
   };

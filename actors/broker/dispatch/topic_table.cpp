@@ -55,6 +55,26 @@ caf::expected<void> check(const topic_config& topic) {
   return caf::unit;
 }
 
+/// What an earlier release has stored may stay. Layouts and static mappings grow with the queues.
+caf::error check_attribute_sizes(const topic_config* former, const topic_config& topic) {
+  constexpr std::size_t attributes_max = 64, attribute_bytes_max = 1'024;
+  const auto refuse = [&](std::size_t size, const char* what, std::size_t limit) {
+    return make_error(errc::invalid_parameter, "topic " + topic.topic.value + " would have "
+                                                 + std::to_string(size) + what + "; the limit is "
+                                                 + std::to_string(limit));
+  };
+  const auto count = topic.attributes.size();
+  if (count > std::max(attributes_max, former != nullptr ? former->attributes.size() : 0))
+    return refuse(count, " attributes", attributes_max);
+  for (const auto& one : topic.attributes)
+    if (const auto size = one.first.size() + one.second.size();
+        size > attribute_bytes_max && one.first != layout_attribute
+        && one.first != static_mapping_attribute
+        && (former == nullptr || std::ranges::count(former->attributes, one) == 0))
+      return refuse(size, " bytes in an attribute", attribute_bytes_max);
+  return {};
+}
+
 /// `former`: null for a new topic.
 caf::error check_compaction(const topic_config* former, const topic_config& topic) {
   const auto refuse = [&](const char* why) {
@@ -201,6 +221,7 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
       wanted.attributes = {{inferred_scope_attribute, "true"}};
     merge_attributes(wanted, *change.changes);
   }
+  if (auto refused = check_attribute_sizes(find(wanted.topic), wanted)) return refused;
   if (auto valid = check(wanted); !valid) return valid.error();
   if (is_system_topic(wanted.topic, config_)) return system_topic_error(wanted.topic);
   if (config_.store.enable_lmq && has_light_prefix(wanted.topic.value))
