@@ -62,6 +62,8 @@ constexpr std::string_view live_keys[] = {
   "store.diskSpaceWarningLevelRatio",
   "store.cleanFileForciblyEnable",
   "broker.clusterSettings",
+  "store.scanBytesPerSecond",
+  "store.scanInterval",
   "store.backupAgeMax",
   "store.restoredAt",
   "store.restoredFrom",

@@ -6,6 +6,7 @@
 #include "messages/codec/crc32.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/record_checksum.hpp"
 #include "messages/message.hpp"
 
 namespace cafmq {
@@ -75,6 +76,7 @@ reading read_record(std::span<const std::uint8_t> bytes, record_view& r) {
   r.reconsume_times = load_big_endian<std::int32_t>(from + layout.at_reconsume_times());
   r.prepared_transaction_offset =
     load_big_endian<std::int64_t>(from + layout.at_reconsume_times() + 4);
+  if (bytes[layout.at_reconsume_times() + 4] != 0) r.prepared_transaction_offset = 0; // a checksum
   auto rest = bytes.subspan(layout.at_body());
   if (!cut(rest, load_big_endian<std::int32_t>(rest.data() - 4), topic_length_bytes, r.body))
     return reading::too_short;
@@ -129,6 +131,7 @@ checked_record check_record(std::span<const std::uint8_t> bytes, body_check chec
     case reading::too_short: return {};
     case reading::too_long: return {record_kind::invalid, size, {}};
   }
+  if (check != body_check::skip && !matches_checksum(bytes, record)) return {};
   if (check == body_check::crc && !record.body.empty()
       && masked_crc32(bytes_of(record.body)) != record.body_crc)
     return {};
@@ -227,7 +230,8 @@ caf::expected<void> validate_drafts(std::span<const std::uint8_t> drafts, std::s
     const auto& record = checked.record;
     if (record.topic != topic)
       return illegal("message " + std::to_string(seen) + " is for another topic than its batch");
-    if ((record.sys_flag & refused_in_draft) != 0 || record.prepared_transaction_offset != 0)
+    if ((record.sys_flag & refused_in_draft) != 0 || record.prepared_transaction_offset != 0
+        || has_checksum(drafts, record))
       return illegal("message " + std::to_string(seen)
                      + " has a system flag that a plain send may not have");
     if (record.body.size() > static_cast<std::size_t>(limits.body_bytes_max))

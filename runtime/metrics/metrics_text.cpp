@@ -280,9 +280,22 @@ void add_tier(family_list& to, const tier_status& tier, wall_time_ms now) {
   count("cafmq_tier_failures_total", "Failed requests to the tier", tier.failures);
 }
 
+void add_integrity(family_list& to, const integrity_status& status) {
+  to.count("cafmq_scanned_bytes_total", "Bytes that the background scan has verified",
+           static_cast<double>(status.scanned_bytes));
+  to.count("cafmq_scans_total", "Complete passes of the background scan",
+           static_cast<double>(status.scans));
+  for (const auto& [kind, count] : {std::pair{"log_range", status.repaired_ranges},
+                                    {"index_entry", status.repaired_entries},
+                                    {"file", status.repaired_files}})
+    to.count("cafmq_repairs_total", "Corrupt parts of the store that were repaired",
+             static_cast<double>(count), {{"kind", kind}});
+}
+
 void add_store(family_list& to, const broker_figures& broker, wall_time_ms now) {
   const auto& store = broker.store;
   add_alerts(to, store);
+  add_integrity(to, store.integrity);
   if (store.tier.is_enabled) add_tier(to, store.tier, now);
   if (store.last_backup > 0)
     to.gauge("cafmq_backup_age_seconds", "Age of the last backup of this store",

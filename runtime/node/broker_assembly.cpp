@@ -17,6 +17,7 @@
 #include "actors/broker/light/light_queues_actor.hpp"
 #include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/message_queue_actor.hpp"
+#include "actors/broker/metadata_store/checked_files.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
 #include "actors/broker/reading/group_reader_actor.hpp"
@@ -26,6 +27,7 @@
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
@@ -310,6 +312,8 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   auto configured = ports.configured.value_or(settings{});
   configured.broker = config;
   configured.sections.insert("broker");
+  const auto repaired_files = std::make_shared<std::int64_t>(0); // they are read only here
+  ports.metadata = with_checksums(ports.metadata, [=] { ++*repaired_files; });
   auto stored = load_overlay(ports.metadata, configured);
   if (!stored) return stored.error();
   const auto in_force = stored->overlay.in_force().broker;
@@ -318,6 +322,7 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   const std::shared_ptr<message_store> store = std::move(*opened);
   auto loaded = read_metadata(ports, *store, stored->has_file);
   if (!loaded) return loaded.error();
+  store->contents()->integrity->repaired_files += *repaired_files + std::ssize(loaded->remarks);
   const auto is_new = loaded->identity.id.empty();
   if (is_new) loaded->identity = new_identity(ports);
   note_machine_run(ports.metadata, loaded->identity, ports.machine_run, past_of(*store, in_force));

@@ -18,6 +18,7 @@
 #include "actors/support/log.hpp"
 #include "config/settings.hpp"
 #include "messages/codec/message_id.hpp"
+#include "messages/codec/text_checksum.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/net/client_port.hpp"
@@ -85,11 +86,19 @@ gateway::user_sources user_sources_of(const broker_config& config) {
     if (root.empty()) return stored;
     const auto found = read_secret_file(users);
     if (!found) return found.error();
-    if (const auto& file = *found) stored = {file->text, file->modified};
+    if (!*found) return stored;
+    const auto checked = check_text((*found)->text);
+    if (checked.state == checked_text::result::repaired) {
+      log::warn("store-file-restored", users,
+                " differed from its checksum in one bit, and is restored");
+      static_cast<void>(replace_secret_file(users, with_text_checksum(checked.text)));
+    }
+    stored = {checked.text, (*found)->modified};
     return stored;
   };
   result.save = [=](const std::string& text) {
-    return root.empty() ? caf::expected<void>{caf::unit} : replace_secret_file(users, text);
+    return root.empty() ? caf::expected<void>{caf::unit}
+                        : replace_secret_file(users, with_text_checksum(text));
   };
   result.first_user = config.init_authentication_user;
   result.applies_policies = config.authorizes();

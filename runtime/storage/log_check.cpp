@@ -62,7 +62,7 @@ void log_check::run() {
 void log_check::report_damage(const log_gap& gap) {
   ++damaged_;
   const auto bytes = store_->log().from(gap.begin.value);
-  const auto framed = check_record(bytes);
+  const auto framed = check_record(bytes, body_check::header);
   const bool has_name = framed.kind == record_kind::valid && framed.size == gap.bytes();
   found_->fault("the record in " + store_->log().place(gap.begin.value)
                 + " is corrupt, although intact ones follow: "

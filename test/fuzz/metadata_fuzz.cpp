@@ -8,10 +8,13 @@
 #include "messages/codec/lenient_json.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
+#include "messages/codec/text_checksum.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cafmq;
   std::string_view text{reinterpret_cast<const char*>(data), size};
+  static_cast<void>(check_text(text));
+  if (check_text(with_text_checksum(text)).text != text) std::abort();
   auto quoted = quote_json_keys(text);
   if (quote_json_keys(quoted) != quoted) std::abort();
   if (auto topics = read_topics_json(text)) {

@@ -8,6 +8,7 @@
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/record_checksum.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cafmq;
@@ -24,9 +25,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (validate_drafts(bytes.first(static_cast<std::size_t>(r.size)), r.topic, 1, {})) {
       std::vector<std::uint8_t> copy(data, data + r.size);
       if (stamp_record(copy, {{0}, {1}, {2}, 3, 4, 5}) != r.size) std::abort();
+      write_checksum(copy, check_record(copy).record);
       if (check_record(copy, body_check::crc).kind != record_kind::valid) std::abort();
     }
   }
+  static_cast<void>(without_checksums({data, data + size}));
   std::string_view text{reinterpret_cast<const char*>(data), size};
   for (int kind : {0, 1, 2})
     static_cast<void>(decompress(text, 1 | (kind << 8), 1 << 20));

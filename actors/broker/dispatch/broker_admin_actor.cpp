@@ -205,7 +205,10 @@ caf::result<store_findings> list_findings(pointer self) {
   make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite, get_broker_status{})
     .then(
       [=](const broker_status& own) mutable {
-        promise.deliver(store_findings{findings_of(own.store)});
+        store_findings all{findings_of(own.store)};
+        if (const auto& notice = own.store.integrity.notice; !notice.empty())
+          all.findings.push_back({store_finding::type::repaired, notice});
+        promise.deliver(std::move(all));
       },
       [=](const caf::error& why) mutable { promise.deliver(why); });
   return promise;

@@ -3,8 +3,10 @@
 #include <cassert>
 #include <charconv>
 
+#include "actors/broker/metadata_store/checked_files.hpp"
 #include "messages/codec/crc32.hpp"
 #include "messages/codec/metadata_json.hpp"
+#include "messages/codec/text_checksum.hpp"
 
 //   {"logCheckpoint":"<end> <position> <CRC of the record> <CRC of the rest of the file>",
 
@@ -28,6 +30,23 @@ bool take_field(std::string_view& text, Number& number, std::string_view behind)
   return true;
 }
 
+struct marked_text {
+  log_mark mark{};
+  std::uint32_t crc = 0; ///< that `rest` should have
+  std::string_view rest{};
+};
+
+std::optional<marked_text> split_mark(std::string_view text) {
+  const auto opening = mark_opening();
+  if (!text.starts_with(opening)) return std::nullopt;
+  marked_text result{.rest = text.substr(opening.size())};
+  auto& [mark, crc, rest] = result;
+  const bool is_read = take_field(rest, mark.end.value, " ")
+                       && take_field(rest, mark.position.value, " ")
+                       && take_field(rest, mark.crc, " ") && take_field(rest, crc, "\",");
+  return is_read ? std::optional{result} : std::nullopt;
+}
+
 } // namespace
 
 std::string with_mark(std::string_view text, const log_mark& mark) {
@@ -40,15 +59,18 @@ std::string with_mark(std::string_view text, const log_mark& mark) {
 }
 
 std::optional<log_mark> mark_in(std::string_view text) {
-  const auto opening = mark_opening();
-  if (!text.starts_with(opening)) return std::nullopt;
-  text.remove_prefix(opening.size());
-  log_mark mark;
-  std::uint32_t crc = 0;
-  const bool is_read = take_field(text, mark.end.value, " ")
-                       && take_field(text, mark.position.value, " ")
-                       && take_field(text, mark.crc, " ") && take_field(text, crc, "\",");
-  return is_read && crc == crc_of_text(text) ? std::optional{mark} : std::nullopt;
+  const auto found = split_mark(text);
+  return found && found->crc == crc_of_text(found->rest) ? std::optional{found->mark}
+                                                         : std::nullopt;
+}
+
+std::optional<std::string> repair_marked(const std::string& text) {
+  constexpr std::size_t mark_bytes_max = 100;
+  if (const auto found = split_mark(text))
+    if (std::string rest{found->rest}; correct_by_crc(rest, found->crc))
+      return with_mark('{' + rest, {}); // as old as can be, so that the log overrules it
+  return correct_by_trial(text, mark_bytes_max,
+                          [](std::string_view one) { return mark_in(one).has_value(); });
 }
 
 void checkpoint_files::note_stored(file which, std::string_view text) {

@@ -43,7 +43,6 @@ struct loaded_metadata {
   std::set<std::string> found{};    ///< the files that were read, or whose .bak was
   std::map<std::string, std::string> only_as_backup{}; ///< the texts, by the names of their files
   checkpoint_files checkpoints{};
-  std::set<std::string> corrupt{}; ///< the files that failed their checksum, or could not be parsed
 };
 
 /// Reads all of them, as RocketMQ's ConfigManager does: the file; where it is missing or cannot be

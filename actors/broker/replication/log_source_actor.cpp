@@ -248,8 +248,10 @@ void serve(source_pointer self, std::int64_t member, log_piece& last) {
                    log_piece{wanted.from, {}, state.log_end, {}, false, std::move(news.mapped())});
     else if (state.parts.view->is_log_cold(wanted.from))
       read_cold(self, wanted);
+    else if (auto piece = read_recent(*state.parts.view, wanted, last); piece && piece->is_damaged)
+      read_cold(self, wanted); // which has it repaired first
     else
-      answer_first(fetches, read_recent(*state.parts.view, wanted, last));
+      answer_first(fetches, std::move(piece));
   }
 }
 

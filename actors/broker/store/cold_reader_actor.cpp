@@ -14,6 +14,7 @@
 
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/retention_messages.hpp"
+#include "actors/broker/store/integrity/scan_messages.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/posted_task_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
@@ -44,7 +45,7 @@ caf::result<T> reply(caf::expected<T> answer) {
 
 using cold_reader_inbox =
   extended_handle<cold_reader_handle, void(offer_restoring), damage_restored(restore_log_end),
-                  void(resume_reads), void(posted_task)>;
+                  void(resume_reads), void(posted_task), store_scanned(scan_store)>;
 
 using filter_ptr = std::shared_ptr<const property_filter>;
 
@@ -303,6 +304,22 @@ caf::result<store_times> find_store_times(cold_reader_pointer self,
   return promise;
 }
 
+/// D33: a replica gets corrupt bytes only if no running replica has them intact.
+caf::result<log_piece> read_after_repair(cold_reader_pointer self,
+                                         const std::function<caf::expected<log_piece>()>& read) {
+  if (!self->state.restorer) return reply(read());
+  auto promise = self->make_response_promise<log_piece>();
+  auto respond = [=]() mutable {
+    if (auto piece = read())
+      promise.deliver(std::move(*piece));
+    else
+      promise.deliver(std::move(piece.error()));
+  };
+  self->request(self->state.restorer, caf::infinite, restore_damage{})
+    .then([=](damage_restored) mutable { respond(); }, [=](caf::error&) mutable { respond(); });
+  return promise;
+}
+
 cold_reader_inbox::behavior_type
 cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
                   std::shared_ptr<broker_counters> counters, std::chrono::milliseconds slow_request,
@@ -341,10 +358,25 @@ cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_vi
     },
     [=](const get_store_times& question) { return find_store_times(self, view, question); },
     [=](const follow_log& request) { return view->compare(request.log); },
-    [=](const copy_log& request) { return reply(view->read_log(request.from, request.bytes_max)); },
+    [](const scan_store& request) {
+      request.step();
+      return store_scanned{};
+    },
+    [=](const copy_log& request) {
+      const auto read = [=] { return view->read_log(request.from, request.bytes_max); };
+      auto piece = read();
+      return piece && piece->is_damaged ? read_after_repair(self, read) : reply(std::move(piece));
+    },
     [=](const get_records& request) {
-      if (is_retained_request(request))
-        return reply(view->read_retained(request.begin, request.end));
+      if (is_retained_request(request)) {
+        const auto read = [=] { return view->read_retained(request.begin, request.end); };
+        auto piece = read();
+        const auto damage = view->damage();
+        const bool lacks_some = std::ranges::any_of(damage, [&](const auto& place) {
+          return place.first >= request.begin && place.first < request.end;
+        });
+        return lacks_some ? read_after_repair(self, read) : reply(std::move(piece));
+      }
       const auto common = common_end(view->extent(), request.log);
       return reply(view->read_records(request.begin, std::min(request.end, common)));
     },

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/log_home.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -179,15 +180,20 @@ void commit_log_state::tell_recovery() {
   for (const auto& remark : store().remarks())
     log::warn("store-file-restored", remark);
   if (!recovered.rebuilt_for.empty())
-    log::warn("store-file-restored", recovered.rebuilt_for,
-              " lacked entries; the consume queues and the index were rebuilt from the log");
+    log::warn(
+      "store-file-restored", recovered.rebuilt_for,
+      " lacked entries or was corrupt; the consume queues and the index were rebuilt from the log");
   tell_damage();
 }
 
 /// A line for each place where the disk has damaged the log, when it is found.
 void commit_log_state::tell_damage() {
-  for (const auto& problem : store().problems_of(store().damage().take_news()))
+  auto problems = store().problems_of(store().damage().take_news());
+  for (const auto& gap : store().contents()->integrity->retained_damage.take_news())
+    problems.push_back(describe_retained_damage(gap));
+  for (const auto& problem : problems)
     log::error("log-damaged", problem);
+  if (!problems.empty()) damage_round = retention_rounds;
   static_cast<void>(store().damage().save()); // tried again with the next flush
 }
 
@@ -257,6 +263,7 @@ store_status commit_log_state::status() {
                       store().retained_bytes(),
                       store().messages_end(),
                       last_backup};
+  add_integrity(result);
   result.tier = store().tier();
   if (!result.tier.problem.empty()) result.problems.push_back(result.tier.problem);
   for (const auto& alert : result.alerts)
@@ -288,6 +295,7 @@ void commit_log_state::close() {
     log::error("store-not-closed", sentence(closed.error()));
   watchers.clear();
   sealing.reset();
+  scan.reset();
   source = nullptr;
   position_source = nullptr;
   // With controllers another member becomes the master, perhaps without these messages.
@@ -313,6 +321,8 @@ void start(pointer self, placement where, const store_config& config, commit_log
     copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit, state.parts.replicas_min};
   state.start_flusher();
   state.tell_recovery();
+  state.report_repairs();
+  state.start_scan_if_due();
   state.load_alerts();
   state.watch_clock();
   state.report();
@@ -367,6 +377,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->state.retention_tick();
       self->delayed_send(self, self->state.config.clean_resource_interval, reminder);
     },
+    [=](continue_scan) { self->state.scan_next(); },
     [=](const append_metadata& records) { return self->state.append_records(records); },
     [=](const confirm_log& request) { return self->state.confirm_all(request); },
     [=](const catalog_change& change) { return self->state.append_catalog(change); },
@@ -397,7 +408,8 @@ void log_home::expect(const caf::mailbox_element& message) {
     || what.match_elements<send_oneway>() || what.match_elements<watch_queue>()
     || what.match_elements<get_store_status>() || what.match_elements<append_copy>()
     || what.match_elements<copies_advanced>() || what.match_elements<append_metadata>()
-    || what.match_elements<confirm_log>();
+    || what.match_elements<confirm_log>() || what.match_elements<continue_scan>()
+    || what.match_elements<store_scanned>();
   if (!is_quick) expect_file_work();
 }
 

@@ -194,6 +194,8 @@ caf::result<log_healed> commit_log_state::heal(const heal_log& gift) {
   close_burst();
   const auto healed = store().heal(gift.begin, gift.records.span());
   if (!healed) return healed.error();
+  ++integrity.repaired_ranges;
+  note_repair();
   log::info("log-healed", "corrupt messages at log position ", gift.begin,
             " were restored from another replica");
   return log_healed{*healed};

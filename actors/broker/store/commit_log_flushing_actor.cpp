@@ -26,6 +26,8 @@ void commit_log_state::flush_tick() {
   if (store().refusal() && !under_way) store().probe();
   tell_change();
   tell_damage();
+  report_repairs();
+  start_scan_if_due();
   watch_clock();
   bool thorough = now() >= thorough_due || store().wants_thorough_flush();
   bool enough = store().unsynced_bytes() >= config.flush_commit_log_least_pages * page_bytes;

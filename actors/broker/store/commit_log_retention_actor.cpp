@@ -16,7 +16,7 @@ namespace {
 
 /// The search for stalls reads records, so it runs once in this many rounds of retention.
 constexpr std::int64_t rounds_per_search = 6;
-/// After a start, other replicas get this long to repair damaged records before these can expire.
+/// Other replicas get this long to repair damaged records before these can expire.
 constexpr std::chrono::seconds repair_patience{60};
 
 void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin, bool has_tier) {
@@ -111,8 +111,10 @@ void commit_log_state::retention_tick() {
 
 /// Only with current positions: older ones may lack a group, a pop or a topic's retention.
 void commit_log_state::start_cleaning() {
-  const bool awaits_repair = config.clean_resource_interval * retention_rounds < repair_patience
-                             && !store().view()->damage().empty();
+  tell_damage();
+  const bool awaits_repair =
+    config.clean_resource_interval * (retention_rounds - damage_round) < repair_patience
+    && !store().view()->damage().empty();
   if (!position_source)
     clean();
   else if (awaits_repair && !store().refusal())

@@ -15,6 +15,7 @@
 #include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/copy_waiters.hpp"
+#include "actors/broker/store/integrity/scan_messages.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/sealer_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
@@ -35,7 +36,7 @@ using inbox =
                   void(expire_copies), void(continue_cleaning), void(use_position_source),
                   copy_appended(append_retained), retention_done(run_retention),
                   metadata_saved(append_metadata), send_receipt(confirm_log),
-                  metadata_saved(catalog_change), log_health(get_log_health)>;
+                  metadata_saved(catalog_change), log_health(get_log_health), void(continue_scan)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -101,6 +102,7 @@ struct commit_log_state {
   bool awaits_positions = false;
   log_expiry master_expiry; // as the metadata has it
   std::int64_t retention_rounds = 0;
+  std::int64_t damage_round = 0; // in which damage was last found
   caf::actor_clock::time_point last_retention_tick;
   bool skips_retention_round = false;
   bool is_search_due = false;      // for stalls
@@ -120,6 +122,10 @@ struct commit_log_state {
   std::pair<std::int64_t, log_position> tier_seen{-1, {}};
   alert_table alerts;
   wall_time_ms last_backup = 0;
+
+  std::shared_ptr<store_scan> scan; // null: none is in progress
+  std::optional<caf::actor_clock::time_point> scan_began, last_repair;
+  integrity_status integrity;
 
   message_store& store() { return *parts.store; }
   auto now() const { return self->clock().now(); }
@@ -179,6 +185,13 @@ struct commit_log_state {
   void run_sealing_if_synced();
   void advance_tier();
   caf::result<metadata_saved> append_catalog(const catalog_change& change);
+
+  // The scan, and repairs: commit_log_scan_actor.cpp.
+  void start_scan_if_due();
+  void scan_next();
+  void note_repair();
+  void report_repairs();
+  void add_integrity(store_status& to);
 
   // Metadata records: commit_log_metadata_actor.cpp.
   caf::result<metadata_saved> append_records(const append_metadata& records);

@@ -5,11 +5,10 @@
 #include <string>
 #include <utility>
 
-namespace cafmq {
+#include "actors/broker/store/small_files.hpp"
+#include "messages/codec/text_checksum.hpp"
 
-namespace {
-constexpr const char* deletions_path = "config/deletedTopics.json";
-} // namespace
+namespace cafmq {
 
 caf::expected<void> deleted_topics::load() {
   auto text = directory_.read_small(deletions_path);
@@ -44,7 +43,8 @@ caf::expected<void> deleted_topics::confine(log_position begin, log_position end
 }
 
 caf::expected<void> deleted_topics::replace(topic_deletions changed) {
-  auto written = directory_.write_small(deletions_path, write_deletions_json(changed));
+  auto written =
+    directory_.write_small(deletions_path, with_text_checksum(write_deletions_json(changed)));
   if (!written) return written;
   std::lock_guard lock{mutex_};
   deletions_ = std::move(changed);

@@ -5,6 +5,12 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/broker/store/integrity/retained_repair.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/integrity/store_scan.hpp"
+#include "actors/broker/store/small_files.hpp"
+#include "messages/codec/record_checksum.hpp"
+#include "messages/codec/text_checksum.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq {
@@ -17,6 +23,31 @@ constexpr std::int64_t bytes_between_looks = 1024 * 1024;
 /// Fewer wait for the next thorough flush: the files of thousands of queues cost more to open than
 /// a recovery to make their last units again.
 constexpr std::size_t units_worth_writing = 256;
+
+/// Rewrites those that have one flipped bit, and returns their paths.
+std::vector<std::string> correct_small_files(store_directory& directory) {
+  std::vector<std::string> paths;
+  const auto rewrite = [&](const char* path, const auto& corrected_text) {
+    const auto stored = directory.read_small(path);
+    if (!stored || !*stored) return;
+    if (const std::optional<std::string> text = corrected_text(**stored);
+        text && directory.write_small(path, *text))
+      paths.emplace_back(path);
+  };
+  rewrite(epochs_path, [](const std::string& stored) {
+    constexpr std::size_t tried_bytes_max = 16 * 1024;
+    const auto is_valid = [](std::string_view text) { return read_epochs(text).has_value(); };
+    return is_valid(stored) ? std::nullopt : correct_by_trial(stored, tried_bytes_max, is_valid);
+  });
+  for (const auto* path : {deletions_path, damage_path, repaired_keys_path})
+    rewrite(path, [](const std::string& stored) {
+      const auto checked = check_text(stored);
+      return checked.state == checked_text::result::repaired
+               ? std::optional{with_text_checksum(checked.text)}
+               : std::nullopt;
+    });
+  return paths;
+}
 
 } // namespace
 
@@ -45,14 +76,21 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   if (auto locked = directory.lock(); !locked) return locked;
   auto abort_file = directory.read_small(abort_path);
   if (!abort_file) return abort_file.error();
+  const auto corrected = correct_small_files(directory);
   if (auto loaded = contents_->log.load(); !loaded) return loaded;
   if (auto loaded = contents_->queues.load(); !loaded) return loaded;
   if (auto loaded = contents_->index.load(); !loaded) return loaded;
   if (auto loaded = contents_->deletions.load(); !loaded) return loaded;
   if (auto loaded = contents_->epochs.load(); !loaded) return loaded;
   if (auto loaded = contents_->damage.load(); !loaded) return loaded;
+  const auto repaired = repair_retained_indexes(*contents_);
   if (auto loaded = contents_->sealed.retained.load(); !loaded) return loaded;
   if (auto complete = check_manifest(now, abort_file->has_value()); !complete) return complete;
+  for (const auto& path : repaired)
+    remarks_.push_back("the index in " + path + " was corrupt, and is rebuilt from its records");
+  for (const auto& path : corrected)
+    remarks_.push_back(path + " differed from its checksum in one bit, and is restored");
+  contents_->integrity->repaired_files += std::ssize(corrected);
   contents_->sealed.retained.set_deletions(contents_->deletions.all());
   const bool is_clean = !*abort_file && ends_soundly(*contents_);
   const auto exit = is_clean ? last_exit::clean : last_exit::crash;
@@ -65,6 +103,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   if (!recovered) return recovered.error();
   recovered_ = *recovered;
   recovered_.exit = exit;
+  if (!recovered_.rebuilt_for.empty()) ++contents_->integrity->repaired_files;
   checkpoint_due_ = checkpoint_ != *checkpoint;
   clock_.start(recovered_.newest_time != 0 ? recovered_.newest_time : checkpoint->log_time);
   visible_ = recovered_.end;
@@ -118,7 +157,9 @@ caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_
   for (auto rest = writer_.append(drafts); !rest.empty();) {
     const auto size =
       stamp_record(rest, {batch.queue, queue->next, position, time, host_.address, host_.port});
-    const auto entered = burst_.add(check_record(rest).record);
+    const auto stamped = check_record(rest);
+    write_checksum(rest, stamped.record);
+    const auto entered = burst_.add(stamped.record);
     if (entered.is_refused() && !batch.was_accepted) { // else it has waited already
       auto why = entered.refusal();
       burst_.drop_last();
@@ -315,9 +356,26 @@ caf::expected<void> message_store::remove_topic(const topic_name& topic) {
   return contents_->queues.remove_topic(topic.value, visible_);
 }
 
+std::shared_ptr<store_scan> message_store::begin_scan() {
+  return std::make_shared<store_scan>(contents_);
+}
+
+/// What cannot be written stays in memory for the next call.
+void message_store::save_repairs() {
+  auto& integrity = *contents_->integrity;
+  for (const auto& gap : integrity.retained_damage.all())
+    if (contents_->sealed.retained.snapshot()->at(gap.begin).empty())
+      integrity.retained_damage.remove(gap);
+  if (!integrity.has_corrected_units.exchange(false)) return;
+  is_manifest_due_ = true;
+  for (const auto& queue : contents_->queues.all())
+    if (!queue->units.save_corrections()) integrity.has_corrected_units = true;
+}
+
 caf::expected<void> message_store::close() {
   assert(!has_burst());
   if (repair_.is_broken()) probe(); // a last time
+  save_repairs();
   if (auto saved = contents_->damage.save(); !saved) repair_.fail(saved.error());
   if (!repair_.is_broken()) {
     auto job = start_flush(true);

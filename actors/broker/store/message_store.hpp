@@ -30,6 +30,8 @@
 
 namespace cafmq {
 
+class store_scan;
+
 /// Who writes a store that is opened.
 enum class store_writer : std::uint8_t {
   master, ///< it goes on at once
@@ -84,9 +86,9 @@ public:
     return healed;
   }
 
-  /// Writes the index entries that readers and the scan have corrected, and returns the queues that
-  /// grew. Pre: no burst is open.
-  std::vector<advanced_queue> save_repairs();
+  std::shared_ptr<store_scan> begin_scan();
+  /// Writes the units that readers and the scan have corrected. Pre: no burst is open.
+  void save_repairs();
 
   /// Consumers that read more than `bytes` behind the end of the log are sent to this member. Pre:
   /// nobody reads yet.

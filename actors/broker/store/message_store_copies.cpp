@@ -2,6 +2,7 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
@@ -10,6 +11,7 @@
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/codec/record_checksum.hpp"
 #include "messages/metadata_log.hpp"
 
 // A store whose log has copies on other members, or is one itself.
@@ -92,7 +94,7 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   return copy_deletions(how.deletions);
 }
 
-/// A crash can leave old bytes in a record, and no CRC is over its properties. The next try to copy
+/// A crash can leave old bytes in a record, and older ones have no checksum. The next try to copy
 /// begins before the last record, the one after it twice as far back.
 void message_store::doubt_end(const cafmq::begin_copy& how) {
   const auto doubted = std::max<std::int64_t>(1, visible_ - how.keep_until);
@@ -216,6 +218,9 @@ void message_store::go_on_at(log_position end) {
   checkpoint_end_ = std::min(checkpoint_end_, end);
   offered_ = {};
   contents_->doubtful_from = INT64_MAX;
+  auto& integrity = *contents_->integrity;
+  // A log that begins anew has nothing in common with the one that a scan has read.
+  integrity.truncated_to = std::min(integrity.truncated_to.load(), end == begin() ? 0 : end.value);
   contents_->copy_end.store(end.value, std::memory_order_release);
   const auto shown = hidden_.empty() ? end.value : std::min(end.value, contents_->log_end.load());
   contents_->log_end.store(shown, std::memory_order_release);
@@ -312,6 +317,15 @@ caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time
     }
     const bool fits = checked.kind == record_kind::valid && checked.record.position == writer_.end()
                       && (left == 0 || writer_.has_room(checked.size));
+    // A master of an earlier release does not verify more than the body.
+    if (const auto framed = check_record(bytes); checked.kind == record_kind::invalid
+                                                 && framed.kind == record_kind::valid
+                                                 && !matches_checksum(bytes, framed.record)) {
+      const auto corrupt = bytes.first(static_cast<std::size_t>(framed.size));
+      if (auto appended = append_damaged(corrupt, left); !appended) return appended;
+      bytes = bytes.subspan(corrupt.size());
+      continue;
+    }
     if (!fits) return misfit(writer_.end());
     const auto size = static_cast<std::size_t>(checked.size);
     if (auto appended = append_record(checked.record, bytes.first(size), now); !appended)

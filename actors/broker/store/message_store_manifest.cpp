@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/broker/store/alert_table.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/recovery/store_inventory.hpp"
 
@@ -22,7 +23,10 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_cra
   const auto text = directory.read_small(manifest_path);
   if (!text) return text.error();
   const auto found = *text ? read_manifest(**text) : std::nullopt;
-  if (*text && !found) remarks_.emplace_back("the file manifest was corrupt and is rewritten");
+  if (*text && !found) {
+    remarks_.emplace_back("the file manifest was corrupt and is rewritten");
+    ++contents_->integrity->repaired_files;
+  }
   if (found) {
     manifest_ = *found;
     auto remarks = check_inventory(*contents_, manifest_, now, has_crashed);

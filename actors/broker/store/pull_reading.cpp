@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/codec/record_checksum.hpp"
 #include "messages/filter/property_filter.hpp"
 
 namespace cafmq {
@@ -66,14 +68,10 @@ public:
     if (bytes.empty()) return unit_target::gone;
     prefetch_record(bytes, later.position - unit.position, later.size);
     // Another group of the family checks the body of its own record.
-    if (wanted_.selects != nullptr && is_record_of(unit, queue_, offset, bytes, body_check::skip)
+    if (wanted_.selects != nullptr && is_record_of(unit, queue_, offset, bytes, body_check::header)
         && !property_check{nullptr, wanted_.selects}.accepts(offset, bytes))
       return unit_target::refused;
-    if (!is_record_of(unit, queue_, offset, bytes, check_of(unit.position))) {
-      if (is_damaged_record(unit, bytes))
-        contents_.damage.add({unit.position, unit.position + unit.size});
-      return unit_target::damaged;
-    }
+    if (!is_record_of(unit, queue_, offset, bytes, body_check::crc)) return unit_target::damaged;
     if (!has_wanted_tag || !property_check{wanted_.condition}.accepts(offset, bytes))
       return unit_target::refused;
     if (!follows) {
@@ -89,19 +87,10 @@ public:
   std::int32_t count() const { return count_; }
   byte_block take() {
     finish_run();
-    return byte_block{std::move(bytes_)};
+    return without_checksums(std::move(bytes_));
   }
 
 private:
-  /// Bodies are checked where they may come from the disk. What this process has written or checked
-  /// is in memory until newer messages push it out.
-  body_check check_of(log_position position) const {
-    const bool is_fresh =
-      position.value >= contents_.checked_from.load(std::memory_order_relaxed)
-      && position.value >= contents_.log_end.load(std::memory_order_relaxed) - recent_log_bytes;
-    return is_fresh ? body_check::skip : body_check::crc;
-  }
-
   void finish_run() {
     bytes_.insert(bytes_.end(), run_.begin(), run_.end());
     run_ = {};
@@ -152,23 +141,33 @@ void collect(const store_contents& contents, const stored_queue& queue,
   std::int64_t bytes = 0;
   for (const auto& unit : from.units)
     if (unit.size != pre_blank_size && (bytes += unit.size) > request.bytes_max) break;
-  records.reserve(static_cast<std::size_t>(std::min<std::int64_t>(bytes, request.bytes_max)));
+  records.reserve(
+    static_cast<std::size_t>(std::clamp<std::int64_t>(bytes, 0, std::max(request.bytes_max, 0))));
   bytes = 0;
   reply.next = from.end;
   for (std::size_t i = 0; i < from.units.size(); ++i) {
-    const auto& unit = from.units[i];
+    auto unit = from.units[i];
     const auto offset =
       from.offsets.empty() ? request.from + static_cast<std::int64_t>(i) : from.offsets[i];
     // A lost message has no tags code: it may have been any.
     const bool may_be_lost = unit.tags_code == 0 && contents.damage.any();
-    const bool has_wanted_tag = request.filter.accepts(unit.tags_code);
+    bool has_wanted_tag = request.filter.accepts(unit.tags_code);
+    const auto repair_unit = [&] {
+      const auto stored = unit;
+      unit = verify_unit(contents, queue, offset, stored).value_or(stored);
+      has_wanted_tag = request.filter.accepts(unit.tags_code);
+      return unit != stored;
+    };
+    if (!has_wanted_tag && may_hide_wanted_tag(request.filter, unit)) repair_unit();
     if (unit.size == pre_blank_size || !(has_wanted_tag || may_be_lost)) continue;
     if (is_pull_full(request, records.count(), bytes + unit.size)) {
       reply.next = offset;
       break;
     }
     const auto& later = from.units[std::min(i + 4, from.units.size() - 1)];
-    const auto target = records.add(unit, offset, has_wanted_tag, later);
+    auto target = records.add(unit, offset, has_wanted_tag, later);
+    if ((target == unit_target::damaged || target == unit_target::gone) && repair_unit())
+      target = records.add(unit, offset, has_wanted_tag, later);
     if (target == unit_target::sound) bytes += unit.size;
     if (target == unit_target::damaged) reply.damaged.push_back(offset);
     if (target != unit_target::gone) continue;
@@ -224,7 +223,7 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
     read = reader.read(*entry, request.from, take);
     if (read && request.count_max > 1) reader.read_ahead(*entry, request.from);
   }
-  reply.records = byte_block{std::move(records)};
+  reply.records = without_checksums(std::move(records));
   return read;
 }
 

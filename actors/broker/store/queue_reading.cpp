@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 
 namespace cafmq {
@@ -18,7 +19,7 @@ stored_bytes read_bytes(const store_contents& contents, log_position position) {
 
 std::optional<stored_record> read_record(const store_contents& contents, log_position position) {
   auto found = read_bytes(contents, position);
-  const auto checked = check_record(found.bytes);
+  const auto checked = check_record(found.bytes, body_check::header);
   if (checked.kind != record_kind::valid) return std::nullopt;
   return stored_record{checked.record, std::move(found.owner)};
 }
@@ -39,8 +40,12 @@ caf::expected<bool> is_indexed(const store_contents& contents, const record_view
   if (!stored || record.offset.value < 0 || record.offset >= stored->units.max()) return false;
   bool matches = false;
   const auto compare = [&](queue_offset first, const queue_unit& unit) {
+    const auto is_its = [&](const queue_unit& one) {
+      return one.position == record.position && one.size == record.size;
+    };
     matches =
-      first == record.offset && unit.position == record.position && unit.size == record.size;
+      first == record.offset
+      && (is_its(unit) || is_its(verify_unit(contents, *stored, first, unit).value_or(unit)));
     return false;
   };
   if (auto read = for_each_unit(contents, stored->name, record.offset, compare); !read)
@@ -52,13 +57,11 @@ std::optional<std::pair<log_position, std::string>>
 read_body(const store_contents& contents, const local_queue& queue, queue_offset offset) {
   std::optional<std::pair<log_position, std::string>> result;
   const auto read = [&](queue_offset first, const queue_unit& unit) {
-    if (first != offset || contents.damage.covers(unit.position)) return false;
-    const auto found = read_bytes(contents, unit.position);
-    if (found.bytes.empty()) return false;
-    if (is_record_of(unit, queue, offset, found.bytes, body_check::crc))
-      result.emplace(unit.position, check_record(found.bytes).record.body);
-    else if (is_damaged_record(unit, found.bytes))
-      contents.damage.add({unit.position, unit.position + unit.size});
+    const auto stored = contents.queues.find(queue.topic.value, queue.id);
+    if (first != offset || !stored) return false;
+    if (const auto sound = verify_unit(contents, *stored, offset, unit))
+      if (const auto found = read_record(contents, sound->position))
+        result.emplace(sound->position, found->record.body);
     return false;
   };
   static_cast<void>(for_each_unit(contents, queue, offset, read));

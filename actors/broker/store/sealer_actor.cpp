@@ -8,6 +8,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/codec/record_checksum.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq {
@@ -65,8 +66,13 @@ void copy_next(sealer_inbox::stateful_pointer<sealer_state> self,
       [=](const pulled_messages& found) {
         // A copy, because the response holds a part of the readers' memory budget.
         const auto bytes = found.records.span();
-        if (found.count > 0)
-          round->fetched.emplace_back(byte_block::bytes{bytes.begin(), bytes.end()});
+        if (found.count > 0) {
+          byte_block::bytes copy{bytes.begin(), bytes.end()};
+          // A pull removes the checksum.
+          if (const auto one = check_record(copy); one.record.prepared_transaction_offset == 0)
+            write_checksum(copy, one.record);
+          round->fetched.emplace_back(std::move(copy));
+        }
         round->fetched_bytes += std::ssize(bytes);
         copy_next(self, round);
       },

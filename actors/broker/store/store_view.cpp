@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/integrity/retained_repair.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/light/light_reader.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
@@ -159,10 +162,17 @@ bool store_view::is_copy() const { return contents_->is_copy.load(std::memory_or
 
 queue_offset store_view::codes(const local_queue& queue, queue_offset from,
                                const std::function<void(queue_offset, std::int64_t)>& visit) const {
-  const auto end = max(queue);
+  const auto stored = contents_->queues.find(queue.topic.value, queue.id);
+  if (!stored) return from;
+  const auto end = stored->units.max();
   const auto read =
     for_each_unit(*contents_, queue, from, [&](queue_offset offset, const queue_unit& unit) {
-      visit(offset, unit.tags_code);
+      // Nothing else would notice a corrupt code, so older units need a scan or their record.
+      const bool is_proven = offset < stored->units.min() || stored->units.fresh_position(offset)
+                             || unit.position.value < contents_->integrity->compared_until.load();
+      visit(offset,
+            (is_proven ? unit : verify_unit(*contents_, *stored, offset, unit).value_or(unit))
+              .tags_code);
       from = offset + 1;
       return from < end;
     });
@@ -200,6 +210,10 @@ caf::expected<log_piece> store_view::read_retained(log_position begin, log_posit
   contents_->was_retained_read = true;
   auto records =
     contents_->sealed.retained.snapshot()->between(begin, end, retained_file_bytes / 2);
+  auto last = end;
+  if (std::ssize(records) >= retained_file_bytes / 2)
+    for_each_record(records, [&](const record_view& record) { last = record.position; });
+  verify_retained(*contents_, begin, last); // `between` leaves corrupt ones out
   if (records.empty()) return make_error(errc::message_not_found, "no record is retained there");
   return log_piece{begin, byte_block{std::move(records)}, {}, {}, false, {}};
 }
@@ -208,13 +222,14 @@ bool store_view::is_log_cold(log_position from) const {
   const auto fresh =
     std::max(contents_->checked_from.load(std::memory_order_relaxed),
              contents_->copy_end.load(std::memory_order_relaxed) - recent_log_bytes);
-  return from.value < fresh;
+  return from.value < fresh || contents_->damage.covers(from);
 }
 
 std::vector<std::pair<log_position, log_position>> store_view::damage() const {
   std::vector<std::pair<log_position, log_position>> result;
-  for (const auto& gap : contents_->damage.all())
-    result.emplace_back(gap.begin, gap.end);
+  for (const auto* table : {&contents_->integrity->retained_damage, &contents_->damage})
+    for (const auto& gap : table->all())
+      result.emplace_back(gap.begin, gap.end);
   return result;
 }
 

@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "actors/broker/store/binary_search.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/light/light_reader.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/pull_reading.hpp"
@@ -10,8 +11,10 @@
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/codec/big_endian.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/record_checksum.hpp"
 #include "messages/metadata_log.hpp"
 
 namespace cafmq {
@@ -96,19 +99,73 @@ std::int32_t key_hash(const topic_name& topic, std::string_view key) {
   return index_hash(java_hash(key, java_hash("#", java_hash(topic.value))));
 }
 
+caf::error corrupt_message(log_position position) {
+  return make_error(errc::message_damaged, "the disk has corrupted the message at log position "
+                                             + std::to_string(position.value));
+}
+
+/// `view_message` for a position from the key index, which may also be called corrupt. The entry is
+/// believed if the bytes there have the magic or the position of a record.
+caf::expected<found_messages> view_indexed(const store_view& view, const store_contents& contents,
+                                           log_position position) {
+  auto found = view.view_message(position);
+  if (found || code_of(found.error()) != errc::message_not_found || position.value < 0
+      || position.value >= contents.log_end.load(std::memory_order_acquire))
+    return found;
+  const auto stored = read_bytes(contents, position);
+  if (stored.bytes.size() < record_fixed_bytes_v1
+      || check_record(stored.bytes, body_check::header).kind == record_kind::valid)
+    return found;
+  const auto magic = load_big_endian<std::int32_t>(stored.bytes.data() + record_at::magic);
+  if (magic != record_magic_v1 && magic != record_magic_v2
+      && load_big_endian<std::int64_t>(stored.bytes.data() + record_at::position) != position.value)
+    return found;
+  return corrupt_message(position);
+}
+
+struct key_candidates {
+  std::vector<log_position> positions;
+  bool is_all = false; ///< no older one is in the log
+};
+
+/// A key of several words is indexed by each of them. Returns the newest positions of the word that
+/// has the fewest among the first `steps` entries of its chain.
+caf::expected<key_candidates> rarest_word(const store_contents& contents,
+                                          const std::vector<std::int32_t>& hashes,
+                                          std::int64_t steps) {
+  const auto begin = contents.log.read_begin();
+  const auto rank = [](const key_candidates& one) {
+    return std::pair{!one.is_all, one.positions.size()};
+  };
+  std::optional<key_candidates> best;
+  for (const auto hash : hashes) {
+    const index_query query{hash, 0, INT64_MAX, SIZE_MAX, steps};
+    auto positions = contents.index.find(query);
+    if (!positions) return positions.error();
+    std::erase_if(*positions, [=](log_position one) { return one < begin; });
+    key_candidates found{std::move(*positions), query.steps_left >= 0};
+    if (!best || rank(found) < rank(*best)) best = std::move(found);
+  }
+  return *best;
+}
+
 /// The newest message whose whole KEYS property is the key; none if there is no such message.
 caf::expected<found_messages> find_latest(const store_view& view, const store_contents& contents,
                                           const query_messages& query) {
+  constexpr std::size_t words_max = 16;
   if (!contents.opened_with.message_index_enable)
     return make_error(errc::not_supported, "a read by key needs store.messageIndexEnable");
-  std::int32_t hash = 0;
-  for_each_key(query.key, [&](std::string_view word) { hash = key_hash(query.topic, word); });
+  std::vector<std::int32_t> hashes;
+  for_each_key(query.key, [&](std::string_view word) {
+    if (hashes.size() < words_max) hashes.push_back(key_hash(query.topic, word));
+  });
+  if (hashes.empty()) return found_messages{};
   const auto deletions = contents.deletions.shared();
   const auto newest_of =
     [&](const std::vector<log_position>& positions) -> caf::expected<found_messages> {
     for (auto i = positions.rbegin();
          i != positions.rend() && !deletions.covers(query.topic.value, *i); ++i) {
-      auto one = view.view_message(*i);
+      auto one = view_indexed(view, contents, *i);
       if (!one && code_of(one.error()) == errc::message_damaged) return one; // not an older value
       const auto record = one ? check_record(one->records.span()).record : record_view{};
       if (record.topic == query.topic.value
@@ -118,14 +175,21 @@ caf::expected<found_messages> find_latest(const store_view& view, const store_co
     }
     return found_messages{};
   };
-  for (const std::size_t count : {std::size_t{16}, std::size_t{1'024}, SIZE_MAX}) {
-    auto positions = contents.index.find(hash, 0, INT64_MAX, count);
-    if (!positions) return positions.error();
-    std::erase_if(*positions,
-                  [begin = contents.log.read_begin()](auto one) { return one < begin; });
-    if (auto found = newest_of(*positions); !found || found->count > 0) return found;
+  for (std::int64_t steps = 16;; steps *= 16) {
+    const auto rarest = rarest_word(contents, hashes, steps);
+    if (!rarest) return rarest.error();
+    if (auto found = newest_of(rarest->positions); !found || found->count > 0) return found;
+    if (rarest->is_all) break;
+    if (steps >= index_query{}.steps_left) return too_long_search();
   }
-  return newest_of(contents.sealed.retained.snapshot()->find(hash));
+  const auto retained = contents.sealed.retained.snapshot();
+  const auto retained_count = [&](std::int32_t hash) {
+    std::int64_t count = 0;
+    for (const auto& file : retained->files())
+      count += file->count_keys(hash);
+    return count;
+  };
+  return newest_of(retained->find(std::ranges::min(hashes, {}, retained_count)));
 }
 
 } // namespace
@@ -146,9 +210,7 @@ caf::expected<found_messages> store_view::view_message(log_position position,
                             "no message begins at log position " + std::to_string(position.value));
   if (position.value < 0 || position.value >= contents_->log_end.load(std::memory_order_acquire))
     return missing;
-  const auto damaged =
-    make_error(errc::message_damaged, "the disk has corrupted the message at log position "
-                                        + std::to_string(position.value));
+  const auto damaged = corrupt_message(position);
   if (contents_->damage.covers(position)) return damaged;
   auto reading = read_bytes(*contents_, position);
   if (reading.bytes.empty() && tier != nullptr) {
@@ -156,7 +218,9 @@ caf::expected<found_messages> store_view::view_message(log_position position,
     const auto catalog = contents_->sealed.tier.catalog();
     const auto record = tier_reader{*catalog, tier}.at(position);
     if (!record) return record.error();
-    if (is_readable_in_tier(*contents_, *record)) return found_messages{1, *record};
+    if (is_readable_in_tier(*contents_, *record))
+      return found_messages{1,
+                            without_checksums({record->data(), record->data() + record->size()})};
   }
   const auto checked = check_record(reading.bytes);
   if (checked.kind != record_kind::valid || checked.record.position != position) return missing;
@@ -164,7 +228,7 @@ caf::expected<found_messages> store_view::view_message(log_position position,
   if (!indexed) return indexed.error();
   if (!*indexed) return missing;
   if (check_record(reading.bytes, body_check::crc).kind != record_kind::valid) {
-    contents_->damage.add({position, position + checked.size});
+    note_damage(*contents_, {position, position + checked.size});
     return damaged;
   }
   if (checked.record.topic == metadata_topic) return missing;
@@ -173,7 +237,7 @@ caf::expected<found_messages> store_view::view_message(log_position position,
       queue && checked.record.offset.value < queue->first_readable)
     return missing;
   auto bytes = reading.bytes.first(static_cast<std::size_t>(checked.size));
-  return found_messages{1, byte_block{{bytes.begin(), bytes.end()}}};
+  return found_messages{1, without_checksums({bytes.begin(), bytes.end()})};
 }
 
 caf::expected<found_messages> store_view::query(const query_messages& query,
@@ -222,7 +286,7 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
   for (auto i = newest_first.rbegin(); i != newest_first.rend(); ++i)
     bytes.insert(bytes.end(), i->data(), i->data() + i->size());
   return found_messages{static_cast<std::int32_t>(newest_first.size()),
-                        byte_block{std::move(bytes)}};
+                        without_checksums(std::move(bytes))};
 }
 
 } // namespace cafmq

@@ -37,8 +37,8 @@ std::string lack_of_master(const cluster_report& report, const broker_name& name
 health_state state_of(store_finding::type kind) {
   using type = store_finding::type;
   switch (kind) {
-    case type::damage:
-    case type::repaired: break;
+    case type::damage: break;
+    case type::repaired: return health_state::other;
     case type::tier: return health_state::tier_problem;
     case type::messages_stalled: return health_state::messages_stalled;
     case type::messages_dropped: return health_state::messages_dropped;
@@ -203,7 +203,11 @@ private:
     const auto typed = cluster_.report.findings.find(broker.address);
     for (const auto& [kind, sentence] :
          typed == cluster_.report.findings.end() ? findings_of(status->store) : typed->second)
-      add(state_of(kind), weight::trouble, start + sentence);
+      if (kind == store_finding::type::repaired)
+        add(state_of(kind), weight::note, start + sentence,
+            "Unless the machine has lost power, check its disk.");
+      else
+        add(state_of(kind), weight::trouble, start + sentence);
     for (const auto& problem : status->replication.problems)
       add(state::replica_conflict, weight::trouble, start + problem);
     look_at_store(who, *status);

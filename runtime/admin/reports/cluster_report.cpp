@@ -234,7 +234,7 @@ result<cluster_report> look_at(admin& cluster) {
     report.brokers.push_back({brokers[i], std::move(answers[i])});
   }
   for (auto& one : report.brokers) {
-    if (one.status && !one.status->store.problems.empty())
+    if (one.status)
       if (auto found = cluster.findings(one.broker))
         report.findings[one.broker.address] = *std::move(found);
     if (!one.status || !is_master(one)) continue;

@@ -156,11 +156,13 @@ caf::expected<std::vector<queue_unit>> consume_queue::read(queue_offset from,
                                                            std::size_t count) const {
   std::vector<queue_unit> units;
   std::int64_t in_files = 0;
+  bool has_corrections = false;
   {
     std::lock_guard lock{mutex_};
     auto to = std::min(from.value + static_cast<std::int64_t>(count), end());
     if (from.value < first_ || from.value >= to) return units;
     in_files = std::min(to, tail_begin_);
+    has_corrections = !corrections_.empty();
     if (to > tail_begin_) {
       auto begin = std::max(from.value, tail_begin_) - tail_begin_;
       units.assign(tail_.begin() + begin, tail_.begin() + (to - tail_begin_));
@@ -170,7 +172,37 @@ caf::expected<std::vector<queue_unit>> consume_queue::read(queue_offset from,
   auto stored = read_files(from.value, in_files);
   if (!stored) return stored.error();
   stored->insert(stored->end(), units.begin(), units.end());
+  if (!has_corrections) return stored;
+  const std::lock_guard lock{mutex_};
+  for (auto one = corrections_.lower_bound(from.value);
+       one != corrections_.end() && one->first < in_files; ++one)
+    if (auto& unit = (*stored)[static_cast<std::size_t>(one->first - from.value)];
+        unit == one->second.first)
+      unit = one->second.second;
   return stored;
+}
+
+void consume_queue::correct(queue_offset offset, const queue_unit& wrong,
+                            const queue_unit& right) const {
+  const std::lock_guard lock{mutex_};
+  corrections_.try_emplace(offset.value, wrong, right).first->second.second = right;
+}
+
+caf::expected<void> consume_queue::save_corrections() {
+  std::unique_lock lock{mutex_};
+  while (!corrections_.empty()) {
+    const queue_offset offset{corrections_.begin()->first};
+    const auto [wrong, right] = corrections_.begin()->second;
+    lock.unlock();
+    const auto now = read(offset, 1);
+    if (!now) return now.error();
+    // Else it has expired, or was truncated or replaced.
+    if (offset >= min() && !now->empty() && (now->front() == right || now->front() == wrong))
+      if (auto replaced = replace(offset, right); !replaced) return replaced;
+    lock.lock();
+    corrections_.erase(offset.value);
+  }
+  return caf::unit;
 }
 
 /// Pre: the units are in the files.
@@ -291,6 +323,7 @@ caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit
   assert(offset >= min() && offset < max());
   if (auto written = overwrite(offset, unit); !written) return written;
   const std::lock_guard lock{mutex_};
+  if (offset.value == min_) min_position_ = unit.position;
   if (offset.value + 1 == end()) end_position_ = unit.position + unit.size;
   return caf::unit;
 }
@@ -346,11 +379,16 @@ std::vector<std::string> consume_queue::take_written_files() {
 caf::expected<queue_offset> consume_queue::first_at_or_behind(log_position position) const {
   auto from = min(), to = max();
   if (end_position() <= position) return to;
-  while (from < to) {
+  const auto is_before = [=](const queue_unit& unit) {
+    return is_valid(unit) && unit.position < position;
+  };
+  for (const auto first = from, last = to + -1; from < to;) {
     const auto middle = from + (to - from) / 2;
-    auto units = read(middle, 1);
+    // Its neighbours outvote a corrupt unit.
+    const bool is_inner = middle > first && middle < last;
+    auto units = is_inner ? read(middle + -1, 3) : read(middle, 1);
     if (!units) return units.error();
-    if (!units->empty() && is_valid(units->front()) && units->front().position < position)
+    if (2 * std::ranges::count_if(*units, is_before) > std::ssize(*units))
       from = middle + 1;
     else
       to = middle;

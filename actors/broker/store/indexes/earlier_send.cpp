@@ -18,6 +18,8 @@ namespace {
 constexpr wall_time_ms looked_back_max = 3'600'000;
 constexpr std::int64_t units_looked_at_max = 4096;
 constexpr std::size_t same_hash_max = 64;
+/// All sends wait for this search, and a sender chooses the keys that share a chain.
+constexpr std::int64_t chain_steps_max = 16'384;
 
 std::string_view unique_key_of(const record_view& record) {
   return find_property(record.properties, property::unique_key);
@@ -29,9 +31,9 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
   if (contents.config.message_index_enable) {
     const auto newest = contents.newest_time.load(std::memory_order_relaxed);
     const auto born = std::max<wall_time_ms>(0, first.born_timestamp); // any number, from a client
-    auto found =
-      contents.index.find(index_hash(java_hash(key, java_hash("#", java_hash(batch.topic.value)))),
-                          std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max);
+    const auto hash = index_hash(java_hash(key, java_hash("#", java_hash(batch.topic.value))));
+    auto found = contents.index.find(
+      {hash, std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max, chain_steps_max});
     return found ? std::move(*found) : std::vector<log_position>{};
   }
   std::vector<log_position> positions;
@@ -76,7 +78,8 @@ std::optional<earlier_send> batch_at(const store_contents& contents, const send_
     if (result && at == log_end) return result;
     const auto sent = check_record(drafts);
     const auto found = check_record(stored, body_check::crc); // a damaged one is to be sent again
-    // No checksum covers torn properties, but reads skip what recovery has listed as damaged.
+    // Older records have no checksum of their properties, but reads skip what recovery has listed
+    // as damaged.
     if (sent.kind != record_kind::valid || found.kind != record_kind::valid
         || contents.damage.covers(at))
       return std::nullopt;

@@ -4,27 +4,27 @@
 #include <array>
 #include <chrono>
 #include <cstdio>
+#include <sstream>
 
+#include "actors/broker/store/indexes/key_index_format.hpp"
+#include "actors/broker/store/small_files.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/codec/text_checksum.hpp"
 
 namespace cafmq {
 
 namespace {
 
-constexpr std::int64_t header_bytes = 40, slot_bytes = 4, entry_bytes = 20;
-constexpr std::int32_t slots_per_page = 1024;
+using index_format::decode_entry;
+using index_format::entry_at;
+using index_format::entry_bytes;
+using index_format::header_bytes;
+using index_format::slot_bytes;
+using index_format::slots_per_page;
+
 /// Entries that gather in memory before they are written.
 constexpr std::size_t entries_worth_writing = 8192;
 constexpr std::int32_t entries_per_read = 65'536;
-
-std::int64_t entry_at(const key_index_config& config, std::int32_t number) {
-  return header_bytes + slot_bytes * config.slots + entry_bytes * number;
-}
-
-index_chain::entry decode_entry(const std::uint8_t* from) {
-  return {load_big_endian<std::int32_t>(from), load_big_endian<std::int64_t>(from + 4),
-          load_big_endian<std::int32_t>(from + 12), load_big_endian<std::int32_t>(from + 16)};
-}
 
 caf::expected<std::int32_t> read_slot(const store_file& file, std::int32_t slot) {
   std::array<std::uint8_t, slot_bytes> bytes;
@@ -35,7 +35,7 @@ caf::expected<std::int32_t> read_slot(const store_file& file, std::int32_t slot)
 /// False when nothing older in the chain is asked for.
 bool take(const index_chain::entry& e, wall_time_ms begin_time, const index_query& query,
           std::vector<log_position>& found) {
-  if (e.seconds < 0) return false;
+  if (--query.steps_left < 0 || e.seconds < 0) return false;
   // The stored time is cut to seconds, so that an entry may be up to a second newer than it says.
   auto time = begin_time + e.seconds * 1000ll;
   if (time + 999 < query.begin) return false;
@@ -206,21 +206,30 @@ caf::expected<void> index_file::truncate(log_position end) {
   dirty_pages_.assign(dirty_pages_.size(), true);
   auto kept = count_;
   end_position_ = 0;
+  const auto is_in_order = [&](const index_chain::entry& one) {
+    return one.position >= end_position_ && one.position < end.value;
+  };
   std::vector<std::uint8_t> bytes;
   for (std::int32_t first = 1; first < kept; first += entries_per_read) {
-    bytes.resize(static_cast<std::size_t>(std::min(entries_per_read, kept - first) * entry_bytes));
+    const auto count = std::min(entries_per_read, kept - first);
+    bytes.resize(static_cast<std::size_t>(std::min(count + 1, kept - first) * entry_bytes));
     if (auto done = file_->read(entry_at(config_, first), bytes); !done) return done.error();
-    for (std::size_t at = 0; at < bytes.size() && kept == count_; at += entry_bytes) {
-      auto number = first + static_cast<std::int32_t>(at / entry_bytes);
-      auto e = decode_entry(bytes.data() + at);
+    for (std::int32_t i = 0; i < count && kept == count_; ++i) {
+      const auto e = decode_entry(bytes.data() + i * entry_bytes);
+      const auto next = first + i + 1 < kept ? decode_entry(bytes.data() + (i + 1) * entry_bytes)
+                                             : index_chain::entry{};
+      // A single corrupt position is left to the scan.
+      const bool is_outlier = e.hash != 0 && next.hash != 0 && is_in_order(next)
+                              && (!is_in_order(e) || next.position < e.position);
       // A power cut may have taken entries and left others behind them.
-      if (e.position >= end.value || e.position < end_position_) {
-        kept = number;
-      } else {
-        set_slot(e.hash % config_.slots, number);
-        end_position_ = e.position;
-        end_time_ = begin_time_ + e.seconds * 1000ll;
+      if (!is_outlier && !is_in_order(e)) {
+        kept = first + i;
+        break;
       }
+      set_slot(index_format::slot_of(config_, e.hash), first + i);
+      if (is_outlier) continue;
+      end_position_ = e.position;
+      end_time_ = begin_time_ + e.seconds * 1000ll;
     }
   }
   count_ = written_ = kept;
@@ -254,7 +263,29 @@ caf::expected<void> key_index::load() {
     if (auto loaded = index->load_header(); !loaded) return loaded.error();
     files_.push_back({found.name, std::move(index)});
   }
+  return load_repaired();
+}
+
+/// A line for each key: hash, log position and store time. The scan adds those that are lost.
+caf::expected<void> key_index::load_repaired() {
+  const auto text = directory_.read_small(repaired_keys_path);
+  if (!text) return text.error();
+  std::istringstream lines{text->value_or("")};
+  for (index_key key; lines >> key.hash >> key.position.value >> key.store_time;)
+    repaired_.emplace(key.hash, key);
   return caf::unit;
+}
+
+caf::expected<void> key_index::save_repaired() {
+  if (!has_unsaved_repairs_) return caf::unit;
+  std::string text;
+  for (const auto& [hash, key] : repaired_)
+    text += std::to_string(hash) + ' ' + std::to_string(key.position.value) + ' '
+            + std::to_string(key.store_time) + '\n';
+  auto saved = text.empty() ? directory_.remove(repaired_keys_path)
+                            : directory_.write_small(repaired_keys_path, with_text_checksum(text));
+  has_unsaved_repairs_ = !saved;
+  return saved;
 }
 
 log_position key_index::end_position() const {
@@ -303,6 +334,7 @@ void key_index::put_repaired(std::span<const index_key> keys) {
   std::lock_guard lock{mutex_};
   for (const auto& key : keys)
     if (repaired_.size() < repaired_max) repaired_.emplace(key.hash, key);
+  has_unsaved_repairs_ |= !keys.empty();
 }
 
 /// Sees to a newest file with room, and its slots in memory.
@@ -342,6 +374,7 @@ caf::expected<void> key_index::enter_waiting() {
 caf::expected<void> key_index::write_out() {
   std::lock_guard lock{mutex_};
   if (auto entered = enter_waiting(); !entered) return entered;
+  if (auto saved = save_repaired(); !saved) return saved;
   if (files_.empty() || !slots_loaded_) return caf::unit;
   if (auto written = files_.back().index->write_out(); !written) return written.error();
   written_files_.push_back(files_.back().index->file());
@@ -355,10 +388,12 @@ std::vector<store_file_ptr> key_index::take_written_files() {
 caf::expected<void> key_index::truncate(log_position end) {
   std::lock_guard lock{mutex_};
   waiting_.clear();
-  std::erase_if(repaired_, [=](const auto& one) { return one.second.position >= end; });
+  ++truncations_;
+  has_unsaved_repairs_ |=
+    std::erase_if(repaired_, [=](const auto& one) { return one.second.position >= end; }) > 0;
   // A power cut can leave files without a header, also in front of others.
   while (!files_.empty()
-         && (files_.back().index->begin_position() >= end.value
+         && (end.value == 0 || files_.back().index->begin_position() >= end.value
              || files_.back().index->end_time() == 0)) {
     if (auto removed = directory_.remove(folder_ + "/" + files_.back().name); !removed)
       return removed.error();
@@ -372,7 +407,8 @@ caf::expected<void> key_index::truncate(log_position end) {
 
 caf::expected<void> key_index::expire(log_position begin) {
   std::lock_guard lock{mutex_};
-  std::erase_if(repaired_, [=](const auto& one) { return one.second.position < begin; });
+  has_unsaved_repairs_ |=
+    std::erase_if(repaired_, [=](const auto& one) { return one.second.position < begin; }) > 0;
   while (files_.size() > 1 && files_.front().index->end_position() < begin.value) {
     if (auto removed = directory_.remove(folder_ + "/" + files_.front().name); !removed)
       return removed.error();
@@ -388,7 +424,8 @@ caf::expected<std::vector<index_chain>> key_index::chains(const index_query& que
   for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
     const auto& index = *file->index;
     if (index.end_time() == 0) continue; // it is empty
-    if (index.begin_time() <= query.end && index.end_time() >= query.begin) {
+    // After a truncation the end time is cut to seconds.
+    if (index.begin_time() <= query.end && index.end_time() + 999 >= query.begin) {
       auto chain = index.chain(query.hash);
       if (!chain) return chain.error();
       result.push_back(std::move(*chain));
@@ -402,23 +439,41 @@ caf::expected<std::vector<log_position>> key_index::find(std::int32_t hash, wall
                                                          wall_time_ms end,
                                                          std::size_t count_max) const {
   const index_query query{hash, begin, end, count_max};
+  auto found = find(query);
+  if (query.steps_left < 0) return too_long_search();
+  return found;
+}
+
+caf::expected<std::vector<log_position>> key_index::find(const index_query& query) const {
   auto taken = chains(query);
   if (!taken) return taken.error();
   std::vector<log_position> found;
   for (const auto& chain : *taken) {
-    if (found.size() >= count_max) break;
+    if (found.size() >= query.count_max || query.steps_left < 0) break;
     if (auto searched = chain.find(query, found); !searched) return searched.error();
   }
   {
     std::lock_guard lock{mutex_};
-    for (auto [one, last] = repaired_.equal_range(hash); one != last && found.size() < count_max;
-         ++one)
-      if (one->second.store_time >= begin && one->second.store_time <= end)
+    // An older one would hide the entries that the search has not reached.
+    const auto reached = query.steps_left >= 0 ? log_position{}
+                         : found.empty()       ? log_position{INT64_MAX}
+                                               : found.back();
+    for (auto [one, last] = repaired_.equal_range(query.hash); one != last; ++one)
+      if (one->second.store_time >= query.begin && one->second.store_time <= query.end
+          && one->second.position >= reached)
         found.push_back(one->second.position);
   }
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());
+  if (found.size() > query.count_max)
+    found.erase(found.begin(), found.end() - static_cast<std::ptrdiff_t>(query.count_max));
   return found;
+}
+
+caf::error too_long_search() {
+  return make_error(errc::invalid_parameter,
+                    "the search by key has examined " + std::to_string(index_query{}.steps_left)
+                      + " index entries, which is the limit; search by time or offset instead");
 }
 
 std::string index_file_name(wall_time_ms now) {

@@ -27,6 +27,8 @@ struct index_query {
   wall_time_ms begin = 0;
   wall_time_ms end = 0;
   std::size_t count_max = 0;
+  /// Entries of any hash that it may still examine. Below 0: it has stopped at this limit.
+  mutable std::int64_t steps_left = 1 << 20;
 };
 
 /// The entries of one slot of an index file, newest first, as they stood when it was taken.
@@ -148,9 +150,12 @@ public:
   caf::expected<void> expire(log_position begin);
 
   /// For any thread: positions, ascending, without repeats. Records with another key of the same
-  /// hash are among them. A long search does not keep `put` waiting.
+  /// hash are among them. A long search does not keep `put` waiting. Errors: io_error;
+  /// invalid_parameter, if it runs out of steps.
   caf::expected<std::vector<log_position>> find(std::int32_t hash, wall_time_ms begin,
                                                 wall_time_ms end, std::size_t count_max) const;
+  /// The same, but where it runs out of steps it returns what it has found.
+  caf::expected<std::vector<log_position>> find(const index_query& query) const;
 
 private:
   friend class key_index_scan;
@@ -164,6 +169,8 @@ private:
 
   caf::expected<std::vector<index_chain>> chains(const index_query& query) const;
   caf::expected<void> add_file();
+  caf::expected<void> load_repaired();
+  caf::expected<void> save_repaired();
   caf::expected<void> prepare_newest();
   caf::expected<void> enter(std::span<const index_key>& keys);
   caf::expected<void> enter_waiting();
@@ -181,6 +188,9 @@ private:
   std::int64_t truncations_ = 0;
   wall_time_ms now_ = 0; // of the last `put`: names new files
 };
+
+/// The error of a search that has run out of steps.
+caf::error too_long_search();
 
 /// The name of an index file made at `now`: yyyyMMddHHmmssSSS, UTC.
 std::string index_file_name(wall_time_ms now);

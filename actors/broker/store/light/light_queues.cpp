@@ -256,16 +256,19 @@ caf::expected<void> light_queues::reindex(log_position from) {
   const readable_log source{[&](log_position at) { return log.written(at); }, log.begin(),
                             log.capacity(), log.segment_bytes()};
   for (bool can_write = true; from < end_;) {
-    const auto checked = check_record(log.written(from));
+    const auto checked = check_record(log.written(from), body_check::header);
     if (checked.kind == record_kind::valid && checked.record.position == from) {
       for (const auto& entry : light_entries_of(checked.record))
         append(entry);
       mark(light_marker_of(checked.record));
       can_write = can_write && write_if_due(); // the next burst reports a failure
       from = from + checked.size;
+    } else if (checked.kind == record_kind::blank) {
+      from = source.next_segment(from);
     } else {
-      from = checked.kind == record_kind::blank ? source.next_segment(from)
-                                                : log_behind(source, from).value_or(end_);
+      const log_gap gap{from, log_behind(source, from).value_or(end_)};
+      contents_.damage.add(gap); // its repair adds the entries
+      from = gap.end;
     }
   }
   return caf::unit;

@@ -5,6 +5,7 @@
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/codec/record_checksum.hpp"
 #include "messages/filter/property_filter.hpp"
 
 namespace cafmq {
@@ -74,7 +75,7 @@ queue_offset light_reader::first_rewritten(std::int64_t epoch) const {
 
 wall_time_ms light_reader::time_of(const light_entry& entry) const {
   const auto reading = contents_.log.read(entry.position);
-  const auto checked = check_record(reading.bytes);
+  const auto checked = check_record(reading.bytes, body_check::header);
   return checked.kind == record_kind::valid ? checked.record.store_timestamp : 0;
 }
 
@@ -140,7 +141,7 @@ void light_reader::collect(const pull_messages& request, const property_filter* 
   }
   reply.status = reply.count > 0 || !reply.damaged.empty() ? pull_status::found
                                                            : pull_status::no_matched_message;
-  reply.records = byte_block{std::move(records)};
+  reply.records = without_checksums(std::move(records));
 }
 
 caf::expected<pulled_messages> light_reader::read(const pull_messages& request,

@@ -5,11 +5,13 @@
 #include <sstream>
 #include <utility>
 
+#include "actors/broker/store/small_files.hpp"
+#include "messages/codec/text_checksum.hpp"
+
 namespace cafmq {
 
 namespace {
 
-constexpr const char* damage_path = "damage";
 constexpr std::size_t described_max = 5;
 
 std::string place_of(const log_gap& gap, std::int64_t segment_bytes) {
@@ -107,8 +109,8 @@ caf::expected<void> damage_table::save() {
       text += std::to_string(begin.value) + " " + std::to_string(end.value) + "\n";
     changed_ = false;
   }
-  auto saved =
-    text.empty() ? directory_.remove(damage_path) : directory_.write_small(damage_path, text);
+  auto saved = text.empty() ? directory_.remove(damage_path)
+                            : directory_.write_small(damage_path, with_text_checksum(text));
   if (saved) return saved;
   std::lock_guard lock{mutex_};
   changed_ = true;

@@ -5,13 +5,13 @@
 #include <span>
 #include <utility>
 
+#include "actors/broker/store/small_files.hpp"
 #include "messages/codec/crc32.hpp"
 
 namespace cafmq {
 
 namespace {
 
-constexpr const char* epochs_path = "epochFileCheckpoint";
 /// They show a replica that was away for longer than the retention that this log continues its own.
 constexpr std::ptrdiff_t expired_epochs_max = 256;
 

@@ -6,6 +6,7 @@
 
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/record_checksum.hpp"
 
 namespace cafmq {
 
@@ -34,6 +35,26 @@ std::optional<std::int64_t> stated_body_end(std::span<const std::uint8_t> bytes,
   for (const auto host : {sys_flag::born_host_v6, sys_flag::store_host_v6})
     if ((flags & host) != 0) body += more_with_ipv6;
   return static_cast<std::int64_t>(body) + load_big_endian<std::int32_t>(bytes.data() + body - 4);
+}
+
+/// Flips the one bit outside the body that keeps the record from matching its checksums.
+bool undo_header_flip(std::span<std::uint8_t> bytes, log_position at) {
+  constexpr std::size_t head_bytes_max = 112, tail_bytes_max = 2'048;
+  const auto is_whole = [&](body_check check) {
+    const auto one = check_record(bytes, check);
+    return one.kind == record_kind::valid && one.size == std::ssize(bytes)
+           && one.record.position == at && has_checksum(bytes, one.record);
+  };
+  if (is_whole(body_check::header)) return false;
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    if (i == head_bytes_max) i = std::max(i, bytes.size() - std::min(bytes.size(), tail_bytes_max));
+    for (unsigned bit = 1; bit <= UINT8_MAX; bit *= 2) {
+      bytes[i] = static_cast<std::uint8_t>(bytes[i] ^ bit);
+      if (is_whole(body_check::header) && is_whole(body_check::crc)) return true;
+      bytes[i] = static_cast<std::uint8_t>(bytes[i] ^ bit);
+    }
+  }
+  return false;
 }
 
 /// A clock that is set back a little must not make sound records look old.
@@ -144,6 +165,7 @@ std::optional<log_position> log_behind(const readable_log& log, log_position at,
 std::vector<std::uint8_t> restored_record(std::span<const std::uint8_t> bytes, log_position at) {
   if (bytes.size() < record_fixed_bytes_v1) return {};
   std::vector<std::uint8_t> copy{bytes.begin(), bytes.end()};
+  if (undo_header_flip(copy, at)) return copy;
   store_big_endian(copy.data(), static_cast<std::int32_t>(copy.size()));
   store_big_endian(copy.data() + record_at::position, at.value);
   for (auto magic : {record_magic_v1, record_magic_v2}) {
@@ -157,26 +179,14 @@ std::vector<std::uint8_t> restored_record(std::span<const std::uint8_t> bytes, l
 
 bool is_record_of(const queue_unit& unit, const local_queue& queue, queue_offset offset,
                   std::span<const std::uint8_t> bytes, body_check check) {
-  if (unit.size < static_cast<std::int32_t>(record_fixed_bytes_v1)
-      || bytes.size() < static_cast<std::size_t>(unit.size) || record_size(bytes) != unit.size)
+  const auto checked = check_record(bytes, check);
+  const auto& record = checked.record;
+  if (checked.kind != record_kind::valid || checked.size != unit.size
+      || record.position != unit.position || record.born_timestamp == lost_born_time)
     return false;
-  const auto magic = load_big_endian<std::int32_t>(bytes.data() + record_at::magic);
-  if ((magic != record_magic_v1 && magic != record_magic_v2)
-      || load_big_endian<std::int64_t>(bytes.data() + record_at::position) != unit.position.value
-      || load_big_endian<std::int64_t>(bytes.data() + record_at::born_time) == lost_born_time)
-    return false;
-  if (check == body_check::crc && check_record(bytes, check).kind != record_kind::valid)
-    return false;
-  const bool has_offset =
-    load_big_endian<std::int64_t>(bytes.data() + record_at::queue_offset) == offset.value;
-  // The unit of a lost message has no tags code. It points to a guess, where a repair may have put
-  // a record of another queue.
-  const auto is_in_queue = [&] {
-    const auto record = check_record(bytes).record;
-    return record.queue == queue.id && record.topic == queue.topic.value;
-  };
-  return (has_offset && (unit.tags_code != 0 || is_in_queue()))
-         || !find_property(check_record(bytes).record.properties, multi_dispatch).empty();
+  if (record.queue == queue.id && record.topic == queue.topic.value) return record.offset == offset;
+  return find_property(record.properties, multi_dispatch).find(queue.topic.value)
+         != std::string_view::npos;
 }
 
 bool is_damaged_record(const queue_unit& unit, std::span<const std::uint8_t> bytes) {

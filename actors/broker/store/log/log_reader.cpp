@@ -35,12 +35,9 @@ segmented_log::reading copyable(const store_contents& contents, log_position at)
   return reading;
 }
 
-/// Bodies are checked where they may come from the disk.
-body_check check_of(const store_contents& contents, log_position position) {
-  const bool is_fresh =
-    position.value >= contents.checked_from.load(std::memory_order_relaxed)
-    && position.value >= contents.copy_end.load(std::memory_order_relaxed) - recent_log_bytes;
-  return is_fresh ? body_check::skip : body_check::crc;
+bool is_blank_at(const store_contents& contents, const checked_record& one, log_position at) {
+  const auto segment = contents.opened_with.mapped_file_size_commit_log;
+  return one.kind == record_kind::blank && one.size == segment - at.value % segment;
 }
 
 /// The end of the whole records that `bytes`, which stand at `from`, begin with.
@@ -50,7 +47,7 @@ std::size_t sound_part(const store_contents& contents, std::span<const std::uint
   while (size < bytes.size()) {
     const auto at = from + static_cast<std::int64_t>(size);
     if (contents.damage.covers(at)) break;
-    const auto checked = check_record(bytes.subspan(size), check_of(contents, at));
+    const auto checked = check_record(bytes.subspan(size), body_check::crc);
     if (checked.kind != record_kind::valid || checked.record.position != at) break;
     if (size > 0 && static_cast<std::int64_t>(size) + checked.size > bytes_max) break;
     size += static_cast<std::size_t>(checked.size);
@@ -59,17 +56,15 @@ std::size_t sound_part(const store_contents& contents, std::span<const std::uint
 }
 
 /// The damaged bytes that `bytes` begin with: up to where the log goes on soundly.
-std::size_t damaged_part(const store_contents& contents, std::span<const std::uint8_t> bytes,
-                         log_position from) {
+log_gap gap_at(const store_contents& contents, std::span<const std::uint8_t> bytes,
+               log_position from) {
+  const auto end = from + std::ssize(bytes);
   for (const auto& gap : contents.damage.all())
-    if (gap.begin <= from && from < gap.end)
-      return std::min(bytes.size(), static_cast<std::size_t>(gap.end - from));
-  const readable_log log{[&](log_position at) { return copyable(contents, at).bytes; }, from,
-                         from + std::ssize(bytes), std::ssize(bytes)};
-  const auto next = log_behind(log, from);
-  const log_gap gap{from, next ? *next : from + std::ssize(bytes)};
-  contents.damage.add(gap);
-  return static_cast<std::size_t>(gap.bytes());
+    if (gap.begin <= from && from < gap.end) return {from, std::min(end, gap.end)};
+  if (check_record(bytes).kind == record_kind::blank) return {from, end}; // with a wrong size
+  const readable_log log{[&](log_position at) { return copyable(contents, at).bytes; }, from, end,
+                         std::ssize(bytes)};
+  return {from, log_behind(log, from).value_or(end)};
 }
 
 byte_block copy_of(std::span<const std::uint8_t> bytes) {
@@ -121,7 +116,12 @@ std::int32_t sound_before(const store_contents& contents, log_position end, std:
   auto start = from;
   for (auto at = from; at < end;) {
     const auto checked = check_record(log.written(at), body_check::crc);
-    if (checked.kind == record_kind::blank) break; // ends the file
+    if (checked.kind == record_kind::blank) { // it ends the file, and nothing verifies the rest
+      const auto rest = log.written(at).subspan(blank_bytes);
+      const bool is_plain = std::ranges::all_of(rest, [](std::uint8_t one) { return one == 0; });
+      if (!is_plain || !is_blank_at(contents, checked, at)) return 0;
+      break;
+    }
     const bool is_sound = checked.kind == record_kind::valid && checked.record.position == at
                           && !contents.damage.covers(at);
     if (is_sound) {
@@ -178,11 +178,13 @@ caf::expected<log_piece> read_log(const store_contents& contents, log_position f
   auto size = sound_part(contents, reading.bytes, from, static_cast<std::int32_t>(end - from));
   if (size == 0) {
     const auto blank = check_record(reading.bytes);
-    if (blank.kind == record_kind::blank && !contents.damage.covers(from)) {
+    if (is_blank_at(contents, blank, from) && !contents.damage.covers(from)) {
       size = blank_bytes;
     } else {
       piece.is_damaged = true;
-      size = damaged_part(contents, reading.bytes, from);
+      const auto gap = gap_at(contents, reading.bytes, from);
+      contents.damage.add(gap);
+      size = static_cast<std::size_t>(gap.bytes());
     }
   }
   piece.bytes = copy_of(reading.bytes.first(size));
@@ -204,14 +206,46 @@ caf::expected<log_piece> read_records(const store_contents& contents, log_positi
     const auto there = copyable(contents, from).bytes;
     const auto bytes = there.first(std::min(there.size(), static_cast<std::size_t>(end - from)));
     auto size = sound_part(contents, bytes, from, healing_bytes_max);
-    if (const auto first = check_record(bytes); first.kind == record_kind::blank)
-      size = blank_bytes;
+    if (is_blank_at(contents, check_record(bytes), from)) size = blank_bytes;
     if (size > 0)
       return log_piece{from, copy_of(bytes.first(size)), {contents.copy_end.load()}, {}, false, {}};
   }
   return make_error(errc::message_not_found, "this log has no intact message from position "
                                                + std::to_string(begin.value) + " to "
                                                + std::to_string(end.value));
+}
+
+bool is_sound_at(const store_contents& contents, log_position position) {
+  const auto reading = copyable(contents, position);
+  const auto one = check_record(reading.bytes, body_check::crc);
+  return is_blank_at(contents, one, position)
+         || (one.kind == record_kind::valid && one.record.position == position);
+}
+
+log_position
+for_each_logged(const store_contents& contents, log_position from, log_position end,
+                body_check check,
+                const std::function<bool(std::span<const std::uint8_t>, const record_view&)>& visit,
+                const std::function<void(const log_gap&)>& found) {
+  while ((from = std::max(from, contents.log.read_begin())) < end) {
+    const auto reading = copyable(contents, from);
+    if (reading.bytes.empty() && from >= contents.log.read_begin()) return end; // it was truncated
+    for (auto bytes = reading.bytes; !bytes.empty() && from < end;) {
+      const auto one = check_record(bytes, check);
+      const bool is_known = contents.damage.covers(from);
+      std::int64_t size = one.size;
+      if (!is_known && one.kind == record_kind::valid && one.record.position == from) {
+        if (!visit(bytes, one.record)) return from;
+      } else if (is_known || !is_blank_at(contents, one, from)) {
+        const auto gap = gap_at(contents, bytes, from);
+        if (!is_known) found(gap);
+        size = gap.bytes();
+      }
+      from = from + size;
+      bytes = bytes.subspan(std::min(bytes.size(), static_cast<std::size_t>(size)));
+    }
+  }
+  return from;
 }
 
 } // namespace cafmq

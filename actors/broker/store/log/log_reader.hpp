@@ -2,6 +2,7 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <functional>
 
 #include "actors/broker/store/store_contents.hpp"
 #include "messages/replication.hpp"
@@ -35,5 +36,17 @@ caf::expected<log_piece> read_log(const store_contents& contents, log_position f
 /// The first sound records in `begin`..`end`, without a gap between them. Error: message_not_found.
 caf::expected<log_piece> read_records(const store_contents& contents, log_position begin,
                                       log_position end);
+
+/// Whether an intact record or blank begins at `position`.
+bool is_sound_at(const store_contents& contents, log_position position);
+
+/// Calls `visit` for the intact records from `from` up to `end`, until it refuses one, and `found`
+/// for corrupt bytes that are not known yet. Returns where to continue. Pre: a record or blank
+/// begins at `from`, or it has expired.
+log_position
+for_each_logged(const store_contents& contents, log_position from, log_position end,
+                body_check check,
+                const std::function<bool(std::span<const std::uint8_t>, const record_view&)>& visit,
+                const std::function<void(const log_gap&)>& found);
 
 } // namespace cafmq

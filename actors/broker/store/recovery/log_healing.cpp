@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/integrity/retained_repair.hpp"
 #include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
@@ -145,6 +146,7 @@ caf::expected<void> correct_unit(store_contents& contents, const record_view& re
 
 caf::expected<log_position> heal(store_contents& contents, log_position at,
                                  std::span<const std::uint8_t> records) {
+  if (at < contents.log.begin()) return heal_retained(contents, at, records);
   const bool is_blank = is_blank_of(contents, records, at);
   const log_gap part{at, at + (is_blank ? check_record(records).size : std::ssize(records))};
   const auto known = contents.damage.all();

@@ -4,6 +4,7 @@
 
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/crc32.hpp"
+#include "messages/codec/record_checksum.hpp"
 
 namespace cafmq {
 
@@ -29,6 +30,7 @@ std::vector<std::uint8_t> without_body(std::span<const std::uint8_t> bytes,
   store_big_endian(copy.data() + record_at::sys_flag,
                    record.sys_flag & ~(sys_flag::compressed | sys_flag::compression_mask));
   store_big_endian(copy.data() + record_at::born_time, lost_born_time);
+  if (has_checksum(bytes, record)) write_checksum(copy, check_record(copy).record);
   return copy;
 }
 
@@ -53,6 +55,7 @@ std::vector<std::uint8_t> nameless_record(std::size_t size, log_position at,
   encode_draft(bytes, d);
   stamp_record(bytes, {{0}, {0}, at, store_time, 0x7F000001, 0});
   store_big_endian(bytes.data() + record_at::sys_flag, sys_flag::transaction_rollback);
+  write_checksum(bytes, check_record(bytes).record);
   return bytes;
 }
 
@@ -60,7 +63,7 @@ std::vector<std::uint8_t> nameless_record(std::size_t size, log_position at,
 
 mended_bytes mend(std::span<const std::uint8_t> damaged, const log_gap& gap, bool ends_segment,
                   wall_time_ms store_time) {
-  const auto framed = check_record(damaged);
+  const auto framed = check_record(damaged, body_check::header);
   if (framed.kind == record_kind::valid && framed.record.position == gap.begin
       && framed.size == gap.bytes())
     return {mended_as::lost_message, without_body(damaged, framed.record), name_of(framed.record)};

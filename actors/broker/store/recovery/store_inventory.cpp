@@ -1,10 +1,14 @@
 #include "actors/broker/store/recovery/store_inventory.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/integrity/key_index_scan.hpp"
+#include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/recovery/trailing_zeros.hpp"
+#include "messages/codec/record_checksum.hpp"
 
 namespace cafmq {
 
@@ -47,6 +51,39 @@ bool lacks_unit(const consume_queue& units, const store_checkpoint_contents::que
          && last->front().position + last->front().size != listed.end_position;
 }
 
+/// The start would take such a first unit for an expired one.
+bool has_corrupt_front(const store_contents& contents, const consume_queue& units,
+                       const store_checkpoint_contents::queue_range& listed) {
+  if (listed.min_position < contents.log.begin()) return false;
+  const auto first = units.read(listed.min, 1);
+  return first && !first->empty()
+         && (first->front().position < contents.log.begin() || first->front().size <= 0);
+}
+
+/// Whether an intact record at `at` has another unit than its own.
+bool contradicts_unit(const store_contents& contents, log_position at) {
+  if (contents.damage.covers(at)) return false;
+  const auto [kind, size, record] = check_record(contents.log.written(at), body_check::crc);
+  if (kind != record_kind::valid || record.position != at) return false;
+  const auto queue = contents.queues.find(record.topic, record.queue);
+  // A queue that begins later belongs to a recreated topic.
+  if (!queue || !takes_offset(record) || record.offset < queue->units.min()
+      || queue->units.min() == queue->units.max() || queue->units.min_position() > at)
+    return false;
+  const auto units = queue->units.read(std::min(record.offset, queue->units.max()), 1);
+  if (!units || (!units->empty() && contents.damage.covers(units->front().position))) return false;
+  if (units->empty()) return true;
+  const auto& unit = units->front();
+  // One flipped bit changes one field, and the log then goes on with an indexed record.
+  const auto flipped = std::popcount(static_cast<std::uint64_t>(unit.position.value ^ at.value))
+                       + std::popcount(static_cast<std::uint32_t>(unit.size ^ size));
+  if (flipped != 1) return flipped > 0;
+  const auto next = check_record(contents.log.written(at + size), body_check::header);
+  if (next.kind != record_kind::valid) return next.kind != record_kind::blank;
+  const auto indexed = is_indexed(contents, next.record);
+  return indexed && !*indexed;
+}
+
 /// After a clean stop, this shows that another broker has run on the store.
 bool goes_on_behind(const segmented_log& log, log_position end) {
   return end < log.begin() || check_record(log.written(end)).kind != record_kind::invalid;
@@ -75,7 +112,8 @@ caf::error check_log_end(const store_contents& contents, store_checkpoint_conten
         + std::to_string(expected.last_record.value));
   const auto last = check_record(bytes, body_check::crc);
   if (last.kind != record_kind::valid || last.record.position != expected.last_record)
-    expected = {}; // recovery reports corruption
+    if (!is_corrupt_in_place(log, {expected.last_record, expected.end}))
+      expected = {}; // recovery reports corruption
   return {};
 }
 
@@ -141,6 +179,18 @@ caf::expected<void> restore_tables(store_contents& contents, const store_manifes
 
 } // namespace
 
+bool is_corrupt_in_place(const segmented_log& log, const log_gap& place) {
+  constexpr std::size_t sector_bytes = 512;
+  auto bytes = log.written(place.begin);
+  if (place.bytes() <= 0 || std::ssize(bytes) < place.bytes()) return false;
+  bytes = bytes.first(static_cast<std::size_t>(place.bytes()));
+  const auto one = check_record(bytes, body_check::header);
+  if (one.kind != record_kind::valid) return !restored_record(bytes, place.begin).empty();
+  return one.size == place.bytes() && one.record.position == place.begin
+         && has_checksum(bytes, one.record)
+         && std::search_n(bytes.begin(), bytes.end(), sector_bytes, 0) == bytes.end();
+}
+
 store_checkpoint_contents list_contents(const store_contents& contents) {
   store_checkpoint_contents result;
   std::shared_ptr<stored_queue> newest;
@@ -195,7 +245,8 @@ std::string incomplete_folder(const store_contents& contents,
     if (one.end_position <= contents.log.begin() || is_deleted(contents, one)) continue;
     const auto queue = contents.queues.find(one.queue.topic.value, one.queue.id);
     const bool lacks_end = !queue || lacks_unit(queue->units, one);
-    if (lacks_end || has_short_file(contents, queue->units)
+    if (lacks_end || has_corrupt_front(contents, queue->units, one)
+        || has_short_file(contents, queue->units)
         || (one.min_position >= contents.log.begin() && queue->units.min() > one.min))
       return folder_of(one.queue);
   }
@@ -204,6 +255,7 @@ std::string incomplete_folder(const store_contents& contents,
         queue->units.max() > max && has_stale_units(queue->units, max, expected.end))
       return folder_of(queue->name);
   if (!contents.config.message_index_enable) return {};
+  if (!key_index_scan::has_sound_headers(contents)) return "index";
   const auto ranges = contents.index.ranges();
   for (const auto end : expected.index_ends)
     if (end >= contents.log.begin() && !is_deleted(contents, end)
@@ -216,17 +268,7 @@ std::string incomplete_folder(const store_contents& contents,
 caf::error check_epoch_starts(const store_contents& contents, log_position synced_end) {
   for (const auto& epoch : contents.epochs.all()) {
     const auto at = epoch.start;
-    if (at < contents.log.begin() || at >= synced_end || contents.damage.covers(at)) continue;
-    const auto [kind, size, record] = check_record(contents.log.written(at), body_check::crc);
-    if (kind != record_kind::valid || record.position != at) continue;
-    const auto queue = contents.queues.find(record.topic, record.queue);
-    // A queue that begins later belongs to a recreated topic.
-    if (!queue || !takes_offset(record) || record.offset < queue->units.min()
-        || queue->units.min() == queue->units.max() || queue->units.min_position() > at)
-      continue;
-    const auto units = queue->units.read(std::min(record.offset, queue->units.max()), 1);
-    if (!units || (!units->empty() && contents.damage.covers(units->front().position))) continue;
-    if (units->empty() || units->front().position != at || units->front().size != size)
+    if (at >= contents.log.begin() && at < synced_end && contradicts_unit(contents, at))
       return incomplete_store(
         contents.directory, segment_path(contents.log, at),
         "is older than the rest of the store: it has a truncated record at position "

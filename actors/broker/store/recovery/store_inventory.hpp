@@ -35,4 +35,8 @@ caf::error check_epoch_starts(const store_contents& contents, log_position synce
 caf::expected<void> restore_expired_queues(store_contents& contents,
                                            const store_checkpoint_contents& expected);
 
+/// Whether the record in `place` was written completely, and has a flipped bit. A torn one lacks
+/// its end or a sector.
+bool is_corrupt_in_place(const segmented_log& log, const log_gap& place);
+
 } // namespace cafmq

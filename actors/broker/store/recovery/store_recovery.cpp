@@ -41,7 +41,8 @@ wall_time_ms store_time_before(const store_contents& contents, log_position posi
   for (const auto& queue : contents.queues.all())
     if (queue->units.end_position() == position)
       if (const auto last = queue->units.last())
-        return check_record(contents.log.written(last->position)).record.store_timestamp;
+        return check_record(contents.log.written(last->position), body_check::header)
+          .record.store_timestamp;
   return 0;
 }
 
@@ -101,8 +102,11 @@ std::vector<former_queue> former_queues(const store_contents& contents) {
 class log_walk {
 public:
   /// `newest`: store time of the record before `from`; 0: not known.
-  log_walk(store_contents& contents, log_position from, wall_time_ms newest, wall_time_ms now)
-      : contents_(contents), newest_(newest), source_(source_of(contents.log)),
+  /// `last`: the record that ended the log when it was last synced.
+  log_walk(store_contents& contents, log_position from, wall_time_ms newest, wall_time_ms now,
+           const log_gap& last, bool has_old_units)
+      : contents_(contents), last_(last), has_old_units_(has_old_units), newest_(newest),
+        source_(source_of(contents.log)),
         check_(contents.config.check_crc_on_recover ? body_check::crc : body_check::skip),
         dispatch_(contents,
                   from == contents.log.begin() ? redispatch::gap::is_damage
@@ -136,7 +140,9 @@ public:
         result_.end = result_.end + checked.size;
         ++result_.records;
       } else if (*entered == outcome::is_not_believable) {
-        const auto next = log_behind(source_, result_.end, oldest_behind());
+        auto next = log_behind(source_, result_.end, oldest_behind());
+        if (!next && result_.end == last_.begin && is_corrupt_in_place(contents_.log, last_))
+          next = last_.end;
         if (!next) break; // a torn write, or nothing at all
         entered = pass_over({result_.end, *next});
         result_.end = *next;
@@ -185,6 +191,14 @@ private:
     if (queue->units.max().value == 0) redispatch::enter_lost(*queue, record.offset, *gap);
   }
 
+  /// Whether the queue's last unit points neither to its record nor to known damage.
+  bool has_corrupt_end(const stored_queue& queue) const {
+    const auto last = queue.units.last();
+    return last && !contents_.damage.covers(last->position)
+           && !is_record_of(*last, queue.name, queue.units.max() + -1,
+                            contents_.log.written(last->position), body_check::skip);
+  }
+
   caf::expected<outcome> enter(const record_view& record) {
     enter_lost_beginning(record);
     auto entered = dispatch_.enter(record);
@@ -193,6 +207,7 @@ private:
       return entered;
     auto queue = contents_.queues.find(record.topic, record.queue);
     if (record.offset < queue->units.max()) {
+      if (has_old_units_ && has_corrupt_end(*queue)) return outcome::units_are_missing;
       if (!is_followed_by_next(record)) return entered;
       // The queue began behind damaged messages, which were repaired since.
       if (queue->units.min() == queue->units.max() && record.offset.value > 0)
@@ -222,7 +237,7 @@ private:
     result_.damaged_bytes += gap.bytes();
     const auto bytes = contents_.log.written(gap.begin);
     const auto part = bytes.first(std::min(bytes.size(), static_cast<std::size_t>(gap.bytes())));
-    auto checked = check_record(part);
+    auto checked = check_record(part, body_check::header);
     std::vector<std::uint8_t> restored;
     if (checked.kind != record_kind::valid || checked.size != gap.bytes()
         || checked.record.position != gap.begin) {
@@ -259,7 +274,7 @@ private:
   bool is_followed_by_next(const record_view& first) const {
     auto at = first.position + first.size;
     for (int looked_at = 0; looked_at < looked_ahead_max && at < source_.end; ++looked_at) {
-      const auto checked = check_record(source_.written(at));
+      const auto checked = check_record(source_.written(at), body_check::header);
       if (checked.kind == record_kind::blank) {
         at = source_.next_segment(at);
         continue;
@@ -278,6 +293,8 @@ private:
   }
 
   store_contents& contents_;
+  const log_gap last_;
+  const bool has_old_units_;
   wall_time_ms newest_;
   const readable_log source_;
   const body_check check_;
@@ -288,8 +305,9 @@ private:
 
 /// Makes all queues and the index anew from the whole log. What a queue's expired messages were is
 /// known to its units alone: where they ended, one goes on that finds nothing in the log.
-caf::expected<std::optional<recovered_store>>
-rebuild(store_contents& contents, const std::vector<former_queue>& former, wall_time_ms now) {
+caf::expected<std::optional<recovered_store>> rebuild(store_contents& contents,
+                                                      const std::vector<former_queue>& former,
+                                                      wall_time_ms now, const log_gap& last) {
   std::vector<std::pair<std::shared_ptr<stored_queue>, queue_offset>> expired_ends;
   for (const auto& queue : contents.queues.all()) {
     if (queue->units.expire(contents.log.begin())) // else its files cannot be read
@@ -297,7 +315,7 @@ rebuild(store_contents& contents, const std::vector<former_queue>& former, wall_
     if (auto cleared = queue->units.clear(); !cleared) return cleared.error();
   }
   if (auto cleared = contents.index.truncate({0}); !cleared) return cleared.error();
-  log_walk walk{contents, contents.log.begin(), 0, now};
+  log_walk walk{contents, contents.log.begin(), 0, now, last, false};
   auto walked = walk.run();
   if (!walked) return walked;
   for (const auto& [queue, offset] : expired_ends) {
@@ -355,6 +373,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   if (auto restored = restore_expired_queues(contents, expected); !restored)
     return restored.error();
   const auto former = former_queues(contents);
+  const log_gap last{expected.last_record, expected.end};
   auto start = contents.log.begin();
   const auto vouched_until =
     newest_segment_before(contents.log, checkpoint.safe_time(contents.config.message_index_enable));
@@ -371,7 +390,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   }
   caf::expected<std::optional<recovered_store>> walked{std::nullopt};
   if (!queues_miss_files(contents)) {
-    log_walk walk{contents, start, store_time_before(contents, start), now};
+    log_walk walk{contents, start, store_time_before(contents, start), now, last, true};
     walked = walk.run();
     if (walked && *walked) walk.restore_ends(former);
   }
@@ -379,7 +398,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   if (walked && (!*walked || !lacking.empty())) {
     if (auto forgotten = forget_checkpoint(contents, checkpoint); !forgotten)
       return forgotten.error();
-    walked = rebuild(contents, former, now);
+    walked = rebuild(contents, former, now, last);
   }
   if (!walked) return walked.error();
   if (auto refused = check_epoch_starts(contents, expected.end)) return refused;

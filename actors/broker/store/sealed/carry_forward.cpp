@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/metadata_log.hpp"
@@ -21,6 +23,16 @@ struct pending_unit {
   queue_offset offset;
 };
 
+/// D33: new corruption stops this round before it drops anything, and the next ones wait.
+caf::error await_repair(const store_contents& contents) {
+  auto& integrity = *contents.integrity;
+  if (!integrity.has_new_damage.exchange(false)
+      || !(contents.damage.any() || integrity.retained_damage.any()))
+    return {};
+  return make_error(errc::store_corrupt, "corrupt messages were found; retention waits, so that "
+                                         "another replica can repair them");
+}
+
 } // namespace
 
 bool carry_forward::is_exhausted() const {
@@ -37,8 +49,9 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
     const auto first = queue->units.first_at_or_behind(begin);
     if (!first) return first.error();
     const auto from = std::max(*first, rule->from);
-    const auto read =
-      for_each_unit(contents_, queue->name, from, [&](queue_offset offset, const queue_unit& unit) {
+    const auto read = for_each_unit(
+      contents_, queue->name, from, [&](queue_offset offset, const queue_unit& listed) {
+        const auto unit = verify_unit(contents_, *queue, offset, listed).value_or(listed);
         if (offset - from >= carried_units_max && unit.position > begin)
           end = std::min(end, unit.position);
         if (unit.position >= end) return false;
@@ -61,6 +74,8 @@ caf::expected<log_position> carry_forward::carry(log_position begin, log_positio
                            && file.add(unit.position, record.bytes);
     if (queue->topic.value != metadata_topic) ++(is_intact ? counted.carried : counted.damaged);
   }
+  if (counted.damaged > done_.damaged)
+    if (auto waiting = await_repair(contents_)) return waiting;
   if (file.empty())
     done_ = std::move(counted);
   else if (auto written = write(begin, end, file, std::move(counted)); !written)
@@ -134,8 +149,13 @@ caf::expected<void> carry_forward::rewrite(const merge& files) {
     });
     std::ranges::sort(kept, {}, [](const retained_record& one) { return one.unit.position; });
     for (const auto& one : kept)
-      if (!merged.add(one.unit.position, one.bytes)) ++counted.damaged;
+      if (!merged.add(one.unit.position, one.bytes)) {
+        note_damage(contents_, {one.unit.position, one.unit.position + one.unit.size});
+        ++counted.damaged;
+      }
   }
+  if (counted.damaged > done_.damaged)
+    if (auto waiting = await_repair(contents_)) return waiting;
   return write(files.begin, files.end, merged, std::move(counted));
 }
 

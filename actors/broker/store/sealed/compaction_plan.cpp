@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/compaction.hpp"
@@ -10,11 +11,13 @@ namespace cafmq {
 
 caf::expected<void> compaction_plan::scan(const store_contents& contents,
                                           const tombstone_rule& has_expired, std::int64_t& budget) {
-  const auto visit = [&](queue_offset offset, const queue_unit& unit) {
+  const auto queue = contents.queues.find(queue_.topic.value, queue_.id);
+  const auto visit = [&](queue_offset offset, const queue_unit& listed) {
+    const auto sound = queue ? verify_unit(contents, *queue, offset, listed) : std::nullopt;
+    const auto unit = sound.value_or(listed);
     if (unit.position >= end_) return false;
     const auto stored = read_bytes(contents, unit.position);
-    if (contents.damage.covers(unit.position)
-        || !is_record_of(unit, queue_, offset, stored.bytes, body_check::crc)) {
+    if (!sound || stored.bytes.empty()) {
       kept_.push_back(offset); // it may be repaired, and else its loss is reported
     } else {
       const auto record = check_record(stored.bytes).record;

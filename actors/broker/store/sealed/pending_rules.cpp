@@ -257,7 +257,8 @@ pending_rule pending_rules::of_dead_letters() const {
     reserved = std::max<std::chrono::milliseconds>(reserved, config_.file_reserved_time);
   return {{}, [this, reserved](queue_offset, const queue_unit& unit) {
             const auto found = read_record(contents_, unit.position);
-            return found && clock_.age(found->record.store_timestamp, now_) < reserved.count();
+            // A corrupt one may be repaired, and else its loss is reported.
+            return !found || clock_.age(found->record.store_timestamp, now_) < reserved.count();
           }};
 }
 

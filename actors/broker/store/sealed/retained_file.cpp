@@ -35,6 +35,20 @@ std::size_t load_count(const std::uint8_t* from) {
   return static_cast<std::uint32_t>(load_big_endian<std::int32_t>(from));
 }
 
+std::int32_t key_field(std::span<const std::uint8_t> keys, std::int64_t key, std::size_t at) {
+  return load_big_endian<std::int32_t>(&keys[static_cast<std::size_t>(key) * 8 + at]);
+}
+
+/// The first of the keys with this hash, and their end.
+std::pair<std::int64_t, std::int64_t> keys_with(std::span<const std::uint8_t> keys,
+                                                std::int32_t hash) {
+  const auto first_from = [&](std::int64_t least) {
+    return first_wanted<std::int64_t>(0, std::ssize(keys) / 8,
+                                      [&](auto one) { return key_field(keys, one, 0) >= least; });
+  };
+  return {first_from(hash), first_from(std::int64_t{hash} + 1)};
+}
+
 } // namespace
 
 caf::expected<std::shared_ptr<const retained_file>> retained_file::open(store_directory& directory,
@@ -120,14 +134,14 @@ std::int64_t retained_file::rank_of(log_position position) const {
 }
 
 void retained_file::find(std::int32_t hash, std::vector<log_position>& found) const {
-  const auto field = [this](std::int64_t key, std::size_t at) {
-    return load_big_endian<std::int32_t>(&keys_[static_cast<std::size_t>(key) * 8 + at]);
-  };
-  const auto count = std::ssize(keys_) / 8;
-  for (auto key =
-         first_wanted<std::int64_t>(0, count, [&](auto one) { return field(one, 0) >= hash; });
-       key < count && field(key, 0) == hash; ++key)
-    found.push_back(entry(field(key, 4)).unit.position);
+  const auto [first, end] = keys_with(keys_, hash);
+  for (auto key = first; key < end; ++key)
+    found.push_back(entry(key_field(keys_, key, 4)).unit.position);
+}
+
+std::int64_t retained_file::count_keys(std::int32_t hash) const {
+  const auto [first, end] = keys_with(keys_, hash);
+  return end - first;
 }
 
 bool retained_file_writer::add(log_position position, std::span<const std::uint8_t> bytes) {

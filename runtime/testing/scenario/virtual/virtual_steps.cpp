@@ -5,6 +5,7 @@
 #include "actors/support/log_redirection.hpp"
 #include "runtime/testing/scenario/sdk/sdk_client.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/bit_flips.hpp"
 #include "runtime/testing/scenario/virtual/disk_wounds.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
@@ -286,8 +287,15 @@ void virtual_performance::damage(const std::string& broker) {
   const auto messages = std::exchange(damaged_[broker], 0);
   if (messages == 0) return;
   caf::error problem;
-  records_.around({broker}, allowance::corrupt_record,
-                  [&] { problem = damage_log(cluster_.disk(broker), messages, random_); });
+  std::vector<std::string> places;
+  records_.around({broker}, allowance::corrupt_record, [&] {
+    if (story_.is_strict)
+      places = flip_anywhere(cluster_.disk(broker), cluster_.metadata(broker), messages, random_);
+    else
+      problem = damage_log(cluster_.disk(broker), messages, random_);
+  });
+  for (const auto& place : places)
+    tell({{}, happening::said, broker, {}, {}, "the disk flips " + place});
   if (problem)
     tell(
       {{}, happening::step_done, broker, {}, {}, "no record was corrupted: " + sentence(problem)});

@@ -1,0 +1,84 @@
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/integrity/store_scan.hpp"
+#include "actors/support/log.hpp"
+#include "actors/support/request_actor.hpp"
+
+// The background scan, and what the commit log reports about repairs.
+
+namespace cafmq::writing {
+
+namespace {
+
+/// Cold pulls wait for one step at most.
+constexpr std::int64_t scan_step_bytes_max = std::int64_t{1} << 20;
+constexpr std::int64_t scan_steps_per_second = 8;
+
+using scan_handle = typed_handle<store_scanned(scan_store)>;
+
+} // namespace
+
+void commit_log_state::start_scan_if_due() {
+  if (scan || !parts.cold_reader || config.scan_bytes_per_second == 0
+      || (scan_began && now() - *scan_began < config.scan_interval))
+    return;
+  scan_began = now();
+  scan = store().begin_scan();
+  scan_next();
+}
+
+void commit_log_state::scan_next() {
+  const auto rate = config.scan_bytes_per_second;
+  if (rate == 0 || ending) return scan.reset();
+  const auto budget =
+    std::clamp(rate / scan_steps_per_second, std::int64_t{1}, scan_step_bytes_max);
+  make_request(self, caf::actor_cast<scan_handle>(parts.cold_reader), caf::infinite,
+               scan_store{[pass = scan, budget] { pass->step(budget); }})
+    .then(
+      [this, rate, began = now()](store_scanned) {
+        if (!parts.store) return; // it is closed
+        const auto bytes = scan->commit();
+        integrity.scanned_bytes += bytes;
+        integrity.scans += scan->is_complete() ? 1 : 0;
+        if (scan->is_over()) return scan.reset();
+        const std::chrono::microseconds share{bytes * 1'000'000 / rate};
+        self->delayed_send(self, std::max<caf::timespan>(began + share - now(), caf::timespan{0}),
+                           continue_scan{});
+      },
+      [this](const caf::error&) { scan.reset(); }); // the broker is stopping
+}
+
+void commit_log_state::note_repair() { last_repair = now(); }
+
+void commit_log_state::report_repairs() {
+  store().save_repairs();
+  auto& found = *store().contents()->integrity;
+  const auto entries = found.repaired_entries.load(), files = found.repaired_files.load();
+  if (entries > integrity.repaired_entries)
+    log::warn("index-repaired", entries - integrity.repaired_entries,
+              " index entries were corrupt, and are repaired from the log; the last one is in ",
+              found.last_folder());
+  if (files > integrity.repaired_files && scan_began)
+    log::warn("store-file-restored", "the index of a retained file was corrupt, and is rebuilt");
+  if (entries > integrity.repaired_entries || files > integrity.repaired_files) note_repair();
+  integrity.repaired_entries = entries;
+  integrity.repaired_files = files;
+}
+
+void commit_log_state::add_integrity(store_status& to) {
+  constexpr std::size_t listed_max = 5;
+  const auto retained = store().contents()->integrity->retained_damage.all();
+  for (std::size_t i = 0; i < std::min(retained.size(), listed_max); ++i)
+    to.problems.push_back(describe_retained_damage(retained[i]));
+  to.integrity = integrity;
+  if (last_repair && now() - *last_repair < alert_table::drop_shown_for)
+    to.integrity.notice = "corrupt data was found and repaired (log ranges: "
+                          + std::to_string(integrity.repaired_ranges)
+                          + ", index entries: " + std::to_string(integrity.repaired_entries)
+                          + ", files: " + std::to_string(integrity.repaired_files) + ")";
+}
+
+} // namespace cafmq::writing

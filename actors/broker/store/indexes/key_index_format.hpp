@@ -1,0 +1,31 @@
+#pragma once
+
+#include "actors/broker/store/indexes/key_index.hpp"
+#include "messages/codec/big_endian.hpp"
+
+// The layout that `index_file` describes.
+
+namespace cafmq::index_format {
+
+inline constexpr std::int64_t header_bytes = 40, slot_bytes = 4, entry_bytes = 20;
+inline constexpr std::int64_t seconds_in_entry = 12, older_in_entry = 16;
+inline constexpr std::int32_t slots_per_page = 1024;
+
+inline std::int64_t slot_at(std::int32_t slot) { return header_bytes + slot_bytes * slot; }
+
+inline std::int64_t entry_at(const key_index_config& config, std::int32_t number) {
+  return slot_at(config.slots) + entry_bytes * number;
+}
+
+/// A corrupt hash may be negative.
+inline std::int32_t slot_of(const key_index_config& config, std::int32_t hash) {
+  return (hash & INT32_MAX) % config.slots;
+}
+
+inline index_chain::entry decode_entry(const std::uint8_t* from) {
+  return {load_big_endian<std::int32_t>(from), load_big_endian<std::int64_t>(from + 4),
+          load_big_endian<std::int32_t>(from + seconds_in_entry),
+          load_big_endian<std::int32_t>(from + older_in_entry)};
+}
+
+} // namespace cafmq::index_format

@@ -1,0 +1,108 @@
+#include "actors/broker/store/integrity/store_scan.hpp"
+
+#include <algorithm>
+#include <new>
+#include <utility>
+
+#include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/integrity/retained_repair.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/integrity/unit_repair.hpp"
+#include "actors/broker/store/log/log_reader.hpp"
+#include "messages/codec/java_hash.hpp"
+#include "messages/codec/record_checksum.hpp"
+
+namespace cafmq {
+
+store_scan::store_scan(std::shared_ptr<store_contents> contents)
+    : contents_(std::move(contents)), end_{contents_->log_end.load()}, keys_(contents_->index) {
+  contents_->integrity->truncated_to = INT64_MAX;
+}
+
+void store_scan::step(std::int64_t budget) {
+  budget_ = budget;
+  try {
+    while (phase_ == phase::retained && budget_ > 0)
+      scan_retained_file();
+    if (phase_ == phase::log && budget_ > 0) scan_log();
+    if (phase_ == phase::key_slots && keys_.finish(budget_)) phase_ = phase::complete;
+  } catch (const std::bad_alloc&) {
+    phase_ = phase::abandoned;
+  }
+  bytes_read_ = budget - budget_;
+  contents_->integrity->count_entries(keys_.take_repairs(), "index");
+}
+
+void store_scan::scan_retained_file() {
+  const auto retained = contents_->sealed.retained.snapshot();
+  const auto found = std::ranges::upper_bound(retained->files(), next_, {}, &retained_file::end);
+  if (found == retained->files().end()) {
+    next_ = contents_->log.read_begin();
+    phase_ = phase::log;
+    return;
+  }
+  const auto& file = **found;
+  repair_retained_index(*contents_, file.begin(), file.end());
+  verify_retained(*contents_, file.begin(), file.end());
+  budget_ -= file.bytes();
+  next_ = file.end();
+}
+
+void store_scan::scan_log() {
+  const auto deletions = contents_->deletions.shared();
+  const bool has_keys = contents_->opened_with.message_index_enable;
+  std::vector<index_key> keys;
+  const auto visit = [&](std::span<const std::uint8_t> bytes, const record_view& record) {
+    if (budget_ <= 0) return false;
+    const bool is_deleted = deletions.covers(record.topic, record.position);
+    keys.clear();
+    // Only a checksum proves that the record, and not the index, has the right keys.
+    if (has_keys && !is_deleted && has_checksum(bytes, record))
+      dispatch(record, contents_->delays, java_hash("#", java_hash(record.topic)), &keys);
+    if (has_keys && !keys_.compare(record.position, keys, budget_)) return false;
+    if (!is_deleted && takes_offset(record)) compare_unit(bytes, record);
+    budget_ -= record.size;
+    return true;
+  };
+  next_ = for_each_logged(*contents_, next_, end_, body_check::crc, visit,
+                          [&](const log_gap& gap) { gaps_.push_back(gap); });
+  if (next_ >= end_) phase_ = phase::key_slots;
+}
+
+void store_scan::compare_unit(std::span<const std::uint8_t> bytes, const record_view& record) {
+  constexpr std::size_t window_units = 128, windows_max = 4'096;
+  auto queue = contents_->queues.find(record.topic, record.queue);
+  if (!queue) return;
+  if (windows_.size() == windows_max && !windows_.contains(queue.get())) windows_.clear();
+  auto& window = windows_.try_emplace(queue.get(), unit_window{queue}).first->second;
+  if (record.offset < window.from || record.offset - window.from >= std::ssize(window.units)) {
+    auto read = queue->units.read(record.offset, window_units);
+    if (!read || read->empty() || record.offset < queue->units.min()) return;
+    window.from = record.offset;
+    window.units = std::move(*read);
+    budget_ -= std::ssize(window.units) * queue_unit_bytes;
+  }
+  const auto& known = window.units[static_cast<std::size_t>(record.offset - window.from)];
+  if (known == unit_of(*contents_, bytes, record, known)) return;
+  if (const auto current = queue->units.read(record.offset, 1); current && !current->empty())
+    verify_unit(*contents_, *queue, record.offset, current->front(), record.position);
+}
+
+std::int64_t store_scan::commit() {
+  auto& integrity = *contents_->integrity;
+  const log_position truncated{integrity.truncated_to.exchange(INT64_MAX)};
+  const auto gaps = std::exchange(gaps_, {});
+  if (phase_ != phase::retained && truncated < next_) {
+    phase_ = phase::abandoned;
+    return bytes_read_;
+  }
+  end_ = std::min(end_, truncated);
+  for (const auto& gap : gaps)
+    if (gap.begin >= contents_->log.begin() && !is_sound_at(*contents_, gap.begin))
+      contents_->damage.add(gap);
+  if (phase_ != phase::retained)
+    integrity.compared_until = std::max(integrity.compared_until.load(), next_.value);
+  return bytes_read_;
+}
+
+} // namespace cafmq

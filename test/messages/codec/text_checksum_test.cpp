@@ -1,0 +1,28 @@
+#include <doctest/doctest.h>
+
+#include "messages/codec/text_checksum.hpp"
+
+namespace cafmq::text_checksum_test {
+
+using result = checked_text::result;
+
+TEST_CASE("text_checksum: each flipped bit is undone, and an edit stays") {
+  const std::string text = R"({"store.fileReservedTime":{"replaces":"72","value":"500"}})";
+  const auto stored = with_text_checksum(text);
+  CHECK(stored.find_first_not_of(" \t\n", text.size()) == std::string::npos);
+  CHECK(check_text(stored).state == result::intact);
+  CHECK(check_text(text).text == text);
+  for (std::size_t bit = 0; bit < 8 * stored.size(); ++bit) {
+    auto flipped = stored;
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ 1 << bit % 8);
+    const auto checked = check_text(flipped);
+    REQUIRE(checked.state == result::repaired);
+    REQUIRE(checked.text == text);
+  }
+  auto edited = stored;
+  edited.replace(edited.find("500"), 3, "168");
+  CHECK(check_text(edited).state == result::edited);
+  CHECK(check_text(edited).text.find("168") != std::string::npos);
+}
+
+} // namespace cafmq::text_checksum_test
