@@ -11,12 +11,13 @@ namespace cafmq {
 
 namespace {
 
-/// After a gap the log may be older than the tables, which have it from a checkpoint.
+/// After a gap the log may be older than the tables, which have it from a checkpoint. At the same
+/// version they have the change that the gap hides.
 metadata_tables::parts newer_parts(const replayed_log& log, const metadata_tables& tables,
                                    log_position known) {
   if (log.is_complete) return {};
-  return {log.tables.topics_version().counter >= tables.topics_version().counter,
-          log.tables.groups_version().counter >= tables.groups_version().counter,
+  return {log.tables.topics_version().counter > tables.topics_version().counter,
+          log.tables.groups_version().counter > tables.groups_version().counter,
           log.progress_position >= known};
 }
 
@@ -35,6 +36,7 @@ void metadata_history::open(metadata_tables& tables, checkpoint_files& files) {
   auto known = files.mark_of(offsets).value_or(log_mark{});
   if (known.end > log_.end()) known = {};
   auto log = replay(log_, known.position);
+  has_skipped_ = log ? !log->is_complete : log_.end().value > 0;
   if (!log) return;
   auto taken = newer_parts(*log, tables, known.position);
   taken = {taken.topics && !counts(topics), taken.groups && !counts(groups),
@@ -82,10 +84,11 @@ bool metadata_history::take_over(metadata_tables& tables) {
   progress done;
   const auto end = mark_at(log_, log_.end());
   const bool is_current = is_exact_ && apply_new(tables, done);
-  const bool is_replayed = !is_current && !is_foreign_ && cursor_.mark != end
+  const bool is_replayed = !is_current && !is_foreign_ && (cursor_.mark != end || has_skipped_)
                            && !planted(bug::skip_logged_metadata) && replay_into(tables);
   // What is behind the last complete change stays unfinished.
   cursor_.mark = end;
+  has_skipped_ = false;
   return is_replayed || !done.entries.empty();
 }
 
@@ -185,7 +188,7 @@ bool metadata_history::replay_into(metadata_tables& tables) {
   const auto taken = newer_parts(*log, tables, known);
   tables.take(std::move(log->tables), taken);
   is_exact_ = log->is_complete;
-  is_ahead_ = !is_exact_;
+  is_ahead_ = has_skipped_ = !is_exact_;
   is_foreign_ &= !is_exact_;
   // Else the next replay must not take the corrupt bytes for older than the tables.
   if (is_exact_ || has_lost_records) cursor_ = is_exact_ ? log->cursor : metadata_cursor{};

@@ -92,6 +92,7 @@ private:
   bool is_exact_ = false; ///< never after a start, because no file has the owners of queues
   bool is_foreign_ = false;
   bool is_ahead_ = false;
+  bool has_skipped_ = false; ///< the last replay met corrupt records, which may be repaired now
   metadata_change pending_;  ///< noted, and not appended yet
   bool had_pending_ = false; ///< when the append in flight began
   std::optional<queue_offset> master_snapshot_;

@@ -196,6 +196,7 @@ caf::result<log_healed> commit_log_state::heal(const heal_log& gift) {
   if (!healed) return healed.error();
   ++integrity.repaired_ranges;
   note_repair();
+  tell_metadata_store();
   log::info("log-healed", "corrupt messages at log position ", gift.begin,
             " were restored from another replica");
   return log_healed{*healed};
