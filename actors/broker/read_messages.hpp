@@ -46,6 +46,12 @@ struct other_demands {
   std::vector<std::int64_t> per_second; ///< of the other brokers that respond
 };
 
+/// A group tells what it has skipped, as for `add_skipped`.
+struct group_skipped {
+  group_name group;
+  std::vector<skipped_range> ranges;
+};
+
 using read_host_handle =
   typed_handle<read_granted(get_read_grant), unfinished_messages(check_barrier),
                other_demands(exchange_demands)>;
@@ -69,16 +75,29 @@ struct received_counts {
   message_counts messages;
 };
 
+/// Response: `group`, with the lag of its own messages.
+struct count_lag {
+  struct source {
+    std::size_t index = 0; ///< in `group.queues`
+    pull_messages selecting;
+    read_grant grant; ///< its policy does not count
+  };
+  group_description group;
+  std::vector<source> sources{};
+};
+
 using group_reader_handle =
   typed_handle<pulled_messages(granted<pull_messages>), popped_messages(granted<pop_messages>),
                popped_lite(granted<pop_lite>), void(read_policy_changed),
-               received_counts(get_received_counts)>;
+               received_counts(get_received_counts), group_description(count_lag)>;
 
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::get_read_grant)
 CAFMQ_LOCAL_MESSAGE(cafmq::read_granted)
 CAFMQ_LOCAL_MESSAGE(cafmq::check_barrier)
+CAFMQ_LOCAL_MESSAGE(cafmq::count_lag)
+CAFMQ_LOCAL_MESSAGE(cafmq::group_skipped)
 CAFMQ_LOCAL_MESSAGE(cafmq::exchange_demands)
 CAFMQ_LOCAL_MESSAGE(cafmq::other_demands)
 CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pull_messages>)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/rules/queue_layout.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/names.hpp"
 
@@ -409,7 +410,8 @@ void route_table::replace_topics(const register_broker& broker, std::vector<topi
     put_topic(named, topic, changed);
   }
   for (auto served = topics_.begin(); served != topics_.end();) {
-    auto gone = !now.contains(served->first) && served->second.erase(broker.broker) > 0;
+    auto gone = !planted(bug::keep_deleted_route) && !now.contains(served->first)
+                && served->second.erase(broker.broker) > 0;
     if (gone) changed.push_back(served->first);
     served = served->second.empty() ? topics_.erase(served) : std::next(served);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "config/planted_bug.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/names.hpp"
@@ -155,7 +156,8 @@ bool lane_family::admits(const group_name& group, const topic_config& topic,
 const group_name& lane_family::owner_of(const lane_period& period, queue_id queue,
                                         std::string_view properties) const {
   for (const auto& [lane, rule] : period.rules)
-    if (percentile_in(period, lane, queue, properties) < rule.percent
+    if (percentile_in(period, lane, queue, properties)
+          < rule.percent / (planted(bug::ignore_lane_share) ? 2 : 1)
         && meets_condition(*this, rule.filter, properties))
       return is_subscribed(*this, period, lane, properties) ? lane : parent;
   return parent;

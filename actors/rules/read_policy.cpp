@@ -4,6 +4,7 @@
 
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/names.hpp"
 
@@ -31,8 +32,12 @@ void add_lanes(read_policy& policy, const read_facts& facts, const pull_messages
       || is_filter_refused(facts, pull.group, pull.filter))
     policy.is_held = true;
   if (policy.is_held) return;
+  group_starts owners{{pull.group, {}}};
+  if (planted(bug::share_lane_messages) && pull.group == family.parent)
+    for (const auto& one : family.groups())
+      owners.try_emplace(one);
   policy.selects = std::make_shared<const record_selector>(
-    selector_for(facts.family, facts.topic, pull.queue, {{pull.group, {}}}));
+    selector_for(facts.family, facts.topic, pull.queue, owners));
   policy.replicas = read_policy::replica_choice{};
   if (!family.is_ordered && pull.purpose != pull_purpose::ordered_pop) return;
   const auto& periods = family.periods_of(facts.topic);
@@ -121,6 +126,7 @@ void apply_policy(const read_policy& policy, pull_messages& pull) {
   pull.count_max = std::min(pull.count_max, pull_count_limit);
   pull.bytes_max = std::min(pull.bytes_max, pull_bytes_limit);
   pull.suspend = std::clamp(pull.suspend, std::chrono::milliseconds{0}, policy.suspend_max);
+  if (planted(bug::ignore_filter)) pull.filter.properties.clear();
   if (policy.selects) pull.selects = policy.selects;
 }
 

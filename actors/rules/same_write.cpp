@@ -14,6 +14,7 @@ bool is_same_write(const record_view& stored, const record_view& sent) {
   const auto agree = [&](std::string_view name) {
     return find_property(stored.properties, name) == find_property(sent.properties, name);
   };
+  if (planted(bug::store_repeated_send)) return false;
   if (planted(bug::deduplicate_by_id)) return agree(property::unique_key);
   if (!find_property(sent.properties, moved_from_property).empty() && !agree(moved_from_property))
     return false;

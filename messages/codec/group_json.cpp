@@ -143,6 +143,14 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
   reader.take(entry, "hasOrderedConsumers", settings.observed.is_ordered);
   for (const auto& one : reader.take(entry, "lastFilters", type::array))
     settings.observed.filters.push_back(reader.subscription_in(one));
+  for (auto one : reader.take(entry, "skipped", type::array)) {
+    auto& range = settings.observed.skipped.emplace_back();
+    reader.take(one, "topic", range.topic.value);
+    reader.take(one, "queue", range.queue.value);
+    reader.take(one, "from", range.from.value);
+    reader.take(one, "end", range.end.value);
+    reader.take(one, "at", range.at);
+  }
   auto modes = reader.take(entry, "requestModes", type::object);
   for (const auto& one : modes.items()) {
     auto& mode = settings.request_modes[{one.key()}];
@@ -180,6 +188,12 @@ void put_request_modes(nlohmann::json& entry, const group_settings& settings) {
   if (settings.observed.is_ordered) entry["hasOrderedConsumers"] = true;
   for (const auto& one : settings.observed.filters)
     entry["lastFilters"].push_back(json_of_subscription(one));
+  for (const auto& one : settings.observed.skipped)
+    entry["skipped"].push_back({{"topic", one.topic.value},
+                                {"queue", one.queue.value},
+                                {"from", one.from.value},
+                                {"end", one.end.value},
+                                {"at", one.at}});
   for (const auto& [topic, mode] : settings.request_modes)
     entry["requestModes"][topic.value] = {{"pops", mode.pops},
                                           {"popShareQueueNum", mode.shared_members}};

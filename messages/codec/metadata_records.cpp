@@ -73,7 +73,9 @@ json entry_of(const forget_offsets& entry) {
 
 json entry_of(const pop_changes& entry) {
   const auto open = [](const open_message& one) {
-    return json::array({one.offset.value, one.deliveries, one.visible_at, one.order});
+    auto result = json::array({one.offset.value, one.deliveries, one.visible_at, one.order});
+    if (one.holder != 0) result.push_back(one.holder);
+    return result;
   };
   const auto row = [&](const pop_changes::of_queue& one) {
     const auto& now = one.progress;
@@ -176,7 +178,8 @@ pop_changes::of_queue pops_in(const json& row) {
     return open_message{{number_of(one.at(0))},
                         number_of<std::int32_t>(one.at(1)),
                         number_of(one.at(2)),
-                        number_of<std::uint32_t>(one.at(3))};
+                        number_of<std::uint32_t>(one.at(3)),
+                        one.size() > 4 ? number_of<std::uint32_t>(one.at(4)) : 0};
   };
   pop_lookahead ahead;
   if (row.size() > 8) {

@@ -10,20 +10,24 @@ namespace {
 
 using json = nlohmann::json;
 
-/// Each open message is a list of four numbers, since there may be thousands.
-json open_json(const std::vector<open_message>& messages) {
-  json open = json::array();
-  for (const auto& message : messages)
+/// Each open message is a list of four numbers, since there may be thousands. Earlier releases
+/// refuse a fifth, so the holders are a list of their own.
+json with_open(json entry, const std::vector<open_message>& messages) {
+  json open = json::array(), holders = json::array();
+  for (const auto& message : messages) {
     open.push_back({message.offset.value, message.deliveries, message.visible_at, message.order});
-  return open;
+    if (message.holder != 0) holders.push_back({message.offset.value, message.holder});
+  }
+  entry["open"] = std::move(open);
+  if (!holders.empty()) entry["holders"] = std::move(holders);
+  return entry;
 }
 
 json lookahead_json(const pop_lookahead& ahead) {
   json backlogs = json::array();
   for (const auto& [order, from] : ahead.backlogs)
     backlogs.push_back({order, from.value});
-  return {
-    {"end", ahead.end.value}, {"open", open_json(ahead.open)}, {"backlogs", std::move(backlogs)}};
+  return with_open({{"end", ahead.end.value}, {"backlogs", std::move(backlogs)}}, ahead.open);
 }
 
 } // namespace
@@ -31,12 +35,12 @@ json lookahead_json(const pop_lookahead& ahead) {
 json popped_json(const std::vector<pop_progress>& queues) {
   json out = json::array();
   for (const auto& one : queues) {
-    out.push_back({{"topic", one.queue.topic.value},
-                   {"queue", one.queue.id.value},
-                   {"since", one.since},
-                   {"savedAt", one.saved_at},
-                   {"next", one.next.value},
-                   {"open", open_json(one.open)}});
+    out.push_back(with_open({{"topic", one.queue.topic.value},
+                             {"queue", one.queue.id.value},
+                             {"since", one.since},
+                             {"savedAt", one.saved_at},
+                             {"next", one.next.value}},
+                            one.open));
     if (one.ahead.end > one.next) out.back()["ahead"] = lookahead_json(one.ahead);
     if (one.unsaved_epoch != 0) out.back()["unsavedEpoch"] = one.unsaved_epoch;
   }
@@ -60,6 +64,13 @@ std::vector<pop_progress> popped_of(const std::string& group, const json& queues
                       static_cast<std::int32_t>(json_shape::integer_of(message[1], "open")),
                       json_shape::integer_of(message[2], "open"),
                       static_cast<std::uint32_t>(json_shape::integer_of(message[3], "open"))});
+    if (!entry.contains("holders")) return open;
+    std::map<std::int64_t, std::int64_t> holders;
+    for (const auto& row : rows_in(entry, "holders", 2))
+      holders[json_shape::integer_of(row[0], "holders")] =
+        json_shape::integer_of(row[1], "holders");
+    for (auto& one : open)
+      one.holder = static_cast<std::uint32_t>(holders[one.offset.value]);
     return open;
   };
   std::vector<pop_progress> result;

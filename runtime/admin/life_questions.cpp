@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "actors/rules/lane_family.hpp"
-#include "actors/rules/subscription_expression.hpp"
+#include "actors/rules/read_selection.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/properties.hpp"
@@ -72,34 +71,30 @@ group_settings settings_at(const cluster_questions& cluster, const broker_info& 
   return found ? decode_group_settings(found->json) : group_settings{};
 }
 
-bool has_retry_copy(const cluster_questions& cluster, const broker_info& broker,
-                    const group_name& group, const std::string& id) {
-  return newest_copy(cluster, broker, retry_topic_of(group), id).has_value();
-}
-
-/// Why the group does not get the message, by the rules of the broker. Nothing: it does.
-std::optional<message_state> exclusion_of(const cluster_questions& cluster,
-                                          const broker_info& broker, const group_summary& group,
-                                          const received_message& message) {
-  const queue_position place{{{std::string{message.queue_topic()}}, {message.queue_id()}},
-                             {message.queue_offset()}};
-  std::string properties;
+/// Why the group does not get the message. Nothing: it does.
+std::optional<message_state> excluded_state(const cluster_questions& cluster,
+                                            const broker_info& broker, const group_summary& group,
+                                            const received_message& message) {
+  stored_place place{
+    {{{std::string{message.queue_topic()}}, {message.queue_id()}}, {message.queue_offset()}},
+    message.store_timestamp(),
+    {}};
   for (const auto& [name, value] : message.properties())
-    append_property(properties, name, value);
-  const auto settings = settings_at(cluster, broker, group.group);
-  for (const auto& one : group.members > 0 ? group.subscriptions : settings.observed.filters)
-    if (one.topic == place.queue.topic && !selects_message(one, properties))
-      return message_state::filtered;
-  const auto lane = lane_in(settings);
-  const auto parent = lane ? lane->parent : group.group;
-  const auto family = family_with(
-    parent,
-    decode_lane_history((lane ? settings_at(cluster, broker, parent) : settings).lane_history));
-  const auto* owner = family.owner_of(place, message.store_timestamp(), properties);
-  if (owner == nullptr) return message_state::passed;
-  if (*owner != parent && has_retry_copy(cluster, broker, parent, message.msg_id()))
-    owner = &parent; // by a handover
-  return *owner == group.group ? std::nullopt : std::optional{message_state::other_lane};
+    append_property(place.properties, name, value);
+  const auto stored_settings = [&](const group_name& one) {
+    return settings_at(cluster, broker, one);
+  };
+  const auto has_retry_copy = [&](const group_name& parent) {
+    return newest_copy(cluster, broker, retry_topic_of(parent), message.msg_id()).has_value();
+  };
+  switch (exclusion_of(group, place, stored_settings, has_retry_copy)) {
+    case exclusion::none: break;
+    case exclusion::filtered: return message_state::filtered;
+    case exclusion::other_lane: return message_state::other_lane;
+    case exclusion::unknown_lane: return message_state::passed;
+    case exclusion::skipped: return message_state::skipped;
+  }
+  return std::nullopt;
 }
 
 std::vector<message_mark> marks_of(const cluster_questions& cluster, const broker_info& broker,
@@ -115,7 +110,7 @@ std::vector<message_mark> marks_of(const cluster_questions& cluster, const broke
       continue;
     const auto reached = committed_offset(cluster, broker, known.group, queue);
     if (reached == no_offset && !subscribes) continue; // it has not begun in this queue
-    if (const auto excluded = exclusion_of(cluster, broker, known, message))
+    if (const auto excluded = excluded_state(cluster, broker, known, message))
       marks.push_back({known.group, *excluded});
     else if (reached > offset)
       marks.push_back(after_delivery(cluster, broker, known.group, message.msg_id()));

@@ -139,6 +139,14 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
       const auto meter = counters->topics.find(queue.topic);
       return meter ? meter->given(group, queue.id) : queue_offset{};
     };
+    const auto first_read = [counters, group = stored.group](const local_queue& queue) {
+      const auto meter = counters->topics.find(queue.topic);
+      return meter ? meter->first_read(group, queue.id) : std::nullopt;
+    };
+    const auto note_skipped = [host_of, group = stored.group](std::vector<skipped_range> ranges) {
+      caf::anon_send(caf::actor_cast<typed_handle<void(group_skipped)>>(host_of),
+                     group_skipped{group, std::move(ranges)});
+    };
     auto group_actor = spawn_consumer_group(
       in, config,
       {stored.group, std::move(stored.offsets), metadata, host_of,
@@ -150,7 +158,8 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
        reads,
        [view](const local_queue& queue) {
          return view->search(queue, earliest_local_time, time_boundary::lower);
-       }});
+       },
+       first_read, note_skipped});
     owned->push_back(group_actor.address());
     return group_actor;
   };

@@ -68,7 +68,10 @@ TEST_CASE("message trace: groups whose filter or lane excludes a message have no
   for (const auto* group : {"billing", "canary"})
     nodes.ask({"consume", "orders", "--group", group, "--count", "1"});
   nodes.ask({"consume", "orders", "--group", "refunds", "--tags", "refund", "--count", "1"});
+  nodes.ask({"group", "set", "moved"});
+  nodes.ask({"group", "reset", "moved", "--topic", "orders", "--to", "last"});
   const auto life = nodes.ask({"message", "trace", sent.at(0).at("msgId")});
+  CHECK(said(life, "moved") == "SKIPPED");
   CHECK(said(life, "canary") == "CONSUMED");
   CHECK(said(life, "billing") == "OTHER_LANE");
   CHECK(said(life, "refunds") == "FILTERED");

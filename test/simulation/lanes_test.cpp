@@ -118,6 +118,26 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a rule applies from its position on, also 
   CHECK(lane().delivered.total == 2);
 }
 
+TEST_CASE_FIXTURE(lane_stage, "lanes: the lag of each side counts only its own messages") {
+  const auto lags = [&] {
+    std::map<std::string, std::int64_t> result;
+    for (const auto& one : must<group_list>(list_groups{}).groups)
+      if (one.lag > 0 || one.stuck_queues > 0) result[one.group.value] = one.lag;
+    return result;
+  };
+  set_lane({{lane_filter_attribute, "region = 'eu'"}});
+  pop("billing");
+  pop("canary");
+  send(7);
+  CHECK(lags() == std::map<std::string, std::int64_t>{{"billing", 3}, {"canary", 4}});
+  CHECK(lane().lag == 4);
+  pop("canary");
+  set_lane({{lane_filter_attribute, "region = 'none'"}});
+  send(2);
+  system.advance(2min);
+  CHECK(lags() == std::map<std::string, std::int64_t>{{"billing", 5}});
+}
+
 TEST_CASE_FIXTURE(lane_stage, "lanes: a higher percentage keeps the keys of a lower one") {
   keys before;
   for (const int percent : {5, 50}) {
@@ -240,9 +260,9 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: what a lane does not subscribe to reaches 
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered lane with a narrower filter gets nothing") {
   order = pop_order::one_by_one;
-  CHECK(pop("billing").empty());
   set_lane({{lane_percent_attribute, "100"}});
-  CHECK(pop("billing").empty());
+  SUBCASE("after its parent") { CHECK(pop("billing").empty()); }
+  SUBCASE("before its parent") {}
   filter.properties = "region = 'eu'";
   CHECK(pop("canary").empty());
   send(2);

@@ -70,6 +70,29 @@ TEST_CASE("waiting reads: they get nothing that is sent after consuming was forb
       }
 }
 
+TEST_CASE("waiting reads: what was read ahead is not delivered after consuming was forbidden") {
+  stage s;
+  s.send_async(2);
+  s.system.advance(1s);
+  pop_messages pop{{"billing"}, {"test"}, {"orders"}, 1, 1'000'000, 1h, 20s};
+  pop.order = pop_order::one_by_one;
+  const auto first = s.ask<popped_messages>(pop);
+  REQUIRE(first);
+  REQUIRE(first->count == 1);
+  s.wait_for_messages<popped_messages>(pop); // the second message is read, and blocked
+  s.system.advance(1s);
+  topic_config orders;
+  orders.topic = {"orders"};
+  orders.read_queues = orders.write_queues = 1;
+  orders.perm = permission::write;
+  REQUIRE(s.ask<topic_changed>(update_topic{orders}));
+  REQUIRE(s.ask<popped_settled>(
+    settle_popped{{"billing"}, {{first->queue, first->history, first->since, {0}, 1}}}));
+  s.system.advance(1s);
+  CHECK(*s.responses == 1);
+  CHECK(*s.received == 0);
+}
+
 TEST_CASE("waiting reads: those that wake together keep the rate limit") {
   for (const bool pops : {false, true}) {
     stage s;

@@ -19,6 +19,7 @@
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -129,8 +130,7 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
   for (const auto& who : gone) {
     state.owners.remove(who, how);
     settle_commit(self, who);
-    forget_pops_of(self, who.client);
-    lite::forget_pops(self, who.client);
+    end_pops_of(self, who.client);
     if (how == farewell::left) state.lite.subscriptions.remove(who.client);
     if (how == farewell::left) state.former.end_locks(who.client);
   }
@@ -266,6 +266,9 @@ bool commit(pointer self, const group_member& who, const std::vector<queue_posit
     if (position.offset < before && state.handed_over.contains(position.queue.topic)) continue;
     const auto outcome = state.offsets.commit(position);
     const auto after = state.offsets.find(position.queue).offset;
+    if (before == no_offset && after != before && state.parts.first_read)
+      note_start(state, position.queue,
+                 std::min(after, state.parts.first_read(position.queue).value_or(after)));
     if (after != before)
       state.progress.consumed(position.queue, before, after, self->clock().now());
     has_room = has_room && outcome != offset_table::outcome::no_room;
@@ -351,6 +354,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   state.owners =
     ownership_table{{config.queue_release_timeout, config.rebalance_lock_max_live_time},
                     parts.clock() * revisions_per_ms};
+  if (planted(bug::forget_offsets)) parts.committed.clear();
   state.offsets = offset_table{parts.committed, parts.past};
   state.progress = progress_table{self->clock().now()};
   state.parts = std::move(parts);
@@ -441,6 +445,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const get_unfinished& request) { return unfinished_in(self, request); },
     [=](const prepare_lane& request) { prepare_as_lane(self, request); },
     [=](read_policy_changed) { end_waiting_pops(self); },
+    [=](const reclaim_popped& request) { return reclaim_pops(self, request); },
   };
 }
 

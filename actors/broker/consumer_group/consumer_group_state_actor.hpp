@@ -66,7 +66,7 @@ using inbox =
                   void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
                   void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
                   unfinished_messages(get_unfinished), void(prepare_lane), void(member_forwarded),
-                  void(read_policy_changed)>;
+                  void(read_policy_changed), popped_settled(reclaim_popped)>;
 
 /// An operator waits until the group has been moved in these queues.
 struct group_reset {
@@ -90,6 +90,7 @@ struct popped_state {
     unsaved_pops unsaved{};
   };
   struct waiting_pop {
+    using reply = popped_messages;
     pop_messages wanted;
     caf::typed_response_promise<popped_messages> promise;
     popped_queue::time_point until;
@@ -125,6 +126,7 @@ struct lite_state {
     std::array<reader, 3> readers{}; ///< by `lite_queue::reading`
   };
   struct waiting_pop {
+    using reply = popped_lite;
     pop_lite wanted;
     caf::typed_response_promise<popped_lite> promise;
     lite_queue::time_point until;
@@ -176,6 +178,7 @@ struct consumer_group_state {
   std::optional<ownership_table::time_point> overdue_check;
   std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
   std::vector<group_reset> waiting_resets;
+  std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;
   lite_state lite;
   std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of both

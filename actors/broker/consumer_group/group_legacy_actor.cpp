@@ -7,6 +7,7 @@
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_merging.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq::consumers {
 
@@ -42,8 +43,20 @@ void tell_owners(pointer self) {
 
 } // namespace
 
+void note_start(consumer_group_state& state, const local_queue& queue, queue_offset start) {
+  if (start.value > 0 && start > state.parts.bounds(queue).min)
+    note_skipped(state, queue, {}, start);
+}
+
+void note_skipped(consumer_group_state& state, const local_queue& queue, queue_offset from,
+                  queue_offset end) {
+  if (state.parts.note_skipped && !queue.topic.value.starts_with(light_prefix))
+    state.skipped.push_back({queue.topic, queue.id, from, end, state.parts.clock()});
+}
+
 void tell_offsets(pointer self) {
   auto& state = self->state;
+  if (!state.skipped.empty()) state.parts.note_skipped(std::exchange(state.skipped, {}));
   if (!state.offsets.has_changes()) return;
   self->send(state.parts.metadata_store,
              save_offsets{state.parts.group, state.offsets.take_changes()});

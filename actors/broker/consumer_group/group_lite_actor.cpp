@@ -99,17 +99,10 @@ caf::error too_many_backlogs(const consumer_group_state& state) {
 
 void start_read(pointer self, const local_queue& queue, open_queue& of, reading kind,
                 const lite_queue::range& asked) {
-  pull_messages pull;
-  pull.group = self->state.parts.group;
-  pull.client.value = reader_names.at(static_cast<std::size_t>(kind));
-  pull.topic = queue.topic;
-  pull.queue = queue.id;
-  pull.from = asked.from;
-  pull.count_max = asked.count;
-  pull.purpose = pull_purpose::other;
+  auto pull =
+    pull_for_pops(self->state, queue, of.content.history(),
+                  reader_names.at(static_cast<std::size_t>(kind)), asked.from, asked.count);
   if (kind == reading::scan) pull.suspend = scan_suspend;
-  pull.history = of.content.history().log_epoch != 0 ? of.content.history()
-                                                     : self->state.offsets.find(queue).history;
   reader_of(of, kind).is_busy = true;
   const auto end_read = [=, number = of.number]() -> open_queue* {
     const auto known = self->state.lite.queues.find(queue);
@@ -218,6 +211,7 @@ void wake_by(pointer self, lite_queue::time_point next) {
 
 void serve(pointer self) {
   auto& all = self->state.lite;
+  end_pops_if(all.waiting, [](const auto& one) { return !one.wanted.lease.is_valid(); });
   if (all.waiting.empty()) return;
   const auto now = self->clock().now();
   auto next = lite_queue::time_point::max();
@@ -346,13 +340,7 @@ void refuse_waiting(pointer self, const caf::error& why) {
     one.promise.deliver(why);
 }
 
-void forget_pops(pointer self, const client_id& client) {
-  std::erase_if(self->state.lite.waiting, [&](lite_state::waiting_pop& one) {
-    if (one.wanted.client != client) return false;
-    one.promise.deliver(popped_lite{});
-    return true;
-  });
-}
+void open(pointer self, const local_queue& queue) { claim_and_open(self, queue); }
 
 void save_progress(pointer self, std::vector<pop_progress>& all) {
   auto& state = self->state;

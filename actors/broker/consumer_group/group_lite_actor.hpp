@@ -21,8 +21,8 @@ void serve(pointer self);
 /// Expires subscriptions and backlogs. It is called every few seconds.
 void tend(pointer self);
 void refuse_waiting(pointer self, const caf::error& why);
-/// The member is gone: nobody would get the responses to its pops.
-void forget_pops(pointer self, const client_id& client);
+/// From its saved progress, unless another member has the queue.
+void open(pointer self, const local_queue& queue);
 
 /// Adds the progress to `all`, and saves the group's offsets with it: an offset that does not agree
 /// with the saved progress would repeat all lite topics from there.

@@ -9,6 +9,7 @@
 #include "actors/broker/consumer_group/pop_selection_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/broker/metadata_messages.hpp"
+#include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
@@ -107,19 +108,8 @@ void bury_all(pointer self, const local_queue& queue, popped_state::one_queue& o
 
 pull_messages question(pointer self, const local_queue& queue, const popped_queue::wish& wanted,
                        const char* reader) {
-  pull_messages pull;
-  pull.group = self->state.parts.group;
-  pull.client.value = reader;
-  pull.topic = queue.topic;
-  pull.queue = queue.id;
-  pull.from = wanted.from;
-  pull.count_max = wanted.count;
-  pull.purpose = pull_purpose::other;
-  if (const auto& open = self->state.pops.queues.at(queue); open.content.history().log_epoch != 0)
-    pull.history = open.content.history();
-  else
-    pull.history = self->state.offsets.find(queue).history;
-  return pull;
+  const auto& history = self->state.pops.queues.at(queue).content.history();
+  return pull_for_pops(self->state, queue, history, reader, wanted.from, wanted.count);
 }
 
 /// For messages that nobody had yet. Pre: pops wait for them.
@@ -255,6 +245,9 @@ void serve(pointer self, const topic_name& topic) {
   const auto found = pops.waiting.find(topic);
   if (found == pops.waiting.end()) return;
   auto& waiting = found->second;
+  // What was read ahead must not outlast a pause or a permission.
+  end_pops_if(waiting, [](const auto& one) { return !one.wanted.lease.is_valid(); });
+  if (waiting.empty()) return static_cast<void>(pops.waiting.erase(found));
   const auto& last = waiting.back().wanted;
   const auto is_for_all = [](const auto& one) { return one.wanted.queue.value < 0; };
   if (const auto any = std::ranges::find_if(waiting, is_for_all); any != waiting.end())
@@ -276,11 +269,7 @@ void serve(pointer self, const topic_name& topic) {
       read_again(self, *queue, *of);
       read_new(self, *queue, *of, waiting);
     }
-  std::erase_if(waiting, [&](auto& one) {
-    if (!is_over(self, one)) return false;
-    one.promise.deliver(popped_messages{});
-    return true;
-  });
+  end_pops_if(waiting, [=](const auto& one) { return is_over(self, one); });
   if (waiting.empty())
     pops.waiting.erase(found);
   else
@@ -322,7 +311,7 @@ caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
   const auto topic = wanted.topic;
   const auto until = pops.last_pop + std::max(wanted.suspend, std::chrono::milliseconds{0});
   auto& waiting = pops.waiting[topic];
-  const bool has_turn = waiting.empty() || !are_alike(waiting.back().wanted, wanted);
+  const bool has_turn = waiting.empty() || !are_alike(pops, waiting.back().wanted, wanted);
   waiting.push_back({std::move(wanted), promise, until, ++pops.last_number});
   if (!has_turn && until > pops.last_pop)
     remind_by(self, topic, until); // behind others
@@ -389,15 +378,34 @@ caf::result<popped_settled> settle_pops(pointer self, const settle_popped& reque
   return result;
 }
 
-void forget_pops_of(pointer self, const client_id& client) {
-  auto& waiting = self->state.pops.waiting;
-  for (auto& [topic, all] : waiting)
-    std::erase_if(all, [&](auto& one) {
-      if (one.wanted.client != client) return false;
-      one.promise.deliver(popped_messages{});
-      return true;
-    });
-  std::erase_if(waiting, [](const auto& one) { return one.second.empty(); });
+caf::result<popped_settled> reclaim_pops(pointer self, const reclaim_popped& request) {
+  auto& state = self->state;
+  end_pops_of(self, request.client, request.topic);
+  const auto holder = key_number(request.client.value);
+  const auto is_meant = [&](const local_queue& queue) {
+    return queue.topic == request.topic || queue.topic == retry_topic_of(request.group);
+  };
+  // A new leader of the group has not opened its queues yet.
+  std::map<local_queue, bool> saved_as_lite;
+  for (const auto& saved : state.parts.popped)
+    for (const auto* some : {&saved.open, &saved.ahead.open})
+      if (std::ranges::count(*some, holder, &open_message::holder) > 0)
+        saved_as_lite.emplace(stored_queue_of(saved.queue), lite_name_in(saved.queue).has_value());
+  for (const auto& [queue, is_lite] : saved_as_lite)
+    if (is_meant(queue)
+        && (is_lite ? !state.pops.queues.contains(queue) : state.lite.queues.empty()))
+      is_lite ? lite::open(self, queue)
+              : static_cast<void>(open(self, queue, consume_from::last_offset));
+  std::map<local_queue, std::set<queue_offset>> renewed;
+  for (const auto& one : request.receipts)
+    renewed[one.queue].insert(one.offset);
+  const auto reclaim = [&](auto& queues) {
+    for (auto& [queue, of] : queues)
+      if (is_meant(queue)) of.content.reclaim(holder, renewed[queue]);
+  };
+  reclaim(state.pops.queues);
+  reclaim(state.lite.queues);
+  return popped_settled{};
 }
 
 void wake_pops(pointer self) {

@@ -8,9 +8,8 @@ namespace cafmq::consumers {
 
 caf::result<popped_messages> pop(pointer self, pop_messages& wanted);
 caf::result<popped_settled> settle_pops(pointer self, const settle_popped& request);
+caf::result<popped_settled> reclaim_pops(pointer self, const reclaim_popped& request);
 
-/// The member is gone: nobody would hear the answer to its requests.
-void forget_pops_of(pointer self, const client_id& client);
 /// Queues may be free for those who wait.
 void wake_pops(pointer self);
 /// Some deliveries, or waits for messages, are over.

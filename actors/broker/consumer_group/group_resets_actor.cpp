@@ -12,6 +12,7 @@
 #include "actors/rules/queue_allocation.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::consumers {
@@ -107,7 +108,9 @@ bool move_free_queues(pointer self) {
     const auto& [queue, offset] = one;
     if (state.owners.is_in_use(queue)) return false;
     const auto before = state.offsets.find(queue);
-    state.offsets.commit({queue, offset, {before.history.topic_created, 0}});
+    note_skipped(state, queue, std::max(before.offset, queue_offset{0}), offset);
+    if (!planted(bug::ignore_reset))
+      state.offsets.commit({queue, offset, {before.history.topic_created, 0}});
     state.progress.moved(queue, self->clock().now());
     log::info("group-reset", "an operator reset group ", state.parts.group, " from ",
               log::as{"from", before.offset.value}, " to ", log::as{"to", offset.value},

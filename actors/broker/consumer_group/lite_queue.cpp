@@ -13,7 +13,7 @@ namespace cafmq {
 
 lite_queue::entry lite_queue::update(entry known) {
   const auto& [name, one] = *known;
-  if (!one.is_empty() && one.is_wanted && !one.first.visible_at)
+  if (!one.is_empty() && one.is_wanted && !is_out(one))
     ready_.insert(name);
   else
     ready_.erase(name);
@@ -21,20 +21,15 @@ lite_queue::entry lite_queue::update(entry known) {
   return one.is_empty() && one.from <= next_ ? backlogs_.erase(known) : std::next(known);
 }
 
-/// Pre: it has a pending message.
-void lite_queue::hide_first(entry known, std::optional<time_point> until) {
-  auto& visible_at = known->second.first.visible_at;
-  const auto offset = known->second.pending.front();
-  if (visible_at) hidden_.erase({*visible_at, offset});
-  visible_at = until;
-  if (until) hidden_.emplace(*until, offset);
+void lite_queue::note_visible(const delivery_table::offsets& messages) {
+  for (const auto offset : messages)
+    update(backlogs_.find(delivered_.at(offset)));
 }
 
 void lite_queue::forget_delivery(entry known) {
   if (known->second.pending.empty()) return;
-  hide_first(known, std::nullopt);
+  open_.finish(known->second.pending.front());
   delivered_.erase(known->second.pending.front());
-  known->second.first = {};
 }
 
 void lite_queue::drop_first(entry known) {
@@ -93,76 +88,43 @@ void lite_queue::seek(const std::string& name, const sync_lite_topics& request,
 
 // -- deliveries -----------------------------------------------------------------------------------
 
-const lite_queue::cached_record* lite_queue::record_to_give(const backlog& one) const {
-  if (one.pending.empty() || one.needs_search() || one.first.visible_at) return nullptr;
-  const auto found = cache_.find(one.pending.front());
-  return found == cache_.end() ? nullptr : &found->second;
-}
-
-void lite_queue::repeat(std::uint32_t attempt) {
-  if (attempt == 0) return;
-  for (const auto& [offset, name] : delivered_) {
+popped_messages lite_queue::give(const names& offered, delivery_table::response to) {
+  for (const auto name : offered) {
     const auto known = backlogs_.find(name);
-    auto& first = known->second.first;
-    if (first.attempt != attempt || !first.visible_at) continue;
-    first.is_uncounted = true;
-    hide_first(known, std::nullopt);
+    const auto& one = known->second;
+    const auto record = cache_.find(one.oldest());
+    if (one.pending.empty() || one.needs_search() || is_out(one) || record == cache_.end()
+        || !open_.may_go(to, 0, record->first))
+      continue;
+    if (!to.has_room(record->second.bytes)) break;
+    open_.deliver(to, record->first, record->second.bytes, 0);
+    delivered_.emplace(record->first, known->first);
     update(known);
   }
+  auto result = to.take(history_, since_);
+  result.queue = queue_;
+  return result;
 }
 
 popped_messages lite_queue::give(const names& offered, const pop_messages& wanted, time_point now) {
-  popped_messages result{queue_, history_, since_, 0, {}, {}};
-  byte_block::bytes records;
-  for (const auto name : offered) {
-    const auto known = backlogs_.find(name);
-    const auto* record = record_to_give(known->second);
-    if (record == nullptr) continue;
-    if (result.count > 0 && std::ssize(records) + std::ssize(record->bytes) > wanted.bytes_max)
-      break;
-    records.insert(records.end(), record->bytes.begin(), record->bytes.end());
-    auto& first = known->second.first;
-    if (!std::exchange(first.is_uncounted, false)) ++first.count;
-    first.attempt = wanted.attempt;
-    result.deliveries.push_back(first.count);
-    delivered_.emplace(known->second.pending.front(), known->first);
-    hide_first(known, now + wanted.invisible);
-    update(known);
-    if (++result.count >= wanted.count_max) break;
-  }
-  if (result.count > 0) result.records = byte_block{std::move(records)};
-  return result;
+  return give(offered, {delivery_table::terms_of(wanted, true), now});
 }
 
 std::vector<popped_messages> lite_queue::give_dead(const names& offered,
                                                    std::int32_t deliveries_max, time_point now) {
-  pop_messages terms;
-  terms.invisible = std::chrono::minutes{1}; // then a failed store is tried again
   std::vector<popped_messages> result;
-  for (const auto name : offered) {
-    const auto& first = backlogs_.find(name)->second.first;
-    if (!first.is_hopeless && (first.count < deliveries_max || first.is_uncounted)) continue;
-    if (auto dead = give({name}, terms, now); dead.count > 0) result.push_back(std::move(dead));
-  }
+  for (const auto name : offered)
+    if (open_.is_dead(backlogs_.find(name)->second.oldest(), deliveries_max))
+      if (auto dead = give({name}, {delivery_table::dead_letter_terms(), now}); dead.count > 0)
+        result.push_back(std::move(dead));
   return result;
 }
 
 bool lite_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
                         std::chrono::milliseconds after, time_point now) {
-  const auto out = delivered_.find(receipt.offset);
-  if (receipt.since < since_ || out == delivered_.end()) return false;
-  const auto known = backlogs_.find(out->second);
-  auto& first = known->second.first;
-  if (first.count != receipt.delivery) return false;
-  if (outcome == pop_outcome::done) {
-    drop_first(known);
-  } else {
-    first.attempt = 0;
-    first.is_hopeless = outcome == pop_outcome::hopeless;
-    first.is_uncounted = outcome == pop_outcome::untried || outcome == pop_outcome::suspended;
-    const bool waits = hides(outcome) && after.count() > 0;
-    hide_first(known, waits ? std::optional<time_point>{now + after} : std::nullopt);
-  }
+  if (receipt.since < since_ || !open_.settle(receipt, outcome, after, now)) return false;
+  const auto known = backlogs_.find(delivered_.at(receipt.offset));
+  if (outcome == pop_outcome::done) drop_first(known);
   update(known);
   return true;
 }
@@ -177,29 +139,15 @@ bool lite_queue::is_finished(const pop_receipt& receipt, bool is_own) const {
   });
 }
 
-void lite_queue::expire(time_point now) {
-  while (!hidden_.empty() && hidden_.begin()->first <= now) {
-    const auto known = backlogs_.find(delivered_.at(hidden_.begin()->second));
-    hide_first(known, std::nullopt);
-    update(known);
-  }
-}
-
-std::optional<lite_queue::time_point> lite_queue::next_expiry() const {
-  if (hidden_.empty()) return std::nullopt;
-  return hidden_.begin()->first;
-}
-
 // -- upkeep ---------------------------------------------------------------------------------------
 
 bool lite_queue::trim(queue_offset first, wall_time_ms idle_before) {
-  cache_.clear();
-  cached_bytes_ = 0;
+  drop_cache();
   bool is_changed = false;
   for (auto known = backlogs_.begin(); known != backlogs_.end(); known = update(known)) {
     auto& one = known->second;
     const auto kept = one.newest < idle_before ? std::max(one.from, one.end) : first;
-    if (one.is_empty() || one.first.visible_at || one.oldest() >= kept) continue;
+    if (one.is_empty() || is_out(one) || one.oldest() >= kept) continue;
     is_changed = true;
     forget_delivery(known);
     one.pending.erase(one.pending.begin(), std::ranges::lower_bound(one.pending, kept));
@@ -220,10 +168,8 @@ void lite_queue::save(std::vector<pop_progress>& to, time_point now, wall_time_m
   for (const auto& [name, one] : backlogs_) {
     if (one.is_empty() && one.from <= next_) continue;
     pop_progress saved{lite_progress_key(queue_, name), one.end.value, one.newest, one.oldest()};
-    if (const auto& first = one.first; first.count > 0) {
-      const auto rest =
-        std::chrono::ceil<std::chrono::milliseconds>(first.visible_at.value_or(now) - now);
-      saved.open.push_back({one.pending.front(), first.count, wall + rest.count()});
+    if (!one.pending.empty() && open_.contains(one.pending.front())) {
+      saved.open.push_back(open_.saved(one.pending.front(), now, wall));
       saved.next = one.pending.size() > 1 ? one.pending[1] : one.from;
     }
     to.push_back(std::move(saved));
@@ -242,11 +188,8 @@ lite_queue::lite_queue(const pop_progress& begin, const std::vector<pop_progress
   next_ = std::max(offset, scan->next);
   for (const auto& one : saved) {
     const auto name = lite_name_in(one.queue).value_or(std::string_view{});
-    if (name.empty()) continue;
-    const auto visible_at = one.open.empty() ? 0 : one.open.front().visible_at;
-    // The clock of the former leader may have been far ahead.
-    const std::chrono::milliseconds rest{visible_at - std::max(wall, scan->saved_at)};
-    load(name, one, offset, std::max(end, next_), std::min(rest, invisible_limit), now);
+    if (!name.empty())
+      load(name, one, offset, std::max(end, next_), now, std::max(wall, scan->saved_at));
   }
   for (auto known = backlogs_.begin(); known != backlogs_.end();)
     known = update(known);
@@ -254,21 +197,21 @@ lite_queue::lite_queue(const pop_progress& begin, const std::vector<pop_progress
 
 /// A lite topic has two entries if another replica's progress was merged.
 void lite_queue::load(std::string_view name, const pop_progress& saved, queue_offset committed,
-                      queue_offset end, std::chrono::milliseconds invisible, time_point now) {
+                      queue_offset end, time_point now, wall_time_ms wall) {
   const auto [known, is_new] = backlogs_.try_emplace(std::string{name});
   auto& one = known->second;
   one.end = std::max(one.end, std::min(queue_offset{saved.since}, end));
   one.newest = std::max(one.newest, saved.saved_at);
   if (!is_new) return;
   one.from = std::max(saved.next, committed);
-  for (const auto& message : saved.open)
-    if (message.offset >= committed) one.pending.push_back(message.offset);
-  if (one.pending.empty() || one.pending.front() != saved.open.front().offset) return;
-  if (saved.open.front().deliveries < 1
-      || !delivered_.emplace(one.pending.front(), known->first).second)
+  if (saved.open.empty() || saved.open.front().offset < committed) return;
+  const auto& message = saved.open.front();
+  if (!delivered_.emplace(message.offset, known->first).second) { // the replicas had diverged
+    one.from = std::min(one.from, message.offset);
     return;
-  one.first.count = saved.open.front().deliveries;
-  if (invisible.count() > 0) hide_first(known, now + invisible);
+  }
+  one.pending.push_back(message.offset);
+  open_.restore(message, now, wall);
 }
 
 } // namespace cafmq

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/consumer_group/delivery_table.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/lite.hpp"
 #include "messages/replication.hpp"
@@ -21,7 +22,8 @@ namespace cafmq {
 
 /// A lite group's progress in one queue of the parent topic. It scans the queue once, and keeps a
 /// backlog for each lite topic with unfinished messages. A lite topic without one is finished up to
-/// the scan position, so it costs nothing. Only the first message of a backlog is given out.
+/// the scan position, so it costs nothing. Only the first message of a backlog is given out, and
+/// is then in the `delivery_table`.
 ///
 /// It is saved as several `pop_progress`, under `lite_progress_key`:
 ///
@@ -88,8 +90,10 @@ public:
 
   // -- deliveries ---------------------------------------------------------------------------------
 
-  /// A member asks again after a lost response: its messages come again, and are not counted.
-  void repeat(std::uint32_t attempt);
+  void repeat(std::uint32_t attempt) { note_visible(open_.repeat(attempt)); }
+  void reclaim(std::uint32_t holder, const std::set<queue_offset>& except) {
+    note_visible(open_.reclaim(holder, except));
+  }
   popped_messages give(const names& offered, const pop_messages& wanted, time_point now);
   /// Messages that have used up their deliveries or are hopeless, one in each result.
   std::vector<popped_messages> give_dead(const names& offered, std::int32_t deliveries_max,
@@ -100,8 +104,8 @@ public:
   /// As in `popped_queue`.
   bool is_finished(const pop_receipt& receipt, bool is_own) const;
   /// Messages whose invisible time is over come again.
-  void expire(time_point now);
-  std::optional<time_point> next_expiry() const;
+  void expire(time_point now) { note_visible(open_.expire(now)); }
+  std::optional<time_point> next_expiry() const { return open_.next_expiry(); }
 
   // -- upkeep -------------------------------------------------------------------------------------
 
@@ -114,21 +118,12 @@ public:
   const queue_history& history() const { return history_; }
 
 private:
-  /// Of the first message of a backlog.
-  struct delivery {
-    std::int32_t count = 0;
-    std::optional<time_point> visible_at{}; ///< nothing: it can be given out
-    std::uint32_t attempt = 0;
-    bool is_uncounted = false; ///< the next delivery has the same number
-    bool is_hopeless = false;
-  };
   /// The unfinished messages of a lite topic: `pending`, then those in `from`..`end`.
   struct backlog {
     std::vector<queue_offset> pending;
     queue_offset from;
     queue_offset end;
     wall_time_ms newest = 0;
-    delivery first;
     bool is_wanted = true;
     // What a seek asks of the search. These are not saved.
     queue_offset tail_end;
@@ -151,7 +146,7 @@ private:
   };
 
   void load(std::string_view name, const pop_progress& saved, queue_offset committed,
-            queue_offset end, std::chrono::milliseconds invisible, time_point now);
+            queue_offset end, time_point now, wall_time_ms wall);
   std::optional<range> next_fetch(const names& offered) const;
   std::optional<range> next_search(const names& offered);
   void cache(const pulled_messages& found);
@@ -160,9 +155,11 @@ private:
   void take_searched(const range& asked, const pulled_messages& found);
   void restart_at(queue_offset next);
 
-  /// The record of its first message; null: that cannot be given out now.
-  const cached_record* record_to_give(const backlog& one) const;
-  void hide_first(entry known, std::optional<time_point> until);
+  bool is_out(const backlog& one) const {
+    return !one.pending.empty() && open_.is_hidden(one.pending.front());
+  }
+  popped_messages give(const names& offered, delivery_table::response to);
+  void note_visible(const delivery_table::offsets& messages);
   void forget_delivery(entry known);
   void drop_first(entry known);
   /// After each change of a backlog; it may remove it. Returns the next one.
@@ -175,8 +172,8 @@ private:
   queue_history history_;
   backlog_map backlogs_;
   std::set<std::string_view> ready_;
-  std::map<queue_offset, std::string_view> delivered_; ///< first messages that have been out
-  std::set<std::pair<time_point, queue_offset>> hidden_;
+  delivery_table open_;
+  std::map<queue_offset, std::string_view> delivered_; ///< the lite topics of its messages
   std::map<queue_offset, cached_record> cache_;
   std::size_t cached_bytes_ = 0;
   std::uint32_t searches_ = 0;

@@ -44,7 +44,7 @@ std::optional<lite_queue::range> lite_queue::next_fetch(const names& offered) co
   std::optional<range> result;
   for (const auto name : offered) { // ascending
     const auto& one = backlogs_.find(name)->second;
-    if (one.needs_search() || one.first.visible_at || cache_.contains(one.oldest())) continue;
+    if (one.needs_search() || is_out(one) || cache_.contains(one.oldest())) continue;
     if (!result) result = range{one.oldest()};
     const auto distance = one.oldest() - result->from;
     if (distance >= lite_read_count) break;
@@ -161,8 +161,7 @@ void lite_queue::take_searched(const range& asked, const pulled_messages& found)
 void lite_queue::restart_at(queue_offset next) {
   is_blocked_ = false;
   if (std::exchange(next_, next) < next) return;
-  cache_.clear();
-  cached_bytes_ = 0;
+  drop_cache();
   for (auto known = backlogs_.begin(); known != backlogs_.end(); known = update(known)) {
     auto& one = known->second;
     if (one.oldest() >= next) forget_delivery(known);

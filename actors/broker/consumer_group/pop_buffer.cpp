@@ -25,11 +25,8 @@ pulled_record in_own_block(const pulled_record& record) {
 
 std::uint32_t pulled_record::order() const {
   if (known_order != 0) return known_order;
-  auto hash = ungrouped_order; // FNV-1a
-  for (const auto byte :
-       find_property(check_record(bytes()).record.properties, property::sharding_key))
-    hash = (hash ^ static_cast<std::uint8_t>(byte)) * 16'777'619;
-  return known_order = std::max<std::uint32_t>(hash, 1);
+  return known_order = key_number(
+           find_property(check_record(bytes()).record.properties, property::sharding_key));
 }
 
 void for_each_pulled(const byte_block& records,

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 
+#include "actors/broker/consumer_group/delivery_table.hpp"
 #include "messages/byte_block.hpp"
 #include "messages/ids.hpp"
 
@@ -23,9 +24,6 @@ struct pulled_record {
   /// Its message group as a number, never 0. Two groups with one number only wait for each other.
   std::uint32_t order() const;
 };
-
-/// The `order` of messages without a message group.
-inline constexpr std::uint32_t ungrouped_order = 2'166'136'261;
 
 void for_each_pulled(const byte_block& records,
                      const std::function<void(queue_offset, pulled_record)>& use);

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
+#include "config/planted_bug.hpp"
 
 namespace cafmq::consumers {
 
@@ -13,6 +14,12 @@ namespace {
 auto kind_of(const pop_messages& wanted) {
   const bool takes = wanted.purpose == pop_purpose::take;
   return std::tuple{wanted.queue, takes, takes ? 0 : wanted.attempt};
+}
+
+/// Such messages are not for the pop that has waited longest.
+bool has_reserved(popped_state& pops, const topic_name& topic) {
+  return std::ranges::any_of(queues_in(pops, topic),
+                             [](const auto& one) { return one.second->content.has_reserved(); });
 }
 
 popped_messages only_count(std::ptrdiff_t count) {
@@ -26,7 +33,7 @@ open_queues in_order(popped_state& pops, const pop_messages& wanted) {
   auto queues = queues_in(pops, wanted.topic);
   if (wanted.queue.value >= 0)
     std::erase_if(queues, [&](const auto& one) { return one.first->id != wanted.queue; });
-  else if (wanted.is_by_priority && !wanted.is_first_queue_highest)
+  else if (wanted.is_by_priority && wanted.is_first_queue_highest == planted(bug::ignore_priority))
     std::ranges::reverse(queues);
   else if (!wanted.is_by_priority && !queues.empty())
     std::rotate(queues.begin(),
@@ -70,8 +77,7 @@ pop_attempt give_from(pointer self, popped_state::waiting_pop& one, const open_q
 /// False: there is nothing for it now.
 bool answer_one(pointer self, popped_state::waiting_pop& one) {
   const auto& wanted = one.wanted;
-  popped_queue::terms terms{wanted.count_max, wanted.bytes_max, wanted.invisible, wanted.order,
-                            wanted.attempt};
+  auto terms = delivery_table::terms_of(wanted, wanted.order == pop_order::one_by_one);
   const auto queues = in_order(self->state.pops, wanted);
   if (wanted.purpose == pop_purpose::look) {
     const auto is_ready = [&](const auto& open) { return open.second->content.has_ready(terms); };
@@ -102,8 +108,8 @@ bool is_being_read(const popped_state::one_queue& of) {
   return of.is_reading_again || of.reads == popped_state::reading::what_is_there;
 }
 
-bool are_alike(const pop_messages& one, const pop_messages& other) {
-  return kind_of(one) == kind_of(other);
+bool are_alike(popped_state& pops, const pop_messages& one, const pop_messages& other) {
+  return kind_of(one) == kind_of(other) && !has_reserved(pops, one.topic);
 }
 
 std::optional<popped_messages> answer_without_reading(const consumer_group_state& state,
@@ -130,10 +136,11 @@ void answer_waiting(pointer self, std::deque<popped_state::waiting_pop>& waiting
   while (!waiting.empty() && answer_one(self, waiting.front()))
     waiting.pop_front();
   if (waiting.empty()) return;
+  const bool asks_all = has_reserved(self->state.pops, waiting.front().wanted.topic);
   std::set exhausted{kind_of(waiting.front().wanted)};
   std::erase_if(waiting, [&](auto& one) {
     const auto kind = kind_of(one.wanted);
-    if (exhausted.contains(kind)) return false;
+    if (!asks_all && exhausted.contains(kind)) return false;
     if (answer_one(self, one)) return true;
     exhausted.insert(kind);
     return false;

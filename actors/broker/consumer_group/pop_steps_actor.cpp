@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/rules/start_position.hpp"
 #include "actors/support/log.hpp"
@@ -32,6 +33,7 @@ pop_progress progress_in(consumer_group_state& state, const local_queue& queue, 
   if (committed == no_offset) {
     begin.next = start_position(from, state.parts.bounds(queue), first_local(state, queue));
     begin.next = std::max(begin.next, queue_offset{0});
+    note_start(state, queue, begin.next);
     return begin;
   }
   for (auto known : state.parts.popped) {
@@ -78,6 +80,20 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
           });
 }
 
+pull_messages pull_for_pops(const consumer_group_state& state, const local_queue& queue,
+                            const queue_history& history, const char* reader, queue_offset from,
+                            std::int32_t count) {
+  return {.group = state.parts.group,
+          .client = {reader},
+          .topic = queue.topic,
+          .queue = queue.id,
+          .from = from,
+          .count_max = count,
+          .filter = {},
+          .history = history.log_epoch != 0 ? history : state.offsets.find(queue).history,
+          .purpose = pull_purpose::other};
+}
+
 void read_for_pops(pointer self, pull_messages pull, const on_read& done,
                    const std::function<void(const caf::error&)>& failed) {
   const auto broker = caf::actor_cast<read_host_handle>(self->state.parts.host);
@@ -92,6 +108,16 @@ void read_for_pops(pointer self, pull_messages pull, const on_read& done,
         read_with_grant(self, broker, granted.grant, pull, done, failed);
       },
       failed);
+}
+
+void end_pops_of(pointer self, const client_id& client, const topic_name& topic) {
+  const auto is_theirs = [&](const auto& one) {
+    return one.wanted.client == client && (topic.value.empty() || one.wanted.topic == topic);
+  };
+  for (auto& [name, waiting] : self->state.pops.waiting)
+    end_pops_if(waiting, is_theirs);
+  std::erase_if(self->state.pops.waiting, [](const auto& one) { return one.second.empty(); });
+  end_pops_if(self->state.lite.waiting, is_theirs);
 }
 
 void end_waiting_pops(pointer self) {

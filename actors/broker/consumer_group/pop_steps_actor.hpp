@@ -31,11 +31,28 @@ inline bool is_own_receipt(const consumer_group_state& state, const pop_receipt&
 void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
                        const topic_name& lite_parent = {});
 
+/// A read of the group for its pops. `history`: of the open queue, which may not know it yet.
+pull_messages pull_for_pops(const consumer_group_state& state, const local_queue& queue,
+                            const queue_history& history, const char* reader, queue_offset from,
+                            std::int32_t count);
+
 /// Reads from the queue's actor, by the policy that the broker has granted. It calls `done` or
 /// `failed` later, never at once.
 void read_for_pops(pointer self, pull_messages pull, const on_read& done,
                    const std::function<void(const caf::error&)>& failed);
 
+/// These waiting pops get an empty response.
+template <class Waiting, class Predicate>
+void end_pops_if(std::deque<Waiting>& waiting, Predicate ends) {
+  std::erase_if(waiting, [&](Waiting& one) {
+    if (!ends(one)) return false;
+    one.promise.deliver(typename Waiting::reply{});
+    return true;
+  });
+}
+/// The consumer is gone, or asks through another proxy: nobody would get the responses.
+/// `topic`: empty for all.
+void end_pops_of(pointer self, const client_id& client, const topic_name& topic = {});
 /// All waiting pops get an empty response.
 void end_waiting_pops(pointer self);
 /// Responds to the waiting pops of a whole topic.

@@ -1,8 +1,7 @@
 #include "actors/broker/consumer_group/popped_queue.hpp"
 
 #include <algorithm>
-
-#include "config/planted_bug.hpp"
+#include <iterator>
 
 namespace cafmq {
 
@@ -12,16 +11,17 @@ constexpr std::size_t again_max = 4'096;
 constexpr std::int32_t read_at_once = 1'024;
 constexpr std::chrono::milliseconds between_reads{100}; ///< of messages that are not readable yet
 
+std::uint32_t order_for(const delivery_table::response& to, const pulled_record& record) {
+  return to.wanted.order == pop_order::none ? 0 : record.order();
+}
+
 } // namespace
 
 popped_queue::popped_queue(const pop_progress& known, time_point now, wall_time_ms wall)
     : since_(known.since), next_(std::max(known.next, known.ahead.end)), given_end_(next_) {
   for (const auto* some : {&known.open, &known.ahead.open})
-    for (const auto& one : *some) {
-      // The clock of the former leader may have been far ahead.
-      const std::chrono::milliseconds rest{one.visible_at - std::max(wall, known.saved_at)};
-      reopen(one, std::min(rest, invisible_limit), now);
-    }
+    for (const auto& one : *some)
+      open_.restore(one, now, std::max(wall, known.saved_at));
   std::map<std::uint32_t, queue_offset> backlogs;
   for (const auto& [order, from] : known.ahead.backlogs)
     if (const auto first = std::max(from, known.next); first < next_)
@@ -29,28 +29,14 @@ popped_queue::popped_queue(const pop_progress& known, time_point now, wall_time_
   unused_.reset(backlogs);
 }
 
-void popped_queue::reopen(const open_message& saved, std::chrono::milliseconds hidden_for,
-                          time_point now) {
-  auto& mine = open_[saved.offset];
-  mine.count = saved.deliveries;
-  mine.order = saved.order;
-  if (saved.order != 0) orders_.emplace(saved.order, saved.offset);
-  if (saved.deliveries == 0 || hidden_for.count() <= 0) {
-    unread_.insert(saved.offset);
-    return;
-  }
-  mine.visible_at = now + hidden_for;
-  held_.emplace(mine.visible_at, saved.offset);
-}
-
 // -- reading --------------------------------------------------------------------------------------
 
 pop_buffer::blocked_check popped_queue::is_blocked() const {
-  return [this](std::uint32_t order) { return before(order, next_).has_value(); };
+  return [this](std::uint32_t order) { return open_.before(order, next_).has_value(); };
 }
 
 void popped_queue::make_room() {
-  if (!orders_.empty()) unused_.make_room(is_blocked());
+  if (!open_.orders().empty()) unused_.make_room(is_blocked());
 }
 
 std::optional<popped_queue::wish> popped_queue::next_new() const {
@@ -62,11 +48,8 @@ std::optional<popped_queue::wish> popped_queue::next_new() const {
 void popped_queue::begin_at(const pulled_messages& found) {
   // The queue begins later now, ends earlier, or belongs to another topic.
   // What lies from `found.next` on is read again as new. Open messages before it are retained.
-  std::vector<queue_offset> gone;
-  for (const auto& [offset, one] : open_)
-    if (offset >= found.next) gone.push_back(offset);
-  for (const auto offset : gone)
-    finish(offset);
+  open_.finish_from(found.next);
+  again_.erase(again_.lower_bound(found.next), again_.end());
   const bool have_expired = found.next > next_ || found.next <= found.min;
   auto backlogs = unused_.as_backlogs();
   std::erase_if(backlogs,
@@ -87,7 +70,7 @@ void popped_queue::take_new(const wish& asked, const pulled_messages& found, tim
     return begin_at(found);
   unused_.hold(found.held);
   if (!found.held.empty()) retry_backlogs_after(now);
-  for_each_pulled(found.records, [this](queue_offset offset, place record) {
+  for_each_pulled(found.records, [this](queue_offset offset, pulled_record record) {
     if (early_.erase(offset) == 0) unused_.add(offset, std::move(record));
   });
   next_ = found.next;
@@ -98,45 +81,45 @@ void popped_queue::take_new(const wish& asked, const pulled_messages& found, tim
 std::size_t popped_queue::redelivery_bytes() const {
   std::set<const std::uint8_t*> blocks;
   std::size_t bytes = 0;
-  for (const auto offset : again_)
-    if (const auto& block = open_.at(offset).record.block; blocks.insert(block.data()).second)
-      bytes += block.size();
+  for (const auto& [offset, record] : again_)
+    if (blocks.insert(record.block.data()).second) bytes += record.block.size();
   return bytes;
 }
 
 void popped_queue::drop_redeliveries(bool only_blocked) {
-  std::erase_if(again_, [&](queue_offset offset) {
-    auto& one = open_.at(offset);
-    if (only_blocked && !before(one.order, offset)) return false;
-    one.record = {};
-    unread_.insert(offset);
-    return true;
-  });
+  std::erase_if(again_,
+                [&](const auto& one) { return !only_blocked || open_.is_blocked(one.first); });
+}
+
+/// The visible messages that were not read again.
+std::vector<queue_offset> popped_queue::unread_in(queue_offset from, queue_offset end) const {
+  std::vector<queue_offset> result;
+  std::copy_if(open_.visible().lower_bound(from), open_.visible().lower_bound(end),
+               std::back_inserter(result), [this](auto one) { return !again_.contains(one); });
+  return result;
 }
 
 /// Beyond the limits it reads only what a pop could not do without: all that were read may wait
-/// for an earlier message, or for the member that has asked once more.
+/// for an earlier message, or for the member that they are reserved for.
 std::optional<queue_offset> popped_queue::next_redelivery() const {
-  if (unread_.empty()) return std::nullopt;
-  if (!is_memory_tight_ && again_.size() < again_max && redelivery_bytes() < pop_buffer::bytes_max)
-    return *unread_.begin();
-  const auto is_kept = [this](queue_offset one) {
-    return kept_.contains({open_.at(one).visible_at, one});
-  };
-  const auto is_first = [this](queue_offset one) { return !before(open_.at(one).order, one); };
-  const bool is_any_ready =
-    std::ranges::any_of(again_, [&](queue_offset one) { return is_first(one) && !is_kept(one); });
-  for (const auto offset : unread_)
-    if ((!is_any_ready || is_kept(offset)) && is_first(offset)) return offset;
+  if (open_.visible().size() == again_.size()) return std::nullopt;
+  const bool has_room =
+    !is_memory_tight_ && again_.size() < again_max && redelivery_bytes() < pop_buffer::bytes_max;
+  const bool is_any_ready = !has_room && std::ranges::any_of(again_, [this](const auto& one) {
+    return !open_.is_blocked(one.first) && !open_.is_reserved(one.first);
+  });
+  for (const auto one : open_.visible())
+    if (!again_.contains(one)
+        && (has_room || ((!is_any_ready || open_.is_reserved(one)) && !open_.is_blocked(one))))
+      return one;
   return std::nullopt;
 }
 
 std::optional<popped_queue::wish> popped_queue::next_again() const {
   if (const auto first = next_redelivery()) {
     // Neighbours come together, with those between them that nobody needs.
-    const auto behind =
-      unread_.lower_bound(*first + (again_.size() < again_max ? read_at_once : 1));
-    return wish{*first, static_cast<std::int32_t>(*std::prev(behind) - *first) + 1};
+    const auto last = unread_in(*first, *first + (again_.size() < again_max ? read_at_once : 1));
+    return wish{*first, static_cast<std::int32_t>(last.back() - *first) + 1};
   }
   const auto from = unused_.needed_backlog(is_blocked());
   if (!from) return std::nullopt;
@@ -151,25 +134,16 @@ void popped_queue::take_again(const wish& asked, const pulled_messages& found, t
   }
   // A new master hides its newest messages until its slaves have confirmed them.
   if (found.status == pull_status::no_new_message) {
-    for (auto i = unread_.lower_bound(asked.from); i != unread_.end(); i = unread_.erase(i)) {
-      auto& one = open_.at(*i);
-      kept_.erase({one.visible_at, *i});
-      one.visible_at = now + between_reads;
-      one.attempt = 0;
-      held_.emplace(one.visible_at, *i);
-    }
+    for (const auto offset : unread_in(asked.from, {INT64_MAX}))
+      open_.postpone(offset, now + between_reads);
     return;
   }
-  for_each_pulled(found.records, [this](queue_offset offset, place record) {
-    if (unread_.erase(offset) == 0) return;
-    open_.at(offset).record = std::move(record);
-    again_.insert(offset);
+  for_each_pulled(found.records, [this](queue_offset offset, pulled_record record) {
+    if (open_.visible().contains(offset)) again_.try_emplace(offset, std::move(record));
   });
   // What did not come is not there any more: its file has expired, or the disk has damaged it.
-  const auto tried = std::max(found.next, asked.from + 1);
-  const std::vector<queue_offset> gone{unread_.lower_bound(asked.from), unread_.lower_bound(tried)};
-  for (const auto offset : gone)
-    finish(offset);
+  for (const auto offset : unread_in(asked.from, std::max(found.next, asked.from + 1)))
+    open_.finish(offset);
 }
 
 bool popped_queue::has_run(std::int32_t count_max, bool is_at_end) const {
@@ -194,204 +168,77 @@ void popped_queue::drop_unused() {
   if (!end) return unused_.reset(unused_.as_backlogs());
   next_ = *end;
   for (const auto& one : unused_.messages())
-    if (one.offset < next_) reopen({one.offset, 0, 0, one.record.order()}, {}, {});
+    if (one.offset < next_) open_.restore({one.offset, 0, 0, one.record.order()}, {}, 0);
   unused_.reset();
 }
 
 // -- giving ---------------------------------------------------------------------------------------
 
-std::optional<queue_offset> popped_queue::before(std::uint32_t order, queue_offset offset) const {
-  const auto behind = orders_.lower_bound({order, offset});
-  if (behind == orders_.begin() || std::prev(behind)->first != order) return std::nullopt;
-  return std::prev(behind)->second;
-}
-
-bool popped_queue::may_go(const giving& to, std::uint32_t order, queue_offset offset) const {
-  if (order == 0) return true;
-  const auto earlier = before(order, offset);
-  if (!earlier) return true;
-  if (planted(bug::overtake_failed_message) && open_.at(*earlier).has_failed) return true;
-  if (!to.offsets.contains(*earlier)) return false; // that one goes with all before it
-  // A consumer that keeps passing over one message must not work through the rest of its group.
-  const auto known = open_.find(offset);
-  return !to.overtaken.contains(order) || (known != open_.end() && known->second.count > 0);
-}
-
-void popped_queue::hand_out(giving& to, queue_offset offset, const place& record,
-                            std::uint32_t order) {
-  const auto bytes = record.bytes();
-  to.records.insert(to.records.end(), bytes.begin(), bytes.end());
-  auto& mine = open_[offset];
-  kept_.erase({mine.visible_at, offset});
-  mine.visible_at = to.now + to.wanted.invisible;
-  mine.record = {};
-  mine.has_failed = mine.was_done = false;
-  mine.attempt = to.wanted.attempt;
-  if (order != 0) {
-    mine.order = order;
-    orders_.emplace(order, offset);
-  }
-  if (to.wanted.order == pop_order::in_runs) to.offsets.insert(offset);
-  if (mine.is_overtaken) to.overtaken.insert(order);
-  held_.emplace(mine.visible_at, offset);
-  given_end_ = std::max(given_end_, offset + 1);
-  ++to.messages.count;
-  if (!std::exchange(mine.is_suspended, false)) ++mine.count;
-  to.messages.deliveries.push_back(mine.count);
-}
-
-void popped_queue::give_again(giving& to) {
-  for (auto i = again_.begin(); i != again_.end() && to.messages.count < to.wanted.count_max;) {
-    const auto offset = *i;
-    const auto& one = open_.at(offset);
-    const auto record = one.record;
-    const bool is_kept =
-      one.attempt != to.wanted.attempt && kept_.contains({one.visible_at, offset});
-    const auto order = to.wanted.order == pop_order::none ? 0 : one.record.order();
-    if (is_kept || !may_go(to, order, offset)) {
+void popped_queue::give_again(response& to) {
+  for (auto i = again_.begin(); i != again_.end() && !to.is_full();) {
+    const auto& [offset, record] = *i;
+    const auto order = order_for(to, record);
+    if (!open_.may_go(to, order, offset)) {
       ++i;
       continue;
     }
-    if (!to.has_room(record)) return;
+    if (!to.has_room(record.bytes())) return;
+    open_.deliver(to, offset, record.bytes(), order);
     i = again_.erase(i);
-    hand_out(to, offset, record, order);
   }
 }
 
-void popped_queue::give_new(giving& to) {
+void popped_queue::give_new(response& to) {
   using choice = pop_buffer::choice;
   unused_.offer([&](const pop_buffer::message& one) {
-    if (to.messages.count >= to.wanted.count_max || open_.size() >= open_max
-        || !to.has_room(one.record))
+    if (to.is_full() || open_.size() >= open_max || !to.has_room(one.record.bytes()))
       return choice::stop;
-    const auto order = to.wanted.order == pop_order::none ? 0 : one.record.order();
-    if (!may_go(to, order, one.offset)) return choice::keep;
-    hand_out(to, one.offset, one.record, order);
+    const auto order = order_for(to, one.record);
+    if (!open_.may_go(to, order, one.offset)) return choice::keep;
+    open_.deliver(to, one.offset, one.record.bytes(), order);
+    given_end_ = std::max(given_end_, one.offset + 1);
     return choice::take;
   });
 }
 
-void popped_queue::repeat(std::uint32_t attempt) {
-  if (attempt == 0) return;
-  std::vector<queue_offset> theirs;
-  for (const auto& [until, offset] : held_)
-    if (const auto& one = open_.at(offset); one.attempt == attempt && !one.has_failed)
-      theirs.push_back(offset);
-  for (const auto offset : theirs) {
-    auto& one = open_.at(offset);
-    lie_ready(offset);
-    --one.count;
-    kept_.emplace(one.visible_at, offset);
-  }
-}
-
 bool popped_queue::has_ready(const terms& wanted) const {
-  const giving to{wanted, {}};
-  const auto is_free = [&](queue_offset offset, const place& record) {
-    return wanted.order == pop_order::none || may_go(to, record.order(), offset);
+  const auto is_free = [this, to = response{wanted}](const auto& one) {
+    const auto& [offset, record] = one;
+    return open_.may_go(to, order_for(to, record), offset);
   };
-  const auto is_own = [&](const auto& held) {
-    const auto& one = open_.at(held.second);
-    return one.attempt == wanted.attempt && !one.has_failed;
-  };
-  return std::ranges::any_of(again_,
-                             [&](queue_offset one) { return is_free(one, open_.at(one).record); })
-         || (open_.size() < open_max
-             && std::ranges::any_of(
-               unused_.messages(),
-               [&](const auto& one) { return is_free(one.offset, one.record); }))
-         || (wanted.attempt != 0 && std::ranges::any_of(held_, is_own));
+  return std::ranges::any_of(again_, is_free)
+         || (open_.size() < open_max && std::ranges::any_of(unused_.messages(), is_free))
+         || open_.has_attempt(wanted.attempt);
 }
 
 popped_messages popped_queue::give(const terms& wanted, time_point now) {
-  giving to{wanted, now};
+  response to{wanted, now};
   if (wanted.takes_retries) give_again(to);
   give_new(to);
-  return finished(std::move(to));
+  return to.take(history_, since_);
 }
 
 popped_messages popped_queue::give_dead(std::int32_t deliveries_max, time_point now) {
-  constexpr std::chrono::minutes patience{1}; // then it is tried again
-  const terms wanted{.invisible = patience};
-  giving to{wanted, now};
-  const auto dead = std::ranges::find_if(again_, [&](queue_offset offset) {
-    const auto& one = open_.at(offset);
-    return (one.count >= deliveries_max && !one.was_done && !one.is_suspended) || one.is_hopeless;
-  });
-  if (dead == again_.end()) return finished(std::move(to));
-  const auto offset = *dead;
+  response to{delivery_table::dead_letter_terms(), now};
+  const auto dead = std::ranges::find_if(
+    again_, [&](const auto& one) { return open_.is_dead(one.first, deliveries_max); });
+  if (dead == again_.end()) return {};
+  open_.deliver(to, dead->first, dead->second.bytes(), 0);
   again_.erase(dead);
-  const auto& one = open_.at(offset);
-  const auto record = one.record;
-  hand_out(to, offset, record, one.order);
-  return finished(std::move(to));
-}
-
-popped_messages popped_queue::finished(giving what) const {
-  what.messages.history = history_;
-  what.messages.since = since_;
-  what.messages.records = byte_block{std::move(what.records)};
-  return std::move(what.messages);
+  return to.take(history_, since_);
 }
 
 // -- the end of a delivery ------------------------------------------------------------------------
 
-void popped_queue::finish(queue_offset offset) {
-  const auto known = open_.find(offset);
-  if (known == open_.end()) return;
-  held_.erase({known->second.visible_at, offset});
-  kept_.erase({known->second.visible_at, offset});
-  unread_.erase(offset);
-  again_.erase(offset);
-  orders_.erase({known->second.order, offset});
-  open_.erase(known);
-}
-
-void popped_queue::lie_ready(queue_offset offset) {
-  auto& one = open_.at(offset);
-  held_.erase({one.visible_at, offset});
-  kept_.erase({one.visible_at, offset});
-  if (!again_.contains(offset)) unread_.insert(offset);
-}
-
-/// Without message groups the queue is consumed as at Apache, where all behind a failed message of
-/// a run come again.
-bool popped_queue::follows_failure(const delivery& one, queue_offset offset) const {
-  if (one.order != ungrouped_order) return false;
-  const auto earlier = before(one.order, offset);
-  return earlier && open_.at(*earlier).has_failed;
-}
-
 bool popped_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
                           std::chrono::milliseconds after, time_point now) {
   if (receipt.since < since_) return false;
-  const auto known = open_.find(receipt.offset);
-  if (known == open_.end()) {
+  if (receipt.offset >= next_ && !open_.contains(receipt.offset))
     // A former leader may have given it out, and nobody has told this one.
-    if (receipt.offset < next_ || outcome != pop_outcome::done || early_.size() >= open_max)
-      return false;
-    return early_.insert(receipt.offset).second;
-  }
-  auto& one = known->second;
-  if (one.count != receipt.delivery) return false;
-  if (outcome == pop_outcome::done && !follows_failure(one, receipt.offset)) {
-    if (const auto earlier = one.order == 0 ? std::nullopt : before(one.order, receipt.offset))
-      open_.at(*earlier).is_overtaken = true;
-    finish(receipt.offset);
-    return true;
-  }
-  if (outcome == pop_outcome::untried) --one.count;
-  one.has_failed = outcome != pop_outcome::hopeless;
-  one.was_done = outcome == pop_outcome::done;
-  one.is_hopeless = outcome == pop_outcome::hopeless;
-  one.is_suspended = outcome == pop_outcome::suspended;
-  lie_ready(receipt.offset);
-  if (!hides(outcome) || after.count() <= 0) return true;
-  again_.erase(receipt.offset);
-  unread_.erase(receipt.offset);
-  one.record = {};
-  one.visible_at = now + after;
-  held_.emplace(one.visible_at, receipt.offset);
+    return outcome == pop_outcome::done && early_.size() < open_max
+           && early_.insert(receipt.offset).second;
+  if (!open_.settle(receipt, outcome, after, now)) return false;
+  if (!open_.visible().contains(receipt.offset)) again_.erase(receipt.offset);
   return true;
 }
 
@@ -410,34 +257,24 @@ void popped_queue::expire(time_point now) {
     backlogs_readable_at_.reset();
     unused_.retry_deferred();
   }
-  while (!kept_.empty() && kept_.begin()->first <= now)
-    kept_.erase(kept_.begin());
-  while (!held_.empty() && held_.begin()->first <= now)
-    lie_ready(held_.begin()->second);
-}
-
-void popped_queue::expire_others(std::uint32_t attempt, bool in_order) {
-  for (const auto& [offset, one] : open_)
-    if (one.attempt != attempt && (in_order || one.order == 0)) lie_ready(offset);
+  open_.expire(now);
 }
 
 std::optional<popped_queue::time_point> popped_queue::next_expiry() const {
-  auto next = backlogs_readable_at_;
-  for (const auto* some : {&held_, &kept_})
-    if (!some->empty() && (!next || some->begin()->first < *next)) next = some->begin()->first;
-  return next;
+  const auto next = open_.next_expiry();
+  return next && backlogs_readable_at_ ? std::min(next, backlogs_readable_at_)
+                                       : std::max(next, backlogs_readable_at_);
 }
 
 queue_offset popped_queue::committed() const {
-  auto first = unused_.first().value_or(next_);
-  if (!open_.empty()) first = std::min(first, open_.begin()->first);
-  return first;
+  const auto unused = unused_.first().value_or(next_);
+  return std::min(unused, open_.first().value_or(unused));
 }
 
 std::optional<std::set<std::uint32_t>> popped_queue::unfinished_before(queue_offset end) const {
   if (next_ < end) return std::nullopt;
   std::set<std::uint32_t> result;
-  for (const auto& [order, offset] : orders_)
+  for (const auto& [order, offset] : open_.orders())
     if (offset < end) result.insert(order);
   for (const auto& [order, offset] : unused_.as_backlogs())
     if (offset < end) result.insert(order);
@@ -449,14 +286,8 @@ pop_progress popped_queue::progress(const local_queue& queue, time_point now,
   const auto end = end_without_backlogs();
   pop_progress result{queue, since_, wall, end ? *end : unused_.first().value_or(next_)};
   if (!end) result.ahead = {next_, {}, unused_.as_backlogs()};
-  for (const auto& [offset, one] : open_) {
-    const auto rest =
-      std::chrono::duration_cast<std::chrono::milliseconds>(one.visible_at - now).count();
-    const std::pair until{one.visible_at, offset};
-    const auto is_held = held_.contains(until) || kept_.contains(until);
-    (offset < result.next ? result.open : result.ahead.open)
-      .push_back({offset, one.count, is_held ? wall + rest : 0, one.order});
-  }
+  for (const auto& one : open_.saved(now, wall))
+    (one.offset < result.next ? result.open : result.ahead.open).push_back(one);
   if (!end) return result;
   for (const auto& one : unused_.messages()) // others of their groups are not finished
     if (one.offset < *end) result.open.push_back({one.offset, 0, 0, one.record.order()});

@@ -14,11 +14,8 @@
 
 namespace cafmq {
 
-/// A queue of a group whose members pop. It knows which messages are given out, and which come
-/// again. Of those that are finished it keeps nothing: all before `next_` are, that are not listed.
-///
-/// The rule for FIFO: a message is delivered only if all earlier ones of its message group are
-/// finished, or are in the same response.
+/// A queue of a group whose members pop. It finds the records for its `delivery_table`. Of finished
+/// messages it keeps nothing: all before `next_` are, that are not listed.
 class popped_queue {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -52,7 +49,7 @@ public:
   void drop_unused();
   /// The same only for message groups that are blocked.
   void drop_blocked() {
-    if (!orders_.empty()) unused_.drop_blocked(is_blocked(), 0);
+    if (!open_.orders().empty()) unused_.drop_blocked(is_blocked(), 0);
   }
   /// Drops what was read for redelivery: all, or only what waits for its message group.
   void drop_redeliveries(bool only_blocked);
@@ -62,16 +59,12 @@ public:
 
   // -- giving -------------------------------------------------------------------------------------
 
-  struct terms {
-    std::int32_t count_max = 32;
-    std::int64_t bytes_max = 1024 * 1024;
-    std::chrono::milliseconds invisible{60'000};
-    pop_order order = pop_order::none;
-    std::uint32_t attempt = 0;
-    bool takes_retries = true; ///< false: only messages that nobody had yet
-  };
-  /// A member asks once more: what it got then comes again, but not to others.
-  void repeat(std::uint32_t attempt);
+  using terms = delivery_table::terms;
+  void repeat(std::uint32_t attempt) { open_.repeat(attempt); }
+  void reclaim(std::uint32_t holder, const std::set<queue_offset>& except) {
+    open_.reclaim(holder, except);
+  }
+  bool has_reserved() const { return open_.has_reserved(); }
   /// Whether `give` would return a message, after `repeat`.
   bool has_ready(const terms& wanted) const;
 
@@ -89,8 +82,9 @@ public:
   bool is_finished(const pop_receipt& receipt, bool is_own) const;
   /// Messages whose time is over come again.
   void expire(time_point now);
-  /// So do those of all other attempts, ahead of their time. `in_order`: ordered ones, too.
-  void expire_others(std::uint32_t attempt, bool in_order);
+  void expire_others(std::uint32_t attempt, bool in_order) {
+    open_.expire_others(attempt, in_order);
+  }
   /// When `expire` has something to do.
   std::optional<time_point> next_expiry() const;
 
@@ -103,50 +97,15 @@ public:
   const queue_history& history() const { return history_; }
 
 private:
-  using place = pulled_record;
+  using response = delivery_table::response;
 
-  struct delivery {
-    std::int32_t count = 0;
-    std::uint32_t order = 0;
-    time_point visible_at{};
-    bool is_hopeless = false;  ///< a member says so
-    bool has_failed = false;   ///< for the last member that had it, or one before it has
-    bool was_done = false;     ///< it comes again only since one before it has failed
-    bool is_suspended = false; ///< the next delivery has the same number; this is not saved
-    bool is_overtaken = false; ///< a later one of its run is finished; this is not saved
-    std::uint32_t attempt = 0; ///< of the member that had it last, which may ask once more
-    place record{};            ///< only while it waits to be given out again
-  };
-
-  /// What is given out at once.
-  struct giving {
-    const terms& wanted;
-    time_point now;
-    popped_messages messages{};
-    std::vector<std::uint8_t> records{};
-    std::set<queue_offset> offsets{};    ///< only of runs
-    std::set<std::uint32_t> overtaken{}; ///< the groups of such messages
-
-    bool has_room(const place& record) const {
-      return messages.count == 0 || std::ssize(records) + record.size <= wanted.bytes_max;
-    }
-  };
-
-  /// The message of the same group that comes before this one and is not finished.
-  std::optional<queue_offset> before(std::uint32_t order, queue_offset offset) const;
   pop_buffer::blocked_check is_blocked() const;
   std::size_t redelivery_bytes() const;
   std::optional<queue_offset> next_redelivery() const;
   std::optional<queue_offset> end_without_backlogs() const;
-  void reopen(const open_message& saved, std::chrono::milliseconds hidden_for, time_point now);
-  bool may_go(const giving& to, std::uint32_t order, queue_offset offset) const;
-  bool follows_failure(const delivery& one, queue_offset offset) const;
-  void hand_out(giving& to, queue_offset offset, const place& record, std::uint32_t order);
-  void give_again(giving& to);
-  void give_new(giving& to);
-  popped_messages finished(giving what) const;
-  void finish(queue_offset offset);
-  void lie_ready(queue_offset offset);
+  std::vector<queue_offset> unread_in(queue_offset from, queue_offset end) const;
+  void give_again(response& to);
+  void give_new(response& to);
   void retry_backlogs_after(time_point now);
   void begin_at(const pulled_messages& found);
 
@@ -157,12 +116,8 @@ private:
   bool is_memory_tight_ = false;
   std::optional<time_point> backlogs_readable_at_;
   queue_history history_;
-  std::map<queue_offset, delivery> open_;              ///< all that are passed and not finished
-  std::set<std::pair<time_point, queue_offset>> held_; ///< those that a member has
-  std::set<std::pair<time_point, queue_offset>> kept_; ///< those of a member that asks once more
-  std::set<queue_offset> unread_;                      ///< visible again, and not read yet
-  std::set<queue_offset> again_;                       ///< visible again, and read
-  std::set<std::pair<std::uint32_t, queue_offset>> orders_; ///< of `open_`, where it is known
+  delivery_table open_;                         ///< all that are passed and not finished
+  std::map<queue_offset, pulled_record> again_; ///< the visible ones that were read again
   std::set<queue_offset> early_; ///< finished by somebody who got them from a former leader
 };
 

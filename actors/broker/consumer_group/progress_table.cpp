@@ -70,27 +70,4 @@ void progress_table::describe(group_queue& queue, time_point now, wall_time_ms w
       std::clamp<std::int64_t>(wall_now - queue.waiting_since, 0, queue.unmoved_ms);
 }
 
-void sum_up_queues(group_description& group) {
-  auto& sum = group.summary;
-  sum.lag = 0;
-  sum.waiting_since = 0;
-  sum.stuck_queues = 0;
-  std::map<topic_name, topic_lag> topics;
-  for (const auto& queue : group.queues) {
-    sum.lag += queue.lag();
-    sum.waiting_since = older(sum.waiting_since, queue.waiting_since);
-    if (queue.unmoved_ms >= stuck_after.count()) ++sum.stuck_queues;
-    auto& topic = topics[queue.queue.topic];
-    topic.messages += queue.lag();
-    topic.waiting_since = older(topic.waiting_since, queue.waiting_since);
-    topic.ready += queue.max - queue.first_ready();
-    topic.ready_since = older(topic.ready_since, queue.ready_since);
-  }
-  sum.topics.clear();
-  for (auto& [name, lag] : topics) {
-    lag.topic = name;
-    sum.topics.push_back(std::move(lag));
-  }
-}
-
 } // namespace cafmq

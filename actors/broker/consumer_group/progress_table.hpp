@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "actors/rules/lag_sample.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/admin.hpp"
 #include "messages/groups.hpp"
@@ -51,11 +52,5 @@ private:
   std::map<local_queue, entry> queues_;
   std::map<topic_name, rate_meter> topics_;
 };
-
-/// A queue is stuck when messages wait in it and nothing was consumed for so long.
-inline constexpr std::chrono::milliseconds stuck_after = std::chrono::minutes{1};
-
-/// Fills in what the summary says of all queues together.
-void sum_up_queues(group_description& group);
 
 } // namespace cafmq

@@ -181,6 +181,8 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     while_serving(self, service::groups, take_settling),
     while_serving(self, service::groups, take_lite_sync),
     while_serving(self, service::groups, take_lite_pop),
+    while_serving(self, service::groups, take_reclaim),
+    [=](const group_skipped& news) { take_skipped(self, news); },
     while_serving(self, service::writing, take_group_configuration),
     [=](const unlock_queues& notice) { take_unlock(self, notice); },
     while_serving(self, service::writing, join_producers),

@@ -14,6 +14,7 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "config/version.hpp"
 #include "messages/compaction.hpp"
 
@@ -96,6 +97,7 @@ caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
           // A queue is removed when it is consumed, so what is not readable yet must count.
           if (const auto& end = self->state.parts.stored_end; end && is_closed)
             bounds.max = std::max(bounds.max, end({name, {id}}));
+          if (planted(bug::skip_offset) && bounds.max.value > 0) bounds.max = bounds.max + 1;
           gathered->queues.push_back({{id}, bounds});
           if (id + 1 == count) promise.deliver(std::move(*gathered));
         },

@@ -38,8 +38,8 @@ bool is_query(const update_group& change) {
 /// The group's consumers may have been observed while the settings were being written.
 void apply_settings(pointer self, const update_group& change, group_settings settings) {
   auto& stored = self->state.groups->on_disk[change.group];
-  const bool ends_order = change.consume_orderly == 0;
-  settings.observed = {stored.observed.is_ordered && !ends_order, stored.observed.filters};
+  settings.observed = stored.observed;
+  if (change.consume_orderly == 0) settings.observed.is_ordered = false;
   note_group_changes(self, {{change.group, std::exchange(stored, std::move(settings))}});
 }
 

@@ -7,6 +7,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
+#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/light_groups_actor.hpp"
@@ -239,6 +240,20 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
 
 caf::result<group_description> describe(pointer self, const describe_group& request) {
   auto& broker = self->state;
+  if (selects_messages(broker, request.group)) {
+    auto counted = self->make_response_promise<group_description>();
+    const auto fail = [=](const caf::error& why) mutable { counted.deliver(why); };
+    const auto count = [=](const group_description& group) {
+      count_own_lag(self, group,
+                    [to = counted](const group_description& own) mutable { to.deliver(own); });
+    };
+    with_group(self, request.group,
+               [=, refuse = fail](const caf::expected<consumer_group_handle>& actor) mutable {
+                 if (!actor) return refuse(actor.error());
+                 make_request(self, *actor, caf::infinite, request).then(count, refuse);
+               });
+    return counted;
+  }
   if (settings_of(broker, request.group) != nullptr)
     return to_group<group_description>(self, request);
   auto found = broker.groups->entries.find(request.group);
@@ -298,11 +313,16 @@ caf::result<group_list> list_all_groups(pointer self, bool fresh) {
     unheard.group = group;
     all->add(unheard);
     ++all->open;
-    with_group(self, group, [=](const caf::expected<consumer_group_handle>& actor) {
-      if (actor)
-        ask(*actor);
-      else
+    with_group(self, group, [=, name = group](const caf::expected<consumer_group_handle>& actor) {
+      if (!actor) return all->close_one();
+      if (!selects_messages(self->state, name)) return ask(*actor);
+      const auto add = [all](const group_description& own) {
+        all->add(own.summary);
         all->close_one();
+      };
+      make_request(self, *actor, summary_limit, describe_group{name, fresh})
+        .then([=](const group_description& found) { count_own_lag(self, found, add); },
+              [all](const caf::error&) { all->close_one(); });
     });
   }
   for (const auto& [group, entry] : broker.groups->entries) {

@@ -10,6 +10,9 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/read_selection.hpp"
+#include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 
@@ -64,7 +67,8 @@ read_facts facts_of(const state& broker, const group_name& group, const topic_co
 /// The same rules hold for pops and pulls.
 caf::expected<const topic_config*> topic_to_read(const state& broker, const pull_messages& pull) {
   if (auto refused = check_pull_group(broker.config, settings_of(broker, pull.group), pull);
-      refused && !broker.lanes->is_handed_over(pull.group, pull.topic))
+      refused && !broker.lanes->is_handed_over(pull.group, pull.topic)
+      && !planted(bug::ignore_pause))
     return refused;
   if (auto refused = broker.lanes->check_member(pull.group, pull.broadcasting)) return refused;
   const auto* topic = open_topic(broker, pull.topic);
@@ -114,7 +118,8 @@ std::int32_t deliveries_max_of(const group_settings& group) {
 }
 
 template <class Reply, class Request>
-caf::result<Reply> pass_pop(pointer self, const Request& request, const topic_config& topic) {
+caf::result<Reply> pass_pop(pointer self, Request& request, const topic_config& topic) {
+  request.lease = lease_for(self->state, request.group, topic);
   const auto facts = facts_of(self->state, request.group, topic);
   auto policy = policy_for(facts, request);
   if (facts.family && !request.is_handover) {
@@ -124,8 +129,8 @@ caf::result<Reply> pass_pop(pointer self, const Request& request, const topic_co
       *facts.family, {request.group, topic, sets_filter ? &request.filter : nullptr, true});
   }
   if (policy.is_plain()) return to_group<Reply>(self, request);
-  const auto grant = std::make_shared<const read_grant>(
-    read_grant{std::move(policy), lease_for(self->state, request.group, topic)});
+  const auto grant =
+    std::make_shared<const read_grant>(read_grant{std::move(policy), request.lease});
   const auto reader = reader_of(self, request.group);
   // A held pop must not create its group, which may be about to arrive from another broker.
   if (grant->policy.is_held) return self->delegate(reader, granted<Request>{request, grant});
@@ -232,6 +237,38 @@ caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
       retries != nullptr && retries->readable())
     request.retry_queues = retries->read_queues;
   return pass_pop<popped_lite>(self, request, **topic);
+}
+
+caf::result<popped_settled> take_reclaim(pointer self, const reclaim_popped& request) {
+  if (settings_of(self->state, request.group) == nullptr) return popped_settled{};
+  return to_group<popped_settled>(self, request);
+}
+
+bool selects_messages(const state& broker, const group_name& group) {
+  const auto* settings = settings_of(broker, group);
+  return settings != nullptr
+         && (!settings->observed.filters.empty() || broker.lanes->family_of(group));
+}
+
+void count_own_lag(pointer self, const group_description& group,
+                   const std::function<void(const group_description&)>& done) {
+  constexpr std::size_t sources_max = 64;
+  const auto& name = group.summary.group;
+  count_lag request{group};
+  for (std::size_t i = 0; i < group.queues.size() && request.sources.size() < sources_max; ++i) {
+    const auto& queue = group.queues[i].queue;
+    const auto* topic = open_topic(self->state, queue.topic);
+    if (group.queues[i].lag() == 0 || topic == nullptr || queue.id.value >= topic->read_queues
+        || queue.topic.value.starts_with(light_prefix))
+      continue;
+    if (auto pull = selecting_pull(facts_of(self->state, name, *topic), group.summary, queue.id))
+      if (const auto actor = queue_actor(self, *topic, queue.id))
+        request.sources.push_back(
+          {i, std::move(*pull), {{}, lease_for(self->state, name, *topic), *actor}});
+  }
+  if (request.sources.empty() || !selects_messages(self->state, name)) return done(group);
+  make_request(self, reader_of(self, name), caf::infinite, std::move(request))
+    .then(done, [=](const caf::error&) { done(group); });
 }
 
 group_reader_handle reader_of(pointer self, const group_name& group) {

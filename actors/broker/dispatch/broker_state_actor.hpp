@@ -47,19 +47,19 @@ using inbox = extended_handle<
   metadata_taken(take_metadata), void(merge_progress), void(watch_topics),
   void(topic_route_changed), send_receipt(deliver_due), transactions_checked(check_transactions),
   reign(force_master), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
-  group_updated(configure_group), group_settings_table(get_group_settings),
-  recent_traffic(get_recent_traffic), retention_done(run_retention), group_config(get_group_config),
-  settings_changed(change_settings), settings_changed(reload_settings),
-  drain_status(get_drain_status), send_receipt(adopt_messages), group_updated(adopt_group),
-  void(drain_progressed), delayed_count(prepare_stop), tunnel_opened(open_tunnel),
-  void(accept_tunnels), void(metadata_learned), metadata_taken(follow_metadata_log),
-  void(retention_applied), log_description(describe_log), election_description(describe_election),
-  void(producer_group_empty), broker_definitions(get_definitions),
-  message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
-  lane_report(describe_lanes), group_demand(get_group_demand), replica_probed(probe_replica),
-  store_findings(get_store_findings), read_granted(get_read_grant),
-  unfinished_messages(check_barrier), other_demands(exchange_demands), void(layout_reminder),
-  void(tick)>;
+  popped_settled(reclaim_popped), void(group_skipped), group_updated(configure_group),
+  group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
+  retention_done(run_retention), group_config(get_group_config), settings_changed(change_settings),
+  settings_changed(reload_settings), drain_status(get_drain_status), send_receipt(adopt_messages),
+  group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
+  tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
+  metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
+  election_description(describe_election), void(producer_group_empty),
+  broker_definitions(get_definitions), message_recalled(recall_in_topic),
+  send_receipt(send_ordered), layout_report(get_layout), lane_report(describe_lanes),
+  group_demand(get_group_demand), replica_probed(probe_replica), store_findings(get_store_findings),
+  read_granted(get_read_grant), unfinished_messages(check_barrier), other_demands(exchange_demands),
+  void(layout_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

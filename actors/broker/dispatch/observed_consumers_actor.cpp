@@ -5,6 +5,7 @@
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/rules/group_rules.hpp"
+#include "actors/rules/read_selection.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -54,8 +55,11 @@ void when_known(pointer self, const group_name& group,
 } // namespace
 
 void note_ordered_consumer(pointer self, const group_name& group) {
+  if (const auto* known = settings_of(self->state, group); known && known->observed.is_ordered)
+    return;
   when_known(self, group, [=](const group_settings& known) {
-    if (!known.observed.is_ordered) store_observed(self, group, {true, known.observed.filters});
+    auto observed = known.observed;
+    if (!std::exchange(observed.is_ordered, true)) store_observed(self, group, observed);
   });
 }
 
@@ -70,10 +74,18 @@ void note_subscriptions(pointer self, const join_consumer_group& joined) {
         || entry->second.filters_stored > now - filter_store_interval)
       return;
     entry->second.filters_stored = now;
-    store_observed(
-      self, joined.group,
-      {known.observed.is_ordered, filters_after(known.observed.filters, joined.subscriptions)});
+    auto observed = known.observed;
+    observed.filters = filters_after(observed.filters, joined.subscriptions);
+    store_observed(self, joined.group, observed);
   });
+}
+
+void take_skipped(pointer self, const group_skipped& news) {
+  const auto* known = settings_of(self->state, news.group);
+  if (known == nullptr || check_duty(self->state, service::writing)) return;
+  auto observed = known->observed;
+  add_skipped(observed.skipped, news.ranges);
+  if (observed != known->observed) store_observed(self, news.group, observed);
 }
 
 } // namespace cafmq::front_door

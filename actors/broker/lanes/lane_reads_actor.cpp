@@ -28,9 +28,8 @@ pulled_messages move_back(pointer self, const pull_messages& pull, queue_offset 
   return moved;
 }
 
-/// Nothing: the parent has not read the topic here, and has no stored filter for it.
-std::optional<message_filter> parent_filter(pointer self, const lane_family& family,
-                                            const topic_name& topic) {
+/// A parent that has not read the topic yet may want all of it.
+message_filter parent_filter(pointer self, const lane_family& family, const topic_name& topic) {
   const auto& readers = state_of(self, family)->readers;
   if (const auto reader = readers.find(topic); reader != readers.end())
     return reader->second.filter;
@@ -39,7 +38,7 @@ std::optional<message_filter> parent_filter(pointer self, const lane_family& fam
       if (one.topic == topic)
         if (const auto parsed = subscription_expression::parse(one.expression, one.type))
           return parsed->filter();
-  return std::nullopt;
+  return {};
 }
 
 lane_subscription wanted_subscription(pointer self, const lane_family& family,
@@ -51,9 +50,7 @@ lane_subscription wanted_subscription(pointer self, const lane_family& family,
   if (!family.is_ordered) return wanted;
   // With a narrower filter, both groups would work on the messages of one key at the same time.
   const auto of_parent = parent_filter(self, family, topic);
-  const auto is_narrower = [&](const message_filter& one) {
-    return of_parent ? !covers(one, *of_parent) : stored.is_excluded;
-  };
+  const auto is_narrower = [&](const message_filter& one) { return !covers(one, of_parent); };
   return std::ranges::any_of(wanted.filters, is_narrower) ? lane_subscription{.is_excluded = true}
                                                           : wanted;
 }
@@ -106,7 +103,7 @@ period_usage usage_of(pointer self, const lane_family& family, const group_descr
               });
   };
   return {has_read(family.parent), std::ranges::any_of(family.groups(), has_read),
-          parent_filter(self, family, topic.topic).value_or(message_filter{})};
+          parent_filter(self, family, topic.topic)};
 }
 
 } // namespace cafmq::lanes

@@ -3,6 +3,7 @@
 #include "actors/broker/lanes/lane_state_actor.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::lanes {
@@ -220,7 +221,7 @@ void decide_lanes(pointer self, const round_pointer& round) {
   round->history.subscriptions = wanted_subscriptions(self, family, round->groups);
   if (round->history != family.history) return store_history(self, round);
   find_absent_lanes(self, *round);
-  retire_all_periods(self, *round);
+  if (!planted(bug::keep_closed_lane)) retire_all_periods(self, *round);
   find_unwanted_messages(*round);
   if (round->history != family.history) return store_behind_progress(self, round);
   hand_over_lanes(self, round->family, round->groups);

@@ -11,6 +11,7 @@
 #include "actors/broker/producer_group_messages.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -137,6 +138,7 @@ inbox::behavior_type producer_group_actor(pointer self, const broker_config& con
       return transactions_checked{asked.has_value()};
     },
     [=](const take_reply& answer) {
+      if (planted(bug::drop_reply)) return;
       if (const auto asked = self->state.members.process_of(answer.client))
         self->send(self->state.processes.at(*asked), answer);
     },

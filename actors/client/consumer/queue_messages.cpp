@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/client/consumer/queue_consumer.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/names.hpp"
@@ -428,6 +429,8 @@ void queue_consumer::finish_in_order(const delivery& what, const consumed_parts&
   const bool waits = failed || (result.untried != no_offset && !token_.revoked());
   head_not_before_ = waits ? now + context_.config.suspend_current_queue_time : time_point{};
   const auto records = messages_.find(what.run)->records;
+  if (failed && planted(bug::pass_failed_orderly))
+    return give_up_head(from, copy_record(records, all, from));
   messages_.finish(what.run, done);
   const auto limit = context_.config.max_reconsume_times;
   if (!failed || limit < 0 || head_failures_ <= limit || !context_.shares_queues()) return;

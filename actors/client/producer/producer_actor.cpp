@@ -6,6 +6,7 @@
 #include "actors/client/producer/producer_state_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "config/planted_bug.hpp"
 
 namespace cafmq {
 
@@ -32,8 +33,9 @@ inbox::behavior_type producer_actor(producer_pointer self,
     [=](const send_message& request) {
       auto& s = self->state;
       auto encoded = s.encode(request);
+      const auto key = planted(bug::spread_keys) ? request.content.body : request.key;
       return s.send_for_actor<sent_message>(
-        std::move(encoded), request.key, request.queue, [half = request.half](const auto& outcome) {
+        std::move(encoded), key, request.queue, [half = request.half](const auto& outcome) {
           auto sent = sent_message_of(outcome.single());
           if (half) sent.offset_msg_id.clear(); // it gets one with its own place
           return sent;
@@ -41,12 +43,16 @@ inbox::behavior_type producer_actor(producer_pointer self,
     },
     [=](const send_messages& request) {
       auto& s = self->state;
+      std::vector<message> reversed;
+      if (planted(bug::reorder_sends))
+        reversed.assign(request.contents.rbegin(), request.contents.rend());
       return s.send_for_actor<sent_messages>(
-        s.parts->encoder.encode(request.contents, s.parts->clock()), request.key, request.queue,
-        [](const send_outcome& outcome) {
+        s.parts->encoder.encode(reversed.empty() ? request.contents : reversed, s.parts->clock()),
+        request.key, request.queue, [](const send_outcome& outcome) {
           sent_messages reply;
           for (const auto& result : outcome.all())
             reply.results.push_back(sent_message_of(result));
+          if (planted(bug::reorder_sends)) std::reverse(reply.results.begin(), reply.results.end());
           return reply;
         });
     },

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "actors/client/producer/send_batcher.hpp"
+#include "config/planted_bug.hpp"
 
 namespace cafmq {
 
@@ -361,7 +362,9 @@ void send_batcher::count_end(const outgoing& send) {
 void send_batcher::finish(outgoing& send, caf::error why) {
   count_end(send);
   if (!send.done) return;
-  if (send.in_doubt && code_of(why) != errc::outcome_unknown)
+  if (planted(bug::refuse_stored_send))
+    why = make_error(errc::request_timeout);
+  else if (send.in_doubt && code_of(why) != errc::outcome_unknown)
     why = make_error(
       errc::outcome_unknown,
       sentence(why)

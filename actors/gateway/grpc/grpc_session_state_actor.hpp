@@ -16,6 +16,7 @@
 #include "actors/gateway/grpc/http2_transport.hpp"
 #include "actors/gateway/grpc/lite_translation.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
+#include "actors/rules/renewals.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/name_server_readiness.hpp"
 
@@ -135,6 +136,8 @@ struct member {
   std::optional<group_settings> group;       ///< as a broker has reported them last
   std::int32_t body_bytes_max = draft_limits{}.body_bytes_max;
   std::map<renewal_key, renewal> renewals;
+  /// The processes at which it has no ordered messages but those of `renewals`.
+  std::map<std::pair<topic_name, broker_name>, caf::actor_addr> reclaimed;
   pb::ClientType type = pb::CLIENT_TYPE_UNSPECIFIED; ///< as its settings say
   pb::Language language = pb::LANGUAGE_UNSPECIFIED;  ///< likewise
   std::optional<std::chrono::milliseconds> polling;  ///< likewise
@@ -308,8 +311,6 @@ void take_recall(pointer self, const call& to, pb::RecallMessageRequest& request
 void pass_check(pointer self, const check_transactions& check);
 
 // Consumers.
-/// After so long the messages of a push consumer come again if it, or this proxy, has died.
-inline constexpr std::chrono::milliseconds renewed_invisible{30'000};
 /// In front of the receipt handle of a message from the group's retry topic.
 inline constexpr std::string_view retry_handle_prefix = "retry ";
 

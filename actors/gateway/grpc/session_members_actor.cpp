@@ -191,7 +191,7 @@ void forget_members(pointer self, const std::vector<member_key>& keys) {
       finish(self, gone.telemetry, call_status::unavailable,
              "this client sends no heartbeats here");
     if (ends) continue;
-    release_messages(self, key, gone);
+    if (gone.replaced.empty()) release_messages(self, key, gone); // else it lives at another proxy
     leave(self, own_call(self, key, gone), key, gone, [](const caf::error&) {});
   }
 }
@@ -445,6 +445,7 @@ void take_farewell(pointer self, const call& to) {
 /// The link between the client and its balancer may have broken, with the last responses on it.
 void forget_telemetry(member& who) {
   who.telemetry = 0;
+  who.reclaimed.clear();
   std::erase_if(who.renewals, [&](const auto& one) {
     return one.second.serial > who.receive_serials[{std::get<topic_name>(one.first),
                                                     std::get<broker_name>(one.first)}];
@@ -456,6 +457,7 @@ void forget_connection(pointer self, caf::actor_id connection, bool is_broken) {
   std::vector<member_key> gone;
   for (auto& [key, known] : self->state.members) {
     if (known.connections.erase(connection) == 0) continue;
+    if (is_broken) known.reclaimed.clear();
     if (is_broken)
       std::erase_if(known.renewals,
                     [&](const auto& one) { return one.second.connection == connection; });

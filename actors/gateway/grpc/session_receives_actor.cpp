@@ -50,6 +50,7 @@ struct receive {
   time_point until;
   bool renews = false;
   std::uint64_t serial = 0;
+  bool was_tried = false; ///< its current request to the relay
 
   member_key key() const { return key_of(to, pop.group); }
 };
@@ -186,11 +187,79 @@ bool repeats_attempt(pointer self, const receive& wanted) {
             });
 }
 
+void pop(pointer self, const std::shared_ptr<receive>& wanted);
+
+/// Nothing: the broker has no message for this consumer that this proxy does not know. It may have
+/// one after the consumer has changed its proxy, after a failover, and after a failed try.
+std::optional<reclaim_popped> needed_reclaim(member& who, const receive& wanted,
+                                             const relay_attempt& attempt) {
+  const bool is_ordered = is_lite_consumer(who) || (who.group && who.group->consume_orderly);
+  if (!wanted.renews || !is_ordered || !attempt.port().has(capability::pop_reclaims)
+      || planted(bug::skip_reclaim))
+    return std::nullopt;
+  const auto& broker = attempt.queue().broker;
+  const auto process = attempt.port().broker_address();
+  if (std::exchange(who.reclaimed[{wanted.pop.topic, broker}], process) == process)
+    return std::nullopt;
+  reclaim_popped result{wanted.pop.group, wanted.pop.client, wanted.pop.topic};
+  for (const auto& [place, one] : who.renewals)
+    if (std::get<broker_name>(place) == broker) result.receipts.push_back(one.receipt);
+  if (result.receipts.size() > request_entries_max) return std::nullopt;
+  return result;
+}
+
+void try_pop(pointer self, const std::shared_ptr<receive>& wanted, const relay_attempt& attempt) {
+  const auto known = self->state.members.find(wanted->key());
+  if (known == self->state.members.end() || !is_open(self, wanted->to.stream))
+    return deliver(self, *wanted, attempt, {}); // the client has gone meanwhile
+  auto& mine = known->second;
+  const auto& broker = attempt.queue().broker;
+  if (const auto why = attempt.port().authorize(attempt.who(), wanted->pop)) return attempt(why);
+  note_call(self, mine, wanted->to, attempt.who());
+  if (wanted->renews) {
+    auto& last = mine.receive_serials[{wanted->pop.topic, broker}];
+    last = std::max(last, wanted->serial);
+  }
+  if (auto reclaim = needed_reclaim(mine, *wanted, attempt))
+    return attempt.port().request(
+      attempt.who(), std::move(*reclaim),
+      [=](const popped_settled&) {
+        if (attempt.succeed()) pop(self, wanted);
+      },
+      attempt);
+  auto message = wanted->pop;
+  message.suspend =
+    std::max(std::chrono::ceil<milliseconds>(wanted->until - self->clock().now()), 0ms);
+  const bool expects_retries = self->clock().now() < mine.retries_expected_until[broker];
+  const bool looks_again = expects_retries && message.suspend > busy_retry_topic_interval;
+  if (expects_retries) mine.retries_due.erase(broker);
+  if (looks_again) message.suspend = busy_retry_topic_interval;
+  const auto popped = [=](const popped_messages& found) {
+    if (found.count == 0 && looks_again) {
+      if (attempt.succeed()) pop(self, wanted);
+      return;
+    }
+    deliver(self, *wanted, attempt, found);
+  };
+  if (is_lite_consumer(mine)) return pop_lite_topics(self, known->first, attempt, message, popped);
+  // Go's push consumer goes on with a run while a failed message of it waits for its retry.
+  if (mine.group && mine.group->consume_orderly)
+    message.order = wanted->renews ? pop_order::one_by_one : pop_order::in_runs;
+  pop_retries_first(self, known->first, attempt, message, popped);
+}
+
 void pop(pointer self, const std::shared_ptr<receive>& wanted) {
   auto request =
     request_for(self, wanted->to, wanted->pop.topic, replica_use::reader, wanted->broker);
   request.bytes = wanted->pop.filter.properties.size();
-  request.failed = [=](const caf::error& why) { refuse_receive(self, *wanted, verdict_of(why)); };
+  const auto doubt = [=] {
+    if (auto* mine = find_member(self, wanted->key()))
+      mine->reclaimed.erase({wanted->pop.topic, wanted->broker});
+  };
+  request.failed = [=](const caf::error& why) {
+    doubt();
+    refuse_receive(self, *wanted, verdict_of(why));
+  };
   // Its SDK names only the first broker, but its lite topics are spread over all.
   if (auto* mine = find_member(self, wanted->key());
       mine != nullptr && mine->type == pb::LITE_SIMPLE_CONSUMER)
@@ -199,37 +268,10 @@ void pop(pointer self, const std::shared_ptr<receive>& wanted) {
         wanted->until = std::min<time_point>(wanted->until, self->clock().now() + lite_polling_max);
       return message_queue{route.topic, broker_in_turn(route, turn), {}};
     };
+  wanted->was_tried = false;
   request.run = [=](const relay_attempt& attempt) {
-    const auto known = self->state.members.find(wanted->key());
-    if (known == self->state.members.end() || !is_open(self, wanted->to.stream))
-      return deliver(self, *wanted, attempt, {}); // the client has gone meanwhile
-    if (const auto why = attempt.port().authorize(attempt.who(), wanted->pop)) return attempt(why);
-    note_call(self, known->second, wanted->to, attempt.who());
-    if (wanted->renews) {
-      auto& last = known->second.receive_serials[{wanted->pop.topic, attempt.queue().broker}];
-      last = std::max(last, wanted->serial);
-    }
-    auto message = wanted->pop;
-    message.suspend =
-      std::max(std::chrono::ceil<milliseconds>(wanted->until - self->clock().now()), 0ms);
-    const bool expects_retries =
-      self->clock().now() < known->second.retries_expected_until[attempt.queue().broker];
-    const bool looks_again = expects_retries && message.suspend > busy_retry_topic_interval;
-    if (expects_retries) known->second.retries_due.erase(attempt.queue().broker);
-    if (looks_again) message.suspend = busy_retry_topic_interval;
-    const auto popped = [=](const popped_messages& found) {
-      if (found.count == 0 && looks_again) {
-        if (attempt.succeed()) pop(self, wanted);
-        return;
-      }
-      deliver(self, *wanted, attempt, found);
-    };
-    if (is_lite_consumer(known->second))
-      return pop_lite_topics(self, known->first, attempt, message, popped);
-    // Go's push consumer goes on with a run while a failed message of it waits for its retry.
-    if (const auto& group = known->second.group; group && group->consume_orderly)
-      message.order = wanted->renews ? pop_order::one_by_one : pop_order::in_runs;
-    pop_retries_first(self, known->first, attempt, message, popped);
+    if (std::exchange(wanted->was_tried, true)) doubt();
+    try_pop(self, wanted, attempt);
   };
   self->state.relay->submit(std::move(request));
 }

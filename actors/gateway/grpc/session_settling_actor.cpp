@@ -117,6 +117,7 @@ void settle_acks(pointer self, const call& to, const group_name& group, const ac
     settle_acks(self, to, group, repeated, pop_outcome::verify, open);
   };
   const auto failed = [=](const caf::error& why) {
+    if (planted(bug::confirm_unapplied_ack)) return open.finish();
     for (const auto& one : entries)
       write(*one.first, verdict_of_settling(self, to, group, outcome, why));
     open.finish();

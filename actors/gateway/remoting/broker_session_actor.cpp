@@ -154,12 +154,25 @@ void take_recall(session_pointer self, const command& request, const request_con
     });
 }
 
+void note_viewed(session_pointer self, const found_messages& found) {
+  self->state.viewed.reset();
+  if (found.count != 1) return;
+  const auto record = check_record(found.records.span()).record;
+  self->state.viewed.emplace(
+    stored_place{{{{std::string{record.topic}}, record.queue}, record.offset},
+                 record.store_timestamp,
+                 std::string{record.properties}},
+    self->state.parts->clock());
+}
+
 void take_view(session_pointer self, const command& request, const request_context& to) {
   request_fields fields{request};
   const log_position position{fields.number("offset")};
   if (fields.problem()) return refuse(self, to, fields.problem());
-  ask_broker(self, to, view_message{position},
-             [=](const found_messages& found) { deliver(self, to, {}, found.records.view()); });
+  ask_broker(self, to, view_message{position}, [=](const found_messages& found) {
+    note_viewed(self, found);
+    deliver(self, to, {}, found.records.view());
+  });
 }
 
 void take_query(session_pointer self, const command& request, const request_context& to) {
@@ -181,6 +194,7 @@ void take_query(session_pointer self, const command& request, const request_cont
       result.code = response_code::query_not_found;
       result.remark = "no message has this key in this time range";
     }
+    note_viewed(self, found);
     deliver(self, to, result, found.records.view());
   });
 }

@@ -19,6 +19,7 @@
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/send_pipeline_actor.hpp"
+#include "actors/rules/read_selection.hpp"
 #include "actors/support/countdown.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/consuming.hpp"
@@ -154,6 +155,9 @@ struct broker_session_state {
   send_pipeline<send_ticket> sends{broker, fair_send_window_bytes};
   /// What the client was asked, by our numbers.
   std::map<std::int32_t, caf::typed_response_promise<client_reply>> asked;
+
+  /// The message that a tool has just looked up, and when. It may ask next who has consumed it.
+  std::optional<std::pair<stored_place, wall_time_ms>> viewed;
 
   client_memberships memberships; ///< only with `parts->forwarding`
   bool has_used_broker = false;

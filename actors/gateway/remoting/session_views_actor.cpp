@@ -55,6 +55,29 @@ void add_idle_queues(group_description& group, const topic_name& topic, const to
     group.queues.push_back({{topic, id}, {}, no_offset, bounds.max, bounds.min});
 }
 
+/// A tool tracks a message by the offsets of the topic's groups, and compares only their tags. So
+/// it must not hear of a group that does not get the message for another reason.
+bool hides_from_track(const group_summary& group, const stored_place& message,
+                      const group_settings_table& all) {
+  const auto stored = [&](const group_name& one) {
+    return all.groups.contains(one) ? all.groups.at(one) : group_settings{};
+  };
+  const auto is_tag_filter = [&](const subscription& one) {
+    return one.topic == message.position.queue.topic && one.type == expression_type::tag;
+  };
+  // A lane that is no longer in force may have handed its message over.
+  const auto own = stored(group.group);
+  const bool has_taken_over = std::ranges::any_of(all.groups, [&](const auto& one) {
+    const auto lane = lane_in(one.second);
+    return lane && lane->parent == group.group
+           && !decode_lane_history(own.lane_history).rules.contains(one.first);
+  });
+  const auto why =
+    exclusion_of(group, message, stored, [=](const group_name&) { return has_taken_over; });
+  if (why == exclusion::filtered) return std::ranges::none_of(group.subscriptions, is_tag_filter);
+  return why == exclusion::other_lane || why == exclusion::skipped;
+}
+
 } // namespace
 
 void show_topic(session_pointer self, const command& request, const request_context& to) {
@@ -89,14 +112,25 @@ void show_settings(session_pointer self, const command&, const request_context& 
 void show_groups_of_topic(session_pointer self, const command& request, const request_context& to) {
   const auto topic = topic_in(request);
   if (!topic) return refuse(self, to, topic.error());
+  constexpr wall_time_ms track_ms = 5'000;
+  auto viewed = std::exchange(self->state.viewed, {});
+  if (viewed
+      && (viewed->first.position.queue.topic != *topic
+          || self->state.parts->clock() - viewed->second > track_ms))
+    viewed.reset();
   ask_broker(self, to, list_groups{}, [=, name = *topic](const group_list& all) {
-    std::vector<group_name> groups;
-    const auto is_named = [&](const auto& one) { return one.topic == name; };
-    for (const auto& group : all.groups)
-      if (std::ranges::any_of(group.subscriptions, is_named)
-          || std::ranges::any_of(group.topics, is_named))
-        groups.push_back(group.group);
-    answer(self, to, {}, remoting::groups_body(groups));
+    const auto respond = [=](const group_settings_table& settings) {
+      std::vector<group_name> groups;
+      const auto is_named = [&](const auto& one) { return one.topic == name; };
+      for (const auto& group : all.groups)
+        if ((std::ranges::any_of(group.subscriptions, is_named)
+             || std::ranges::any_of(group.topics, is_named))
+            && !(viewed && hides_from_track(group, viewed->first, settings)))
+          groups.push_back(group.group);
+      answer(self, to, {}, remoting::groups_body(groups));
+    };
+    if (!viewed || !self->state.broker.permits(to.who, inspect_broker{})) return respond({});
+    self->state.broker.all_settings(to.who, respond, refusal{self, to});
   });
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/planted_bug.hpp"
+
 namespace cafmq {
 
 waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now)
@@ -31,7 +33,7 @@ wall_time_ms waiting_level::due_time(const record_view& record, wall_time_ms now
     seen_at_ = now;
     seen_end_ = end_;
   }
-  return stored() + delay_.count();
+  return stored() + (planted(bug::deliver_timer_early) ? 0 : delay_.count());
 }
 
 std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {

@@ -13,6 +13,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/trace_context.hpp"
@@ -101,7 +102,7 @@ namespace {
 transaction_end follow(pointer self, decisions& all, const record_view& half,
                        const transaction_decision& wanted) {
   auto& state = self->state;
-  if (wanted.state == transaction_state::commit) {
+  if (wanted.state == transaction_state::commit || planted(bug::commit_rolled_back)) {
     auto message = for_consumers(half);
     if (message && !state.parts.deletions().covers(message->own.topic.value, half.position)) {
       all.committed.add(std::move(*message), facts_of(half).first < state.parts.former_end);

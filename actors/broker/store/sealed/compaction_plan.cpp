@@ -5,6 +5,7 @@
 #include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/compaction.hpp"
 
 namespace cafmq {
@@ -43,7 +44,7 @@ caf::expected<void> compaction_plan::scan(const store_contents& contents,
 
 bool compaction_plan::keeps(queue_offset offset, log_position position) const {
   return !is_complete() || offset < first_ || position >= end_
-         || std::ranges::binary_search(kept_, offset);
+         || (std::ranges::binary_search(kept_, offset) && !planted(bug::compact_newest));
 }
 
 } // namespace cafmq

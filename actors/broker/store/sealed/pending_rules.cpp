@@ -85,7 +85,8 @@ consumer_positions::retention(const topic_name& topic) const {
 std::chrono::milliseconds consumer_positions::retention(const topic_name& topic,
                                                         const store_config& config) const {
   if (const auto own = retention(topic)) return *own;
-  if (config.tiered_store_file_path.empty() || !is_tiered(topic)) return config.file_reserved_time;
+  if (config.tiered_store_file_path.empty() || !is_tiered(topic) || planted(bug::expire_tier_early))
+    return config.file_reserved_time;
   return std::max(config.file_reserved_time, config.tiered_store_file_reserved_time);
 }
 

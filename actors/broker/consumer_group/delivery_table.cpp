@@ -1,0 +1,246 @@
+#include "actors/broker/consumer_group/delivery_table.hpp"
+
+#include <algorithm>
+
+#include "actors/rules/renewals.hpp"
+#include "config/planted_bug.hpp"
+
+namespace cafmq {
+
+std::uint32_t key_number(std::string_view key) {
+  auto hash = ungrouped_order; // FNV-1a
+  for (const auto byte : key)
+    hash = (hash ^ static_cast<std::uint8_t>(byte)) * 16'777'619;
+  return std::max<std::uint32_t>(hash, 1);
+}
+
+delivery_table::terms delivery_table::terms_of(const pop_messages& pop, bool is_ordered) {
+  return {pop.count_max,
+          pop.bytes_max,
+          pop.invisible,
+          pop.order,
+          pop.attempt,
+          true,
+          is_ordered ? key_number(pop.client.value) : 0};
+}
+
+popped_messages delivery_table::response::take(const queue_history& history, wall_time_ms since) {
+  if (deliveries.empty()) return {{}, history, since, 0, {}, {}};
+  const auto count = static_cast<std::int32_t>(deliveries.size());
+  return {{}, history, since, count, byte_block{std::move(records)}, std::move(deliveries)};
+}
+
+std::optional<queue_offset> delivery_table::first() const {
+  return open_.empty() ? std::nullopt : std::optional{open_.begin()->first};
+}
+
+bool delivery_table::is_reserved(queue_offset offset) const {
+  const auto known = reserved_.empty() ? open_.end() : open_.find(offset);
+  return known != open_.end() && reserved_.contains({known->second.visible_at, offset});
+}
+
+std::optional<queue_offset> delivery_table::before(std::uint32_t order, queue_offset offset) const {
+  const auto behind = orders_.lower_bound({order, offset});
+  if (behind == orders_.begin() || std::prev(behind)->first != order) return std::nullopt;
+  return std::prev(behind)->second;
+}
+
+// -- the states of a message ----------------------------------------------------------------------
+
+void delivery_table::unschedule(queue_offset offset, const delivery& one) {
+  hidden_.erase({one.visible_at, offset});
+  reserved_.erase({one.visible_at, offset});
+}
+
+void delivery_table::hide(queue_offset offset, delivery& one, time_point until) {
+  unschedule(offset, one);
+  visible_.erase(offset);
+  one.visible_at = until;
+  hidden_.emplace(until, offset);
+}
+
+void delivery_table::show(queue_offset offset) {
+  unschedule(offset, open_.at(offset));
+  visible_.insert(offset);
+}
+
+/// Pre: it is hidden. The reservation ends with its invisible time.
+void delivery_table::reserve(queue_offset offset) {
+  show(offset);
+  auto& one = open_.at(offset);
+  --one.count;
+  reserved_.emplace(one.visible_at, offset);
+}
+
+void delivery_table::finish(queue_offset offset) {
+  const auto known = open_.find(offset);
+  if (known == open_.end()) return;
+  unschedule(offset, known->second);
+  visible_.erase(offset);
+  orders_.erase({known->second.order, offset});
+  open_.erase(known);
+}
+
+void delivery_table::finish_from(queue_offset offset) {
+  while (!open_.empty() && open_.rbegin()->first >= offset)
+    finish(open_.rbegin()->first);
+}
+
+void delivery_table::postpone(queue_offset offset, time_point until) {
+  auto& one = open_.at(offset);
+  one.attempt = one.holder = 0;
+  hide(offset, one, until);
+}
+
+// -- deliveries -----------------------------------------------------------------------------------
+
+bool delivery_table::may_go(const response& to, std::uint32_t order, queue_offset offset) const {
+  if (is_reserved(offset))
+    if (const auto& one = open_.at(offset);
+        one.attempt != 0 ? one.attempt != to.wanted.attempt : one.holder != to.wanted.holder)
+      return false;
+  const auto earlier = order == 0 ? std::nullopt : before(order, offset);
+  if (!earlier) return true;
+  if (planted(bug::overtake_failed_message) && open_.at(*earlier).has_failed) return true;
+  if (!to.run.contains(*earlier)) return false; // that one goes with all before it
+  // A consumer that keeps passing over one message must not work through the rest of its group.
+  const auto known = open_.find(offset);
+  return !to.overtaken.contains(order) || (known != open_.end() && known->second.count > 0);
+}
+
+void delivery_table::deliver(response& to, queue_offset offset,
+                             std::span<const std::uint8_t> record, std::uint32_t order) {
+  to.records.insert(to.records.end(), record.begin(), record.end());
+  auto& one = open_[offset];
+  hide(offset, one, to.now + to.wanted.invisible);
+  one.has_failed = one.was_done = false;
+  one.attempt = to.wanted.attempt;
+  one.holder = to.wanted.holder;
+  if (order != 0) {
+    one.order = order;
+    orders_.emplace(order, offset);
+  }
+  if (to.wanted.order == pop_order::in_runs) to.run.insert(offset);
+  if (one.is_overtaken) to.overtaken.insert(order);
+  if (!std::exchange(one.is_suspended, false)) ++one.count;
+  to.deliveries.push_back(one.count);
+}
+
+bool delivery_table::is_dead(queue_offset offset, std::int32_t deliveries_max) const {
+  const auto known = open_.find(offset);
+  if (known == open_.end()) return false;
+  const auto& one = known->second;
+  return one.is_hopeless || (one.count >= deliveries_max && !one.was_done && !one.is_suspended);
+}
+
+/// Without message groups the queue is consumed as at Apache, where all behind a failed message of
+/// a run come again.
+bool delivery_table::follows_failure(const delivery& one, queue_offset offset) const {
+  const auto earlier = one.order == ungrouped_order ? before(one.order, offset) : std::nullopt;
+  return earlier && open_.at(*earlier).has_failed;
+}
+
+bool delivery_table::settle(const pop_receipt& receipt, pop_outcome outcome,
+                            std::chrono::milliseconds after, time_point now) {
+  const auto offset = receipt.offset;
+  const auto known = open_.find(offset);
+  if (known == open_.end() || known->second.count != receipt.delivery) return false;
+  auto& one = known->second;
+  if (outcome == pop_outcome::done && !follows_failure(one, offset)) {
+    if (const auto earlier = one.order == 0 ? std::nullopt : before(one.order, offset))
+      open_.at(*earlier).is_overtaken = true;
+    finish(offset);
+    return true;
+  }
+  if (outcome == pop_outcome::untried) --one.count;
+  one.has_failed = outcome != pop_outcome::hopeless;
+  one.was_done = outcome == pop_outcome::done;
+  one.is_hopeless = outcome == pop_outcome::hopeless;
+  one.is_suspended = outcome == pop_outcome::suspended;
+  if (outcome != pop_outcome::again || after != renewed_invisible) one.holder = 0; // no renewal
+  hides(outcome) && after.count() > 0 ? hide(offset, one, now + after) : show(offset);
+  return true;
+}
+
+// -- making messages visible ----------------------------------------------------------------------
+
+delivery_table::offsets delivery_table::of_attempt(std::uint32_t attempt) const {
+  offsets result;
+  if (attempt == 0) return result;
+  for (const auto& [until, offset] : hidden_)
+    if (const auto& one = open_.at(offset); one.attempt == attempt && !one.has_failed)
+      result.push_back(offset);
+  return result;
+}
+
+delivery_table::offsets delivery_table::repeat(std::uint32_t attempt) {
+  auto result = of_attempt(attempt);
+  for (const auto offset : result)
+    reserve(offset);
+  return result;
+}
+
+delivery_table::offsets delivery_table::reclaim(std::uint32_t holder,
+                                                const std::set<queue_offset>& except) {
+  offsets result;
+  for (auto& [offset, one] : open_) {
+    if (one.holder != holder || except.contains(offset)) continue;
+    one.attempt = 0;
+    if (visible_.contains(offset)) continue;
+    reserve(offset);
+    result.push_back(offset);
+  }
+  return result;
+}
+
+delivery_table::offsets delivery_table::expire(time_point now) {
+  while (!reserved_.empty() && reserved_.begin()->first <= now)
+    reserved_.erase(reserved_.begin());
+  offsets result;
+  while (!hidden_.empty() && hidden_.begin()->first <= now)
+    show(result.emplace_back(hidden_.begin()->second));
+  return result;
+}
+
+void delivery_table::expire_others(std::uint32_t attempt, bool in_order) {
+  for (const auto& [offset, one] : open_)
+    if (one.attempt != attempt && (in_order || one.order == 0)) show(offset);
+}
+
+std::optional<delivery_table::time_point> delivery_table::next_expiry() const {
+  std::optional<time_point> next;
+  for (const auto* some : {&hidden_, &reserved_})
+    if (!some->empty() && (!next || some->begin()->first < *next)) next = some->begin()->first;
+  return next;
+}
+
+// -- saving ---------------------------------------------------------------------------------------
+
+open_message delivery_table::saved(queue_offset offset, time_point now, wall_time_ms wall) const {
+  const auto& one = open_.at(offset);
+  if (visible_.contains(offset) && !is_reserved(offset)) return {offset, one.count, 0, one.order};
+  const auto rest = std::chrono::duration_cast<std::chrono::milliseconds>(one.visible_at - now);
+  // A reclaimed one is saved as hidden, so that it is still for its holder only.
+  const auto count = one.count + (is_reserved(offset) && one.attempt == 0 ? 1 : 0);
+  return {offset, count, wall + rest.count(), one.order, one.holder};
+}
+
+std::vector<open_message> delivery_table::saved(time_point now, wall_time_ms wall) const {
+  std::vector<open_message> result;
+  result.reserve(open_.size());
+  for (const auto& [offset, one] : open_)
+    result.push_back(saved(offset, now, wall));
+  return result;
+}
+
+void delivery_table::restore(const open_message& one, time_point now, wall_time_ms wall) {
+  auto& mine = open_[one.offset];
+  mine.count = one.deliveries;
+  mine.order = one.order;
+  mine.holder = one.holder;
+  if (one.order != 0) orders_.emplace(one.order, one.offset);
+  const auto rest = std::min(std::chrono::milliseconds{one.visible_at - wall}, invisible_limit);
+  one.deliveries > 0 && rest.count() > 0 ? hide(one.offset, mine, now + rest) : show(one.offset);
+}
+
+} // namespace cafmq

@@ -1,0 +1,70 @@
+#include "actors/rules/read_selection.hpp"
+
+#include <algorithm>
+
+#include "actors/rules/subscription_expression.hpp"
+
+namespace cafmq {
+
+const std::vector<subscription>& subscriptions_in_force(const group_summary& group,
+                                                        const group_settings& settings) {
+  return group.members > 0 ? group.subscriptions : settings.observed.filters;
+}
+
+std::optional<pull_messages> selecting_pull(const read_facts& facts, const group_summary& group,
+                                            queue_id queue) {
+  pull_messages pull;
+  pull.group = group.group;
+  pull.topic = facts.topic.topic;
+  pull.queue = queue;
+  pull.purpose = pull_purpose::probe;
+  if (facts.group != nullptr && group.subscription_sets == 1)
+    for (const auto& one : subscriptions_in_force(group, *facts.group))
+      if (one.topic == pull.topic)
+        if (const auto parsed = subscription_expression::parse(one.expression, one.type))
+          pull.filter = parsed->filter();
+  if (facts.family && is_split_by_lanes(pull.topic, facts.config))
+    pull.selects = std::make_shared<const record_selector>(
+      selector_for(facts.family, facts.topic, queue, {{group.group, {}}}));
+  if (!pull.selects && pull.filter == message_filter{}) return std::nullopt;
+  return pull;
+}
+
+exclusion exclusion_of(const group_summary& group, const stored_place& message,
+                       const std::function<group_settings(const group_name&)>& settings_of,
+                       const std::function<bool(const group_name&)>& was_handed_over) {
+  const auto& queue = message.position.queue;
+  const auto offset = message.position.offset;
+  const auto settings = settings_of(group.group);
+  for (const auto& one : subscriptions_in_force(group, settings))
+    if (one.topic == queue.topic && !selects_message(one, message.properties))
+      return exclusion::filtered;
+  const auto lane = lane_in(settings);
+  const auto parent = lane ? lane->parent : group.group;
+  const auto family =
+    family_with(parent, decode_lane_history((lane ? settings_of(parent) : settings).lane_history));
+  const auto* owner = family.owner_of(message.position, message.stored, message.properties);
+  if (owner == nullptr) return exclusion::unknown_lane;
+  if (*owner != parent && was_handed_over(parent))
+    return lane ? exclusion::other_lane : exclusion::none;
+  if (*owner != group.group) return exclusion::other_lane;
+  const bool is_skipped = std::ranges::any_of(settings.observed.skipped, [&](const auto& one) {
+    return one.topic == queue.topic && one.queue == queue.id && one.from <= offset
+           && offset < one.end && message.stored <= one.at;
+  });
+  return is_skipped ? exclusion::skipped : exclusion::none;
+}
+
+void add_skipped(std::vector<skipped_range>& ranges, const std::vector<skipped_range>& more) {
+  constexpr std::ptrdiff_t ranges_max = 256; // they are written with each change of the group
+  for (const auto& added : more) {
+    for (auto& one : ranges)
+      if (one.topic == added.topic && one.queue == added.queue)
+        one.end = std::min(one.end, added.end);
+    ranges.push_back(added);
+    std::erase_if(ranges, [](const skipped_range& one) { return one.from >= one.end; });
+    if (std::ssize(ranges) > ranges_max) ranges.erase(ranges.begin());
+  }
+}
+
+} // namespace cafmq

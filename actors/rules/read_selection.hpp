@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "actors/rules/read_policy.hpp"
+
+// Which stored messages are for a group, whenever it may get them: for its lag, and for traces.
+
+namespace cafmq {
+
+/// Those of its members, or without any the last that the broker has stored.
+const std::vector<subscription>& subscriptions_in_force(const group_summary& group,
+                                                        const group_settings& settings);
+
+/// A read of the messages that the group's filter and lanes give it. Nothing: it gets all.
+std::optional<pull_messages> selecting_pull(const read_facts& facts, const group_summary& group,
+                                            queue_id queue);
+
+struct stored_place {
+  queue_position position;
+  wall_time_ms stored = 0;
+  std::string properties;
+};
+
+enum class exclusion : std::uint8_t {
+  none,
+  filtered,
+  other_lane,
+  unknown_lane, ///< the history of the lanes no longer has its period
+  skipped,
+};
+
+/// `settings_of` gives those of the group and of its parent. `was_handed_over` is asked for a
+/// message of a lane, with the name of the parent.
+exclusion exclusion_of(const group_summary& group, const stored_place& message,
+                       const std::function<group_settings(const group_name&)>& settings_of,
+                       const std::function<bool(const group_name&)>& was_handed_over);
+
+/// The group has gone on at the end of each new range. An empty one is a reset to earlier messages.
+void add_skipped(std::vector<skipped_range>& ranges, const std::vector<skipped_range>& more);
+
+} // namespace cafmq
