@@ -14,6 +14,8 @@ namespace cafmq::scenario {
 inline constexpr std::string_view popped_text = "popped";
 /// A `said` event begins with this if a strict scenario has left out a step.
 inline constexpr std::string_view left_out_text = "step left out: ";
+/// A `said` event begins with this when all masters have confirmed its step's change of a group.
+inline constexpr std::string_view confirmed_text = "all masters have confirmed: ";
 
 /// What can be seen of a run from outside, as it happens.
 enum class happening : std::uint8_t {

@@ -34,8 +34,9 @@ struct topic_role {
   std::string name;
   std::int32_t queues = 4; ///< on each broker
   std::vector<std::string> brokers{};
-  std::string type{}; ///< FIFO or LITE; empty: it takes all messages
+  std::string type{}; ///< FIFO, LITE or PRIORITY; empty: it takes all messages
   bool is_compacted = false;
+  bool is_static = false; ///< as if `mqadmin updateStaticTopic` had created it
 
   bool operator==(const topic_role&) const = default;
 };
@@ -62,7 +63,9 @@ struct sender_role {
   bool reuses_id = false;       ///< all its messages have the same message id
   /// With `in_order`: its messages take turns among this many message groups, or lite topics.
   std::int32_t message_groups = 0;
-  std::int32_t keys = 0; ///< in use at a time; see `key_of`
+  std::int32_t keys = 0;       ///< in use at a time; see `key_of`
+  std::int32_t tags = 0;       ///< its messages take turns among this many tags: t0, t1 and so on
+  std::int32_t priorities = 0; ///< likewise
 
   bool operator==(const sender_role&) const = default;
 };
@@ -81,6 +84,7 @@ struct member_role {
   story_time pops{0};
   std::int32_t rejects_every = 0; ///< every n-th message always fails; 0: none
   std::string lane_of{};          ///< its group is a lane of this one, at first with 0 percent
+  std::string zone{};             ///< of a remoting SDK in zone mode
 
   bool operator==(const member_role&) const = default;
 };
@@ -133,6 +137,9 @@ enum class deed : std::uint8_t {
   lose_response, ///< of an SDK client: its next one about a message, and its connection with it
   set_lane,      ///< a lane is open, and gets `amount` percent
   close_lane,
+  pause,  ///< a group
+  resume, ///< a paused group
+  limit,  ///< a group to `amount` messages per second; 0: no longer
   // From here on: virtual time only. Each makes a scenario long-running.
   skip,             ///< all clocks advance by `by` at once
   configure,        ///< brokers get `settings` at their next start
@@ -247,6 +254,8 @@ struct story {
   bool is_strict = false;
   /// Liveness: sends and deliveries pause no longer than this, although a machine stays faulty.
   std::optional<std::chrono::milliseconds> pause_max{};
+  /// gRPC clients sign their calls, as a user that may only send and consume.
+  bool has_users = false;
 
   bool operator==(const story&) const = default;
 };
@@ -256,6 +265,11 @@ bool uses_remoting(const client_role& client);
 bool uses_grpc(const client_role& client);
 bool has_sdk_clients(const story& of);
 bool has_lanes(const story& of);
+/// Whether the step changes the settings of a group, and so causes no redelivery.
+constexpr bool sets_flow(deed what) {
+  return what == deed::set_lane || what == deed::pause || what == deed::resume
+         || what == deed::limit;
+}
 /// Empty: it has none, or only a step creates the topic.
 std::string type_of_topic(const story& of, const std::string& topic);
 

@@ -189,8 +189,9 @@ private:
     const auto path = "topics." + topic.name;
     if (const auto named = check_name(topic_name{topic.name}); !named)
       fault(path, sentence(named.error()));
-    if (!topic.type.empty() && topic.type != "FIFO" && topic.type != "LITE")
-      fault(path + ".type", "must be FIFO or LITE");
+    if (!topic.type.empty() && topic.type != "FIFO" && topic.type != "LITE"
+        && topic.type != "PRIORITY")
+      fault(path + ".type", "must be FIFO, LITE or PRIORITY");
     for (const auto& broker : topic.brokers)
       if (!std::ranges::binary_search(brokers_, broker))
         miss(path + ".brokers", "broker", broker, brokers_);
@@ -228,8 +229,7 @@ private:
     if (!client.settings.empty())
       fault(path + "settings", "are those of CafMQ's client; omit them or sdk");
     if (member != nullptr) {
-      if (member->broadcasting || !member->filter.empty())
-        fault(path + "sdk", "cannot be combined with broadcasting or filter");
+      if (member->broadcasting) fault(path + "sdk", "cannot be combined with broadcasting");
       return;
     }
     const auto& own = std::get<sender_role>(client.does);
@@ -239,8 +239,12 @@ private:
                        .messages = own.messages,
                        .body_bytes = own.body_bytes,
                        .in_order = own.message_groups > 0,
-                       .message_groups = own.message_groups})
-      fault(path + "sdk", "takes only every, messages, size, and inOrder with messageGroups");
+                       .numbered = own.numbered,
+                       .message_groups = own.message_groups,
+                       .tags = own.tags,
+                       .priorities = own.priorities})
+      fault(path + "sdk", "takes only every, messages, size, numbered, tags, priorities, and "
+                          "inOrder with messageGroups");
   }
 
   void check_message_groups(const std::string& path, const client_role& client) {
@@ -248,7 +252,11 @@ private:
     const auto type = type_of_topic(of_, sender.topic);
     if (sender.message_groups > 0 && (!sender.in_order || sender.batch > 1))
       fault(path + "messageGroups", "needs inOrder, and no batch");
-    if (!type.empty() && sender.message_groups == 0)
+    if ((type == "PRIORITY") != (sender.priorities > 0))
+      fault(path + "priorities", "are needed for a topic of type PRIORITY, and only there");
+    else if (sender.priorities > 0 && (sender.in_order || sender.batch > 1))
+      fault(path + "priorities", "cannot be combined with inOrder or batch");
+    else if (!type.empty() && sender.message_groups + sender.priorities == 0)
       fault(path + "sends", "names a topic of type " + type + "; add messageGroups");
     if (is_compacted(of_, sender.topic) && sender.keys == 0)
       fault(path + "sends", "names a compacted topic; add keys");
@@ -264,6 +272,8 @@ private:
       miss(path + (member ? "consumes" : "sends"), "topic", topic, topics_);
     if (member) {
       check_member(path, *member);
+      if (!member->zone.empty() && client.sdk != "remoting")
+        fault(path + "zone", R"(is for Apache's remoting client; add "sdk": "remoting")");
       if (!member->lane_of.empty() && !std::ranges::binary_search(groups_, member->lane_of))
         miss(path + "laneOf", "group", member->lane_of, groups_);
     } else if (const auto& asker = std::get<sender_role>(client.does);

@@ -48,6 +48,7 @@ std::vector<story_key> keys_of(story& of) {
           {"controllers", &of.controllers, optional, 0, controllers_max},
           {"proxies", &of.proxies},
           {"strict", &of.is_strict},
+          {"users", &of.has_users},
           {"pauseAtMost", &of.pause_max, optional, 1'000, duration_max},
           {"lasts", &of.lasts, optional, 1'000, duration_max}};
 }
@@ -58,7 +59,8 @@ std::vector<story_key> keys_of(topic_role& of) {
   return {{"queues", &of.queues, optional, 1, topic_queues_max},
           {"brokers", &of.brokers},
           {"type", &of.type},
-          {"compacted", &of.is_compacted}};
+          {"compacted", &of.is_compacted},
+          {"static", &of.is_static}};
 }
 
 std::vector<story_key> keys_of(sender_role& of) {
@@ -74,6 +76,8 @@ std::vector<story_key> keys_of(sender_role& of) {
           {"delayLevel", &of.delay_level, optional, 0, 100},
           {"undecided", &of.is_undecided},
           {"keys", &of.keys, optional, 0, int32_max},
+          {"tags", &of.tags, optional, 0, 1'000},
+          {"priorities", &of.priorities, optional, 0, 1'000},
           {"reusesId", &of.reuses_id},
           {"messageGroups", &of.message_groups, optional, 0, 2'000},
           {"inOrder", &of.in_order}};
@@ -89,6 +93,7 @@ std::vector<story_key> keys_of(member_role& of) {
           {"failsEvery", &of.fails_every, optional, 0, int32_max},
           {"rejectsEvery", &of.rejects_every, optional, 0, int32_max},
           {"laneOf", &of.lane_of},
+          {"zone", &of.zone},
           {"filter", &of.filter},
           {"pops", &of.pops}};
 }
@@ -114,74 +119,79 @@ std::vector<story_key> keys_of(sender_expectation& of) {
           {"pauseAtMost", &of.pause_max}};
 }
 
+namespace {
+
+using about = step_object;
+constexpr step_form all_step_forms[] = {
+  {deed::start, "start", about::processes, "", "{who} {is} started"},
+  {deed::stop, "stop", about::processes, "", "{who} {is} stopped"},
+  {deed::kill, "kill", about::processes, "", "{who} {is} killed"},
+  {deed::freeze, "freeze", about::processes, "", "{who} {is} frozen"},
+  {deed::thaw, "thaw", about::processes, "", "{who} {is} thawed"},
+  {deed::power_cut, "powerCut", about::disks, "", "the power of {who} is cut"},
+  {deed::cut, "cut", about::links, "", "{who} {is} cut"},
+  {deed::heal, "heal", about::links, "", "{who} {is} healed"},
+  {deed::delay, "delay", about::links, "by", "{who} {is} delayed by {amount}"},
+  {deed::lose, "lose", about::links, "percent", "{who} {is} losing {amount} of the packets"},
+  {deed::fill_disk, "fillDisk", about::disks, "", "the disk of {who} is full"},
+  {deed::free_disk, "freeDisk", about::disks, "", "the disk of {who} is freed"},
+  {deed::fail_tier, "failTier", about::brokers, "percent",
+   "{amount} of the requests of {who} to the tier fail"},
+  {deed::slow_tier, "slowTier", about::brokers, "by",
+   "each request of {who} to the tier takes up to {amount} more"},
+  {deed::misplace_tier, "misplaceTier", about::brokers, "location",
+   "the tier of {who} gets the location {amount}"},
+  {deed::lose_object, "loseObject", about::brokers, "object",
+   "the tier of {who} loses one {amount} object"},
+  {deed::corrupt_object, "corruptObject", about::brokers, "object",
+   "the tier of {who} corrupts one {amount} object"},
+  {deed::run_copy, "runCopy", about::brokers, "", "a copy of {who} runs beside it"},
+  {deed::mistype_retention, "mistypeRetention", about::topic, "by",
+   "{who} gets a retention of {amount} for a while"},
+  {deed::slow_disk, "slowDisk", about::disks, "by", "each sync of {who} takes {amount} more"},
+  {deed::stall_disk, "stallDisk", about::disks, "by", "each write of {who} blocks for {amount}"},
+  {deed::tear_disk, "tearDisk", about::brokers, "bytes",
+   "the log of {who} loses its last {amount}"},
+  {deed::damage_disk, "damageDisk", about::brokers, "messages",
+   "the disk of {who} corrupts {amount}"},
+  {deed::wipe_disk, "wipeDisk", about::disks, "", "the disk of {who} is wiped"},
+  {deed::move_clock, "moveClock", about::processes, "by", "the clock of {who} jumps by {amount}"},
+  {deed::promote, "promote", about::brokers, "", "{who} is promoted"},
+  {deed::replay, "replay", about::groups, "", "{who} {is} reset to the first messages"},
+  {deed::create_topic, "createTopic", about::topic, "queues", "{who} is created with {amount}"},
+  {deed::change_topic, "changeTopic", about::topic, "queues", "{who} gets {amount}"},
+  {deed::delete_topic, "deleteTopic", about::topic, "", "{who} is deleted"},
+  {deed::lose_response, "loseResponse", about::processes, "", "the next response to {who} is lost"},
+  {deed::set_lane, "setLane", about::groups, "percent", "the lane {who} gets {amount}"},
+  {deed::close_lane, "closeLane", about::groups, "", "the lane {who} is closed"},
+  {deed::pause, "pause", about::groups, "", "{who} is paused"},
+  {deed::resume, "resume", about::groups, "", "{who} is resumed"},
+  {deed::limit, "limit", about::groups, "rate", "{who} gets a limit of {amount}"},
+  {deed::skip, "skip", about::time, "", "{who} pass"},
+  {deed::configure, "configure", about::brokers, "settings", "{who} is configured with {amount}"},
+  {deed::join_controllers, "joinControllers", about::brokers, "",
+   "{who} is configured to use the controllers"},
+  {deed::switch_mode, "switch", about::groups, "pops", "{who} is switched to {amount}"},
+  {deed::resend, "resend", about::groups, "", "the dead letters of {who} are resent"},
+  {deed::recall, "recall", about::producers, "", "timed messages of {who} are recalled"},
+  {deed::set, "set", about::brokers, "settings", "{who} gets {amount} while it runs"},
+  {deed::retain, "retain", about::topic, "by", "{who} gets a retention of {amount}"},
+  {deed::drain, "drain", about::brokers, "", "{who} is drained"},
+  {deed::cancel_drain, "cancelDrain", about::brokers, "", "the drain of {who} is cancelled"},
+  {deed::set_controllers, "setControllers", about::disks, "", "the controllers become {who}"},
+  {deed::force_master, "forceMaster", about::brokers, "", "a master is forced for {who}"},
+  {deed::back_up, "backUp", about::disks, "", "the disk of {who} is backed up"},
+  {deed::restore, "restore", about::disks, "", "the disk of {who} is restored"},
+  {deed::delete_file, "deleteFile", about::brokers, "file", "{amount} of {who} is deleted"},
+  {deed::empty_file, "emptyFile", about::brokers, "file", "{amount} of {who} is emptied"},
+  {deed::truncate_file, "truncateFile", about::brokers, "file", "{amount} of {who} is truncated"},
+  {deed::revert_file, "revertFile", about::brokers, "file", "{amount} of {who} is reverted"},
+};
+
+} // namespace
+
 const std::vector<step_form>& step_forms() {
-  using object = step_object;
-  static const std::vector<step_form> forms{
-    {deed::start, "start", object::processes, "", "{who} {is} started"},
-    {deed::stop, "stop", object::processes, "", "{who} {is} stopped"},
-    {deed::kill, "kill", object::processes, "", "{who} {is} killed"},
-    {deed::freeze, "freeze", object::processes, "", "{who} {is} frozen"},
-    {deed::thaw, "thaw", object::processes, "", "{who} {is} thawed"},
-    {deed::power_cut, "powerCut", object::disks, "", "the power of {who} is cut"},
-    {deed::cut, "cut", object::links, "", "{who} {is} cut"},
-    {deed::heal, "heal", object::links, "", "{who} {is} healed"},
-    {deed::delay, "delay", object::links, "by", "{who} {is} delayed by {amount}"},
-    {deed::lose, "lose", object::links, "percent", "{who} {is} losing {amount} of the packets"},
-    {deed::fill_disk, "fillDisk", object::disks, "", "the disk of {who} is full"},
-    {deed::free_disk, "freeDisk", object::disks, "", "the disk of {who} is freed"},
-    {deed::fail_tier, "failTier", object::brokers, "percent",
-     "{amount} of the requests of {who} to the tier fail"},
-    {deed::slow_tier, "slowTier", object::brokers, "by",
-     "each request of {who} to the tier takes up to {amount} more"},
-    {deed::misplace_tier, "misplaceTier", object::brokers, "location",
-     "the tier of {who} gets the location {amount}"},
-    {deed::lose_object, "loseObject", object::brokers, "object",
-     "the tier of {who} loses one {amount} object"},
-    {deed::corrupt_object, "corruptObject", object::brokers, "object",
-     "the tier of {who} corrupts one {amount} object"},
-    {deed::run_copy, "runCopy", object::brokers, "", "a copy of {who} runs beside it"},
-    {deed::mistype_retention, "mistypeRetention", object::topic, "by",
-     "{who} gets a retention of {amount} for a while"},
-    {deed::slow_disk, "slowDisk", object::disks, "by", "each sync of {who} takes {amount} more"},
-    {deed::stall_disk, "stallDisk", object::disks, "by", "each write of {who} blocks for {amount}"},
-    {deed::tear_disk, "tearDisk", object::brokers, "bytes",
-     "the log of {who} loses its last {amount}"},
-    {deed::damage_disk, "damageDisk", object::brokers, "messages",
-     "the disk of {who} corrupts {amount}"},
-    {deed::wipe_disk, "wipeDisk", object::disks, "", "the disk of {who} is wiped"},
-    {deed::move_clock, "moveClock", object::processes, "by",
-     "the clock of {who} jumps by {amount}"},
-    {deed::promote, "promote", object::brokers, "", "{who} is promoted"},
-    {deed::replay, "replay", object::groups, "", "{who} {is} reset to the first messages"},
-    {deed::create_topic, "createTopic", object::topic, "queues", "{who} is created with {amount}"},
-    {deed::change_topic, "changeTopic", object::topic, "queues", "{who} gets {amount}"},
-    {deed::delete_topic, "deleteTopic", object::topic, "", "{who} is deleted"},
-    {deed::lose_response, "loseResponse", object::processes, "",
-     "the next response to {who} is lost"},
-    {deed::set_lane, "setLane", object::groups, "percent", "the lane {who} gets {amount}"},
-    {deed::close_lane, "closeLane", object::groups, "", "the lane {who} is closed"},
-    {deed::skip, "skip", object::time, "", "{who} pass"},
-    {deed::configure, "configure", object::brokers, "settings",
-     "{who} is configured with {amount}"},
-    {deed::join_controllers, "joinControllers", object::brokers, "",
-     "{who} is configured to use the controllers"},
-    {deed::switch_mode, "switch", object::groups, "pops", "{who} is switched to {amount}"},
-    {deed::resend, "resend", object::groups, "", "the dead letters of {who} are resent"},
-    {deed::recall, "recall", object::producers, "", "timed messages of {who} are recalled"},
-    {deed::set, "set", object::brokers, "settings", "{who} gets {amount} while it runs"},
-    {deed::retain, "retain", object::topic, "by", "{who} gets a retention of {amount}"},
-    {deed::drain, "drain", object::brokers, "", "{who} is drained"},
-    {deed::cancel_drain, "cancelDrain", object::brokers, "", "the drain of {who} is cancelled"},
-    {deed::set_controllers, "setControllers", object::disks, "", "the controllers become {who}"},
-    {deed::force_master, "forceMaster", object::brokers, "", "a master is forced for {who}"},
-    {deed::back_up, "backUp", object::disks, "", "the disk of {who} is backed up"},
-    {deed::restore, "restore", object::disks, "", "the disk of {who} is restored"},
-    {deed::delete_file, "deleteFile", object::brokers, "file", "{amount} of {who} is deleted"},
-    {deed::empty_file, "emptyFile", object::brokers, "file", "{amount} of {who} is emptied"},
-    {deed::truncate_file, "truncateFile", object::brokers, "file",
-     "{amount} of {who} is truncated"},
-    {deed::revert_file, "revertFile", object::brokers, "file", "{amount} of {who} is reverted"},
-  };
+  static const std::vector<step_form> forms{std::begin(all_step_forms), std::end(all_step_forms)};
   return forms;
 }
 
@@ -207,6 +217,8 @@ std::vector<story_key> keys_of(step& of) {
     keys.push_back({"queues", &of.queues, required, 1, topic_queues_max});
   else if (form.amount == "percent")
     keys.push_back({"percent", &of.amount, required, 0, 100});
+  else if (form.amount == "rate")
+    keys.push_back({"rate", &of.amount, required, 0, 1'000'000});
   else if (form.amount == "bytes")
     keys.push_back({"bytes", &of.amount, optional, 1}); // without it the seed draws
   else if (!form.amount.empty())

@@ -5,8 +5,10 @@
 #include <system_error>
 
 #include "messages/codec/message_id.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/compaction.hpp"
 #include "messages/delay.hpp"
+#include "messages/filter/property_filter.hpp"
 #include "messages/message.hpp"
 
 namespace cafmq::scenario {
@@ -29,6 +31,8 @@ message message_for(const std::string& sender, const sender_role& role, std::int
   if (role.keys > 0) one.set(property::keys, key_of(sender, role, number));
   if (role.keys > 0 && deletes_key(number)) one.set(tombstone_property, "true");
   if (role.numbered) one.set("number", std::to_string(number));
+  if (role.tags > 0) one.set(property::tags, tag_of(role, number));
+  if (role.priorities > 0) one.set(property::priority, std::to_string(number % role.priorities));
   if (role.message_groups > 0)
     one.set(property::sharding_key, message_group_of(sender, role, number));
   return one;
@@ -42,6 +46,29 @@ std::string message_group_of(const std::string& sender, const sender_role& role,
 
 std::string key_of(const std::string& sender, const sender_role& role, std::int64_t number) {
   return sender + "-" + std::to_string(number / role.keys + number % role.keys);
+}
+
+subscription subscription_of(const member_role& role) {
+  if (role.filter.empty()) return {{role.topic}, role.tags, 0};
+  return {{role.topic}, role.filter, 0, expression_type::sql92};
+}
+
+std::string tag_of(const sender_role& role, std::int64_t number) {
+  return role.tags == 0 ? "" : "t" + std::to_string(number % role.tags);
+}
+
+bool subscribes_to(const member_role& consumer, const sender_role& sender, std::int64_t number) {
+  if (consumer.topic != sender.topic) return false;
+  if (!consumer.filter.empty()) {
+    std::string properties;
+    if (sender.numbered) append_property(properties, "number", std::to_string(number));
+    const auto condition = property_filter::parse(consumer.filter);
+    return condition && condition->accepts(properties);
+  }
+  if (consumer.tags == "*" || consumer.tags.empty()) return true;
+  auto listed = "||" + consumer.tags + "||";
+  std::erase(listed, ' ');
+  return sender.tags > 0 && listed.find("||" + tag_of(sender, number) + "||") != listed.npos;
 }
 
 bool is_rejected(const member_role& role, std::string_view message) {

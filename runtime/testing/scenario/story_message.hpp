@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "messages/groups.hpp"
 #include "messages/message.hpp"
 #include "messages/transactions.hpp"
 #include "runtime/testing/scenario/story.hpp"
@@ -21,6 +22,11 @@ message message_for(const std::string& sender, const sender_role& role, std::int
 /// `shop-2`; empty: the sender has no message groups.
 std::string message_group_of(const std::string& sender, const sender_role& role,
                              std::int64_t number);
+subscription subscription_of(const member_role& role);
+/// `t1`; empty: the sender has no tags.
+std::string tag_of(const sender_role& role, std::int64_t number);
+/// Whether the consumer's tags or filter select this message.
+bool subscribes_to(const member_role& consumer, const sender_role& sender, std::int64_t number);
 /// Whether the consumer fails each delivery of the message.
 bool is_rejected(const member_role& role, std::string_view message);
 /// Whether this try of a message is to fail: the first one of every n-th message.

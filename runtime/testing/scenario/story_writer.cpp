@@ -176,6 +176,7 @@ std::string amount_words(const step& what, std::string_view unit) {
   if (unit == "file" || unit == "location" || unit == "object") return what.file;
   const auto count = unit == "queues" ? what.queues : what.amount;
   if (count == 0 && unit == "bytes") return std::string{unit};
+  if (unit == "rate") return std::to_string(count) + " messages per second";
   if (unit == "percent") return std::to_string(count) + " %";
   return std::to_string(count) + " " + std::string{unit.substr(0, unit.size() - (count == 1))};
 }
@@ -207,6 +208,7 @@ std::string write_story(const story& what) {
   if (what.controllers != 0) file.add("controllers", value_writer{}(&what.controllers));
   if (what.proxies) file.add("proxies", value_writer{}(&what.proxies));
   if (what.is_strict) file.add("strict", value_writer{}(&what.is_strict));
+  if (what.has_users) file.add("users", value_writer{}(&what.has_users));
   file.add("pauseAtMost", value_writer{}(&what.pause_max));
   return file.add("topics", topics.lines())
     .add("clients", clients.lines())

@@ -7,6 +7,7 @@
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/gateway/remoting/tunnel_host_actor.hpp"
+#include "actors/security/access_keeper_actor.hpp"
 
 namespace cafmq::simulation {
 
@@ -81,6 +82,18 @@ gateway::session_maker grpc_sessions(caf::actor_system& system,
                                                  .clock = clock,
                                                  .clients = clients});
   };
+}
+
+access_keeper_handle spawn_users(caf::actor_system& system, const wall_clock& clock) {
+  gateway::user_sources users;
+  users.read_plain_acl = []() -> caf::expected<std::string> {
+    return "accounts:\n- accessKey: " + std::string{application_user}
+           + "\n  secretKey: " + std::string{application_secret}
+           + "\n  defaultTopicPerm: PUB|SUB\n  defaultGroupPerm: SUB\n";
+  };
+  users.load = [] { return std::optional<gateway::stored_text>{}; };
+  users.save = [](const std::string&) { return caf::expected<void>{caf::unit}; };
+  return gateway::spawn_access_keeper(system, {users, {}, clock, placement::shared_thread})->handle;
 }
 
 } // namespace cafmq::simulation

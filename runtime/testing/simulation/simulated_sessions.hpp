@@ -38,4 +38,10 @@ gateway::session_maker grpc_sessions(caf::actor_system& system,
                                      const name_server_handle& name_server,
                                      const wall_clock& clock);
 
+/// The user of a broker with aclEnable. It may send and consume, and nothing else.
+inline constexpr std::string_view application_user = "application",
+                                  application_secret = "simulated";
+/// Only gRPC clients are asked for it.
+access_keeper_handle spawn_users(caf::actor_system& system, const wall_clock& clock);
+
 } // namespace cafmq::simulation

@@ -321,6 +321,8 @@ story invent_short(std::uint64_t seed, checking mode) {
 story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient); }
 
 story invent(std::uint64_t seed, family of) {
+  if (of == family::crossings || (of == family::strict && seed % 11 < 2))
+    return invent_crossing(seed);
   if (of == family::liveness || (of == family::strict && seed % 7 >= 5))
     return invent_liveness(seed);
   if (of == family::lanes) return invent_lanes(seed);

@@ -15,7 +15,8 @@ using std::chrono::milliseconds;
 
 class grpc_generator {
 public:
-  explicit grpc_generator(std::uint64_t seed) : random_(seed * 43) {
+  grpc_generator(std::uint64_t seed, checking mode)
+      : random_(seed * 43), is_strict_(mode == checking::strict) {
     story_.says = "Generated from seed " + std::to_string(seed) + " of the family grpc.";
   }
 
@@ -27,8 +28,8 @@ public:
       milliseconds{is_long ? random_.between(35'000, 70'000) : random_.between(3'000, 10'000)};
     is_slow_ = is_long && random_.chance(15);
     add_producers();
-    add_group("billing", !topic().type.empty());
-    if (random_.chance(25)) add_group("shipping", !topic().type.empty() && random_.chance(50));
+    add_group("billing", is_ordered());
+    if (random_.chance(25)) add_group("shipping", is_ordered() && random_.chance(50));
     if (topic().type != "LITE")
       for (auto left = random_.one_of({0, 0, 1, 2}); left > 0; --left)
         add_change(next_time());
@@ -40,13 +41,16 @@ public:
 
 private:
   const topic_role& topic() const { return story_.topics.front(); }
+  bool is_ordered() const { return topic().type == "FIFO" || topic().type == "LITE"; }
 
   void add_cluster() {
     if (random_.chance(70)) story_.name_servers = {"name-server-1", "name-server-2"};
     story_.proxies = random_.chance(50);
     story_.topics.push_back({"orders", random_.one_of({1, 2, 4})});
     story_.topics.back().type = random_.one_of({"FIFO", "FIFO", "FIFO", "FIFO", "LITE", ""});
-    const bool is_replicated = random_.chance(15);
+    if (is_strict_)
+      story_.topics.back().type = random_.one_of({"FIFO", "FIFO", "", "", "", "PRIORITY", "LITE"});
+    const bool is_replicated = is_strict_ || random_.chance(15);
     story_.brokers = {{"broker-a"}, {"broker-b"}, {"broker-c"}};
     story_.brokers.resize(is_replicated ? random_.one_of({1U, 2U})
                                         : random_.one_of({1U, 2U, 2U, 2U, 3U}));
@@ -63,7 +67,8 @@ private:
 
   void add_producers() {
     for (const auto* name : {"shop", "till"}) {
-      sender_role does{.topic = topic().name, .in_order = !topic().type.empty()};
+      sender_role does{.topic = topic().name, .in_order = is_ordered()};
+      if (topic().type == "PRIORITY") does.priorities = topic().queues;
       does.messages = is_slow_ ? 4 : random_.one_of({15, 40});
       if (does.in_order) does.message_groups = random_.one_of({1, 3, 7});
       does.every = story_.lasts * random_.one_of({30, 90}) / (100 * does.messages);
@@ -188,12 +193,17 @@ private:
   }
 
   dice random_;
+  bool is_strict_;
   story story_;
   bool is_slow_ = false; ///< a listener takes longer than any invisible time
 };
 
 } // namespace
 
-story invent_grpc(std::uint64_t seed) { return grpc_generator{seed}.generate(); }
+story invent_grpc(std::uint64_t seed) { return grpc_generator{seed, checking::lenient}.generate(); }
+
+story invent_strict_grpc(std::uint64_t seed) {
+  return grpc_generator{seed, checking::strict}.generate();
+}
 
 } // namespace cafmq::scenario

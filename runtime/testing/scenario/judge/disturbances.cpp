@@ -8,9 +8,9 @@ namespace cafmq::scenario {
 namespace {
 
 bool is_harmless(const step& what) {
-  return what.what == deed::create_topic || what.what == deed::set_lane
-         || what.what == deed::back_up || what.what == deed::configure || what.what == deed::recall
-         || what.what == deed::heal || what.what == deed::free_disk;
+  return what.what == deed::create_topic || sets_flow(what.what) || what.what == deed::back_up
+         || what.what == deed::configure || what.what == deed::recall || what.what == deed::heal
+         || what.what == deed::free_disk;
 }
 
 bool is_about_links(const step& what) {

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "runtime/testing/scenario/story_message.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
@@ -34,12 +36,6 @@ bool abandons_batch(const story& of, const client_role& client, const member_rol
 /// Gaps beyond this are not drawn out offset by offset: the message counts as misplaced.
 std::int64_t offset_span_max(const last_look& end) {
   return 1'000 + 2 * static_cast<std::int64_t>(end.messages.size());
-}
-
-/// Messages of a story have no tags, so a member that asks for some gets none of them.
-bool wants_everything(const client_role& client, const member_role& member) {
-  return (member.tags == "*" || member.tags.empty())
-         && setting(client.settings, "consumeFromWhere") != "CONSUME_FROM_TIMESTAMP";
 }
 
 /// A broker goes on with the files and the memory that it has, whatever is done to its disk. So it
@@ -81,15 +77,15 @@ void evidence::list_audiences() {
       audiences.push_back({.group = member->group,
                            .topic = member->topic,
                            .member = alone,
-                           .filter = member->filter,
+                           .role = member,
                            .pops = member->pops});
       known = std::prev(audiences.end());
     }
     audience_of.push_back(static_cast<std::int32_t>(known - audiences.begin()));
     known->is_in_order |= member->in_order && member->pops.count() == 0 && !uses_grpc(client);
     // Members are meant to subscribe alike; where they do not, messages pass unseen (C16).
-    known->is_choosy |= !wants_everything(client, *member) || known->topic != member->topic
-                        || known->filter != member->filter;
+    known->is_choosy |= setting(client.settings, "consumeFromWhere") == "CONSUME_FROM_TIMESTAMP"
+                        || subscription_of(*known->role) != subscription_of(*member);
     // The proxy renews the messages of a gRPC push consumer.
     const bool is_slow = member->takes >= long_work(of) && !uses_grpc(client);
     known->is_slow |=
@@ -336,13 +332,17 @@ bool evidence::may_hide_damage(std::string_view broker, story_time since) const 
   });
 }
 
+bool evidence::is_wanted(const audience& group, const message_fate& message) const {
+  return subscribes_to(*group.role, role_of(message), number_of(message.name));
+}
+
 bool is_disturbed(const story& of, story_time until) {
   const auto is_client = [&](const std::string& name) {
     return std::ranges::find(of.clients, name, &client_role::name) != of.clients.end();
   };
   return std::ranges::any_of(of.steps, [&](const step& one) {
     return one.at <= until && one.what != deed::start && one.what != deed::create_topic
-           && one.what != deed::set_lane
+           && !sets_flow(one.what)
            && !(one.what == deed::stop && std::ranges::all_of(one.who, is_client));
   });
 }

@@ -73,14 +73,14 @@ struct queue_fate {
 struct audience {
   std::string_view group;
   std::string_view topic;
-  std::string_view member{}; ///< broadcasting
-  bool is_in_order = false;  ///< some member locks its queues
-  bool is_choosy = false;    ///< it does not want all messages: by tags, time, or other topics
-  std::string_view filter{}; ///< it wants those with such numbers; empty: all
-  story_time pops{0};        ///< nobody else gets a message for so long; 0: members own queues
-  bool is_there = false;     ///< some member ran at some time
-  bool is_slow = false;      ///< some listener may exceed a timeout
-  bool has_lanes = false;    ///< it is a lane or has one, so it gets only some messages
+  std::string_view member{};         ///< broadcasting
+  bool is_in_order = false;          ///< some member locks its queues
+  bool is_choosy = false;            ///< it starts at a time, or its members subscribe differently
+  const member_role* role = nullptr; ///< of its first member
+  story_time pops{0};     ///< nobody else gets a message for so long; 0: members own queues
+  bool is_there = false;  ///< some member ran at some time
+  bool is_slow = false;   ///< some listener may exceed a timeout
+  bool has_lanes = false; ///< it is a lane or has one, so it gets only some messages
   struct delivery {
     story_time begun_at{-1};    ///< first; -1: never
     story_time done_at{-1};     ///< first success
@@ -89,6 +89,8 @@ struct audience {
     std::int32_t failures = 0;
   };
   std::vector<delivery> deliveries{}; ///< by message
+
+  bool has_filter() const { return !role->filter.empty() || role->tags != "*"; }
 };
 
 /// An event with numbers for its names; `unknown` where it has none.
@@ -143,6 +145,8 @@ struct evidence {
   const sender_role& role_of(const message_fate& message) const {
     return std::get<sender_role>(of.clients[static_cast<std::size_t>(message.sender)].does);
   }
+  /// By the subscription of the group's first member.
+  bool is_wanted(const audience& group, const message_fate& message) const;
   /// The broker name in its receipt; empty: it has none.
   std::string_view broker_of(const message_fate& message) const {
     return message.queue == unknown ? message.waits_at : queue(message.queue).broker;

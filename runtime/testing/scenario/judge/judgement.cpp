@@ -8,6 +8,7 @@
 #include "runtime/testing/scenario/judge/ledger.hpp"
 #include "runtime/testing/scenario/judge/liveness_checks.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/read_model.hpp"
 #include "runtime/testing/scenario/judge/storage_checks.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 namespace cafmq::scenario {
@@ -66,8 +67,6 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
     add({delayed_messages_come_in_time(seen)});
   if (std::ranges::any_of(seen.messages, &message_fate::has_transaction))
     add({transactions_end_as_decided(seen)});
-  if (std::ranges::any_of(seen.audiences, [](const auto& one) { return !one.filter.empty(); }))
-    add({filters_pass_what_they_should(seen)});
   if (std::ranges::any_of(of.clients, [](const client_role& one) {
         const auto* sender = std::get_if<sender_role>(&one.does);
         return sender != nullptr && sender->asks.count() > 0;
@@ -81,7 +80,12 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
 } // namespace
 
 std::vector<verdict> judge(const story& of, const chronicle& run) {
-  if (!lane_parents(of).empty()) return judge_with_lanes(of, run);
+  auto verdicts = lane_parents(of).empty() ? judge_groups(of, run) : judge_with_lanes(of, run);
+  std::ranges::move(model_verdicts(of, run), std::back_inserter(verdicts));
+  return verdicts;
+}
+
+std::vector<verdict> judge_groups(const story& of, const chronicle& run) {
   const evidence seen{of, run};
   auto verdicts = is_long_running(of) ? long_running_verdicts(seen) : general_verdicts(seen);
   const auto add = [&](std::vector<verdict> more) {
@@ -94,6 +98,8 @@ std::vector<verdict> judge(const story& of, const chronicle& run) {
         return seen.role_of(one).in_order && seen.role_of(one).message_groups == 0;
       }))
     add({keys_stay_in_their_queues(seen)});
+  if (std::ranges::any_of(seen.audiences, &audience::has_filter))
+    add({filters_pass_what_they_should(seen)});
   if (is_long_running(of) || of.controllers > 0) add({offsets_do_not_go_back(of, run)});
   if (std::ranges::any_of(of.clients, uses_grpc)) add({acknowledged_pops_are_final(seen)});
   add(storage_verdicts(of, run));

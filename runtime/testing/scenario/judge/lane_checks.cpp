@@ -10,10 +10,19 @@ namespace cafmq::scenario {
 
 namespace {
 
+/// The family owes what its parent subscribes to, whatever its lanes do.
 story with_lanes_merged(story of) {
-  for (auto& client : of.clients)
-    if (auto* member = std::get_if<member_role>(&client.does); member && !member->lane_of.empty())
-      member->group = std::exchange(member->lane_of, {});
+  for (auto& client : of.clients) {
+    auto* member = std::get_if<member_role>(&client.does);
+    if (member == nullptr || member->lane_of.empty()) continue;
+    for (const auto& other : of.clients)
+      if (const auto* parent = std::get_if<member_role>(&other.does);
+          parent != nullptr && parent->group == member->lane_of) {
+        member->tags = parent->tags;
+        member->filter = parent->filter;
+      }
+    member->group = std::exchange(member->lane_of, {});
+  }
   return of;
 }
 
@@ -43,7 +52,13 @@ verdict each_message_has_one_group(const story& of, const chronicle& run) {
     if (one.place.topic != own.topic) continue;
     const auto& other =
       *first.try_emplace({is_lane ? own.lane_of : own.group, one.place}, &own).first->second;
-    if (other.group == own.group) continue;
+    // A reset of the parent is how an operator replays what a lane has consumed.
+    const auto resets_parent = [&](const step& it) {
+      return it.what == deed::replay && it.at <= one.at
+             && std::ranges::count(it.who, own.group) > 0;
+    };
+    if (other.group == own.group || (!is_lane && std::ranges::any_of(of.steps, resets_parent)))
+      continue;
     if (own.lane_of != other.lane_of
         && was_handed_over(of, run, is_lane ? own.group : other.group, one)
         && shared.excuses(of, allowance::redelivery_after_fault))
@@ -70,10 +85,16 @@ std::map<std::string, std::string> lane_parents(const story& of) {
 }
 
 std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run) {
-  auto verdicts = judge(with_lanes_merged(of), run);
+  auto verdicts = judge_groups(with_lanes_merged(of), run);
   const evidence apart{of, run};
-  for (const auto& own : {queues_are_consumed_in_order(apart), no_queue_has_two_owners(apart)})
-    *std::ranges::find(verdicts, own.promise, &verdict::promise) = own;
+  for (const auto& own :
+       {queues_are_consumed_in_order(apart), no_queue_has_two_owners(apart),
+        filters_pass_what_they_should(apart), replays_bring_everything_again(apart)})
+    if (const auto merged = std::ranges::find(verdicts, own.promise, &verdict::promise);
+        merged != verdicts.end())
+      *merged = own;
+    else if (!own.is_kept)
+      verdicts.push_back(own);
   verdicts.push_back(each_message_has_one_group(of, run));
   return verdicts;
 }

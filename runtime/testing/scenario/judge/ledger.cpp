@@ -75,11 +75,11 @@ private:
                                         const std::vector<const client_role*>& consumers) {
     const auto& events = events_[receipt.message];
     ledger_entry entry{events.front(), &receipt, clients_.at(receipt.who), consumers.front()};
-    const auto wants_all = [&](const client_role* one) {
-      const auto& member = std::get<member_role>(one->does);
-      return member.topic == entry.sender().topic && member.tags == "*" && member.filter.empty();
+    const auto wants_it = [&](const client_role* one) {
+      return subscribes_to(std::get<member_role>(one->does), entry.sender(),
+                           number_of(receipt.message));
     };
-    if (!std::ranges::all_of(consumers, wants_all)) return std::nullopt;
+    if (!std::ranges::all_of(consumers, wants_it)) return std::nullopt;
     for (const auto* one : events)
       if (std::ranges::count(consumers, clients_.at(one->who)) > 0) entry.deliveries.push_back(one);
     for (const auto* one : audit_[receipt.message])

@@ -81,14 +81,15 @@ verdict sends_go_on(const evidence& seen) {
   return waits.as("sends go on while one machine is faulty");
 }
 
-/// 0: its consumers own queues.
+/// 0: its consumers own queues, or reclaim their messages.
 story_time invisible_time(const evidence& seen, const audience& group) {
   story_time longest{0};
   for (const auto& client : seen.of.clients)
     if (const auto* member = std::get_if<member_role>(&client.does);
         member != nullptr && member->group == group.group)
-      longest = std::max(longest, uses_grpc(client) && member->pops == 0s ? push_invisible_time
-                                                                          : member->pops);
+      longest = std::max(longest, uses_grpc(client) && member->pops == 0s && !member->in_order
+                                    ? push_invisible_time
+                                    : member->pops);
   return longest;
 }
 

@@ -2,9 +2,7 @@
 #include <optional>
 #include <vector>
 
-#include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/filter/property_filter.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
@@ -181,32 +179,12 @@ bool is_dead_by_lost_pops(const evidence& seen, const audience& group,
          && group.pops.count() > 0;
 }
 
-/// What each audience wants, by the messages' numbers; none: everything.
-std::vector<std::optional<property_filter>> filters_of(const evidence& seen) {
-  std::vector<std::optional<property_filter>> all;
-  for (const auto& one : seen.audiences) {
-    auto& filter = all.emplace_back();
-    if (one.filter.empty() || one.is_choosy) continue;
-    if (auto read = property_filter::parse(one.filter)) filter = std::move(*read);
-  }
-  return all;
-}
-
-bool is_wanted(const std::optional<property_filter>& filter, const message_fate& message) {
-  if (!filter) return true;
-  std::string block;
-  append_property(block, "number", std::to_string(number_of(message.name)));
-  return filter->accepts(block);
-}
-
 verdict filters_pass_what_they_should(const evidence& seen) {
   finding wrong;
-  const auto filters = filters_of(seen);
-  for (std::size_t who = 0; who < filters.size(); ++who)
-    for (std::size_t i = 0; filters[who] && i < seen.messages.size(); ++i) {
+  for (const auto& one : seen.audiences)
+    for (std::size_t i = 0; one.has_filter() && !one.is_choosy && i < seen.messages.size(); ++i) {
       const auto& message = seen.messages[i];
-      const auto& one = seen.audiences[who];
-      if (is_wanted(filters[who], message)) continue;
+      if (seen.is_wanted(one, message)) continue;
       wrong.examine();
       if (one.deliveries[i].tries == 0) continue;
       wrong.add(one.deliveries[i].begun_at, one.group, [&] {
@@ -253,15 +231,10 @@ std::optional<allowance> reason_to_skip(const evidence& seen, const audience& gr
 
 verdict all_that_is_stored_is_consumed(const evidence& seen) {
   finding missed;
-  const auto filters = filters_of(seen);
   for (const auto& message : seen.messages) {
     if (message.copies == 0 && !went_with_its_queue(seen, message)) continue;
-    const auto topic =
-      std::get<sender_role>(seen.of.clients[static_cast<std::size_t>(message.sender)].does).topic;
     for (const auto& one : seen.audiences) {
-      if (one.topic != topic || one.is_choosy || !one.is_there) continue;
-      const auto& filter = filters[static_cast<std::size_t>(&one - seen.audiences.data())];
-      if (!is_wanted(filter, message)) continue;
+      if (one.is_choosy || !one.is_there || !seen.is_wanted(one, message)) continue;
       missed.examine();
       const auto number = static_cast<std::int32_t>(&message - seen.messages.data());
       const auto& delivery = one.deliveries[static_cast<std::size_t>(number)];

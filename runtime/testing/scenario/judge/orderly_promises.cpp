@@ -161,7 +161,9 @@ private:
       const bool is_given_up = rejects > 0 && here.failed.contains(message)
                                && number_of(seen_.message(message).name) % rejects == 0;
       const bool is_of_other_lane = group.has_lanes && !is_ever_begun(event, offset);
-      if (is_done || has_expired || is_given_up || is_of_other_lane) continue;
+      if (is_done || has_expired || is_given_up || is_of_other_lane
+          || !seen_.is_wanted(group, seen_.message(message)))
+        continue;
       if (!is_at_reused_offset(seen_, group, message)
           || !skips_.excuses(seen_.of, allowance::reused_offset))
         return offset;

@@ -26,7 +26,7 @@ std::optional<allowance> reason_to_vanish(const evidence& seen, const message_fa
   // A queue that a topic loses goes when all groups have read it: without any, unread.
   const auto& topic = seen.role_of(message).topic;
   const bool has_readers = std::ranges::any_of(seen.audiences, [&](const audience& one) {
-    return one.topic == topic && one.is_there && !one.is_choosy;
+    return seen.is_wanted(one, message) && one.is_there && !one.is_choosy;
   });
   if (!has_readers && std::ranges::any_of(seen.losses, [&](const disk_loss& loss) {
         return loss.what == deed::change_topic && loss.topic == topic;

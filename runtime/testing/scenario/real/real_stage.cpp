@@ -51,6 +51,9 @@ caf::error check(const story& of) {
       || std::ranges::any_of(of.topics, [](const topic_role& one) { return !one.type.empty(); }))
     return no_such_deed("sdk, messageGroups and type only work in virtual time; omit --real");
   if (has_lanes(of)) return no_such_deed("lanes only work in virtual time; omit --real");
+  if (of.has_users || has_step(of, {deed::pause, deed::resume, deed::limit})
+      || std::ranges::any_of(of.topics, &topic_role::is_static))
+    return no_such_deed("users, static, pause and limit only work in virtual time; omit --real");
   if (of.proxies) return no_such_deed("proxies only work in virtual time; omit --real");
   for (const auto& one : of.steps)
     if (const auto why = needs_virtual_time(one); !why.empty())

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/gateway/grpc/call_headers.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
 
 namespace cafmq::scenario::sdk {
@@ -61,10 +62,17 @@ std::shared_ptr<grpc_channel::connection> grpc_channel::usable_connection() {
 void grpc_channel::call(const std::string& method, const request& message,
                         std::chrono::milliseconds timeout, on_end done) {
   const auto line = usable_connection();
-  const auto stream = line->http.start(
-    method, simulation::framed(message.SerializeAsString()),
-    {{"x-mq-client-id", host_.parts.id}, {"grpc-timeout", std::to_string(timeout.count()) + "m"}},
-    method == telemetry);
+  simulation::http2_client::header_map headers{
+    {"x-mq-client-id", host_.parts.id}, {"grpc-timeout", std::to_string(timeout.count()) + "m"}};
+  if (host_.parts.signs) {
+    const auto time = headers["x-mq-date-time"] = std::to_string(host_.parts.clock() / 1'000);
+    headers["authorization"] =
+      "MQv2-HMAC-SHA1 Credential=" + std::string{simulation::application_user}
+      + ", SignedHeaders=x-mq-date-time, Signature="
+      + gateway::grpc::signature_of(time, simulation::application_secret);
+  }
+  const auto stream = line->http.start(method, simulation::framed(message.SerializeAsString()),
+                                       headers, method == telemetry);
   line->calls.emplace(stream, open_call{method, std::move(done)});
   flush(*line);
   host_.after(timeout, [=, this] {

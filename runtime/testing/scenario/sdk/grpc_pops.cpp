@@ -59,7 +59,7 @@ public:
     request.mutable_group()->set_name(role_.group);
     request.mutable_message_queue()->mutable_topic()->set_name(from.first);
     request.mutable_message_queue()->mutable_broker()->set_name(from.second);
-    request.mutable_filter_expression()->set_expression(role_.tags);
+    write_filter(*request.mutable_filter_expression());
     request.set_batch_size(is_push() ? told.receive_batch_size() : 8);
     request.set_auto_renew(is_push());
     gateway::grpc::write(*request.mutable_long_polling_timeout(), wait);
@@ -131,6 +131,11 @@ private:
   bool is_push() const { return role_.pops == 0s; }
   bool is_lite() const { return !host_.parts.lite_topics.empty(); }
 
+  void write_filter(pb::FilterExpression& to) const {
+    to.set_expression(scenario::subscription_of(role_).expression);
+    if (!role_.filter.empty()) to.set_type(pb::SQL);
+  }
+
   static settling settling_of(const pb::Status& status) {
     if (status.code() == pb::OK) return settling::confirmed;
     return status.code() == pb::INVALID_RECEIPT_HANDLE ? settling::ended : settling::failed;
@@ -154,7 +159,7 @@ private:
     own.mutable_group()->set_name(role_.group);
     auto& entry = *own.add_subscriptions();
     entry.mutable_topic()->set_name(role_.topic);
-    entry.mutable_expression()->set_expression(role_.tags);
+    write_filter(*entry.mutable_expression());
     return settings;
   }
 

@@ -46,6 +46,14 @@ private:
     auto& own = *one.mutable_system_properties();
     own.set_message_id(name + "-" + std::to_string(number));
     gateway::grpc::write(*own.mutable_born_timestamp(), host_.parts.clock());
+    if (role_.tags > 0) own.set_tag(tag_of(role_, number));
+    if (role_.priorities > 0)
+      own.set_priority(static_cast<std::int32_t>(number % role_.priorities));
+    if (role_.numbered) {
+      auto& property = *one.add_user_properties();
+      property.set_key("number");
+      property.set_value(std::to_string(number));
+    }
     if (role_.message_groups == 0) return request;
     const auto group = message_group_of(name, role_, number);
     host_.parts.lite_topics.empty() ? own.set_message_group(group) : own.set_lite_topic(group);

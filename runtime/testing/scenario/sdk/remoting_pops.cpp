@@ -7,6 +7,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
+#include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "runtime/testing/scenario/sdk/pop_protocol.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
@@ -62,7 +63,7 @@ public:
     const auto& servers = host_.parts.name_servers;
     const auto server = server_ % servers.size();
     for (const auto& topic : {role_.topic, retry_topic_of({role_.group}).value})
-      ask(servers[server], {request_code::get_topic_route, {{"topic", topic}}}, request_timeout,
+      ask(servers[server], route_request(topic), request_timeout,
           [=, this](call_end end, const command& response) {
             if (end != call_end::answered) server_ = server + 1;
             if (end != call_end::answered || response.code != 0) return;
@@ -83,7 +84,8 @@ public:
                             {"invisibleTime", std::to_string(role_.pops / 1ms)},
                             {"pollTime", std::to_string(wait.count())},
                             {"initMode", "0"},
-                            {"exp", role_.tags},
+                            {"exp", scenario::subscription_of(role_).expression},
+                            {"expType", role_.filter.empty() ? "TAG" : "SQL92"},
                             {"order", role_.in_order ? "true" : "false"},
                             {"attemptId", role_.in_order ? attempt_id : ""}}};
     ask(addresses_.at(from.second), pop, wait + request_timeout,
@@ -135,6 +137,14 @@ private:
     std::map<std::int32_t, open_request> requests; ///< by opaque
   };
 
+  remote::call route_request(const std::string& topic) const {
+    remote::call request{request_code::get_topic_route, {{"topic", topic}}};
+    if (role_.zone.empty()) return request;
+    request.fields.emplace_back(remoting::zone_mode_field, "true");
+    request.fields.emplace_back(remoting::zone_name_field, role_.zone);
+    return request;
+  }
+
   void take_route(const topic_route& route) {
     std::erase_if(sources_, [&](const pop_source& one) { return one.first == route.topic.value; });
     for (const auto& broker : route.brokers) {
@@ -149,7 +159,8 @@ private:
     join_consumer_group member;
     member.group.value = role_.group;
     member.client.value = host_.parts.id;
-    member.subscriptions = {{{role_.topic}, role_.tags, 0}, {retry_topic_of(member.group), "*", 0}};
+    member.subscriptions = {scenario::subscription_of(role_),
+                            {retry_topic_of(member.group), "*", 0}};
     ask(address, remote::heartbeat_of({member.client, {member}, {}}), request_timeout,
         [](call_end, const command&) {});
   }

@@ -19,6 +19,7 @@ struct sdk_parts {
   wall_clock clock;
   random_source random;
   event_sink tell;
+  bool signs = false; ///< its gRPC calls, as `simulation::application_user`
 };
 
 /// A model of one of Apache's Java clients with its application. It speaks the wire protocol to the

@@ -140,6 +140,13 @@ std::string unfinished_group(deterministic_system& system, const broker_handle& 
                + std::to_string(id.value) + " of topic " + topic + " on " + name;
     }
   }
+  if (has_lanes(of)) {
+    const auto lanes = system.await<lane_report>(broker, describe_lanes{}, answer_limit);
+    if (!lanes) return name + " does not describe its lanes: " + sentence(lanes.error());
+    for (const auto& one : lanes->groups)
+      if (one.state == lane_state::handing_over)
+        return "the handover of lane " + one.group.value + " on " + name + " has not ended";
+  }
   // A consumer may have sent a message back while its group was queried.
   if (const auto after = status_of(system, broker); !after || after->delayed > 0)
     return "retries are pending on " + name;

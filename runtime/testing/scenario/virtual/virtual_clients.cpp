@@ -19,11 +19,6 @@ namespace {
 
 constexpr std::uint32_t loopback = 0x7F000001;
 
-subscription subscription_of(const member_role& role) {
-  if (role.filter.empty()) return {{role.topic}, role.tags, 0};
-  return {{role.topic}, role.filter, 0, expression_type::sql92};
-}
-
 /// Those that the producers of `topic` use.
 std::vector<std::string> lite_topics_of(const story& of, const std::string& topic) {
   std::vector<std::string> names;
@@ -87,7 +82,7 @@ void virtual_performance::start_sdk(const std::string& name, running_client& cli
       cluster_.system.system(),
       {client.role, name + "@" + std::to_string(client.lives), cluster_.spawn_dialer(name),
        cluster_.name_servers(), lite_topics_of(story_, topic), client.sent, cluster_.clock(name),
-       cluster_.system.random(), [this](event what) { tell(std::move(what)); }});
+       cluster_.system.random(), [this](event what) { tell(std::move(what)); }, story_.has_users});
   });
 }
 

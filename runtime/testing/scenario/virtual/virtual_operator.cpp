@@ -96,6 +96,7 @@ caf::expected<broker_config> virtual_performance::config_of(const broker_role& b
   auto values = configured(std::move(defaults), broker.name, given);
   if (!values) return values.error();
   auto config = std::move(values->broker);
+  config.acl_enable = story_.has_users;
   const auto replicas = members_of(story_, broker_name_of(broker));
   config.broker_name = broker_name_of(broker);
   if (broker_names(story_).size() == 1) config.cluster_sync_interval = {}; // it can miss nothing

@@ -124,7 +124,8 @@ caf::error virtual_performance::open(const story& of) {
   for (const auto step :
        {&virtual_performance::add_nodes, &virtual_performance::add_clients,
         &virtual_performance::start_nodes, &virtual_performance::make_topics,
-        &virtual_performance::configure_groups, &virtual_performance::create_lanes})
+        &virtual_performance::configure_groups, &virtual_performance::create_lanes,
+        &virtual_performance::set_first_offsets})
     if (auto problem = (this->*step)()) return problem;
   if (story_.pause_max) cluster_.balancer.start_health_checks();
   cluster_.system.advance(10ms);
@@ -376,6 +377,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   if (is_long) cluster_.system.advance(2s); // a new master reads what is waiting
   const auto await_quiet = [&] {
     while (!(result.is_quiet = is_quiet(result.problem)) && now() < deadline) {
+      resume_groups();
       cluster_.system.advance(wait);
       wait = std::min(2 * wait, longest_wait);
       topics_.go_on();

@@ -106,7 +106,10 @@ private:
   caf::error make_topics();
   caf::error configure_groups();
   caf::error create_lanes();
-  caf::error change_lanes(const step& what);
+  caf::error set_first_offsets();
+  caf::error change_groups(const step& what);
+  void configure_everywhere(const configure_group& change, const std::function<void()>& confirmed);
+  void resume_groups();
   /// Lets time pass until there is no `problem` any more.
   caf::error await(const std::function<std::string()>& problem);
   int index_of(const step& what) const;

@@ -91,7 +91,10 @@ caf::error virtual_performance::carry_out(const step& what) {
         replay(group);
       break;
     case deed::set_lane:
-    case deed::close_lane: return change_lanes(what);
+    case deed::close_lane:
+    case deed::pause:
+    case deed::resume:
+    case deed::limit: return change_groups(what);
     case deed::lose_response:
       for (const auto& name : what.who)
         if (cluster_.runs(name)) cluster_.system.send(clients_.at(name).sdk, lose_response{});
