@@ -10,8 +10,10 @@
 #include "config/field_table.hpp"
 #include "config/quota_list.hpp"
 #include "config/replication_check.hpp"
+#include "config/tier_options.hpp"
 #include "config/tls_settings.hpp"
 #include "messages/address_pattern.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 
@@ -254,6 +256,15 @@ private:
     if (const auto& tier = c.tiered_store_file_path;
         tier.find(":/") != tier.npos && !tier.starts_with("s3://"))
       faults_.add("store.tieredStoreFilePath", "must be s3://BUCKET/PREFIX or a folder");
+    else if (const auto url = parse_tier_url(tier); tier.starts_with("s3://") && !url)
+      faults_.add("store.tieredStoreFilePath", "is not valid: " + sentence(url.error()));
+    if (!parse_delete_grant(c.tiered_store_delete_grant))
+      faults_.add("store.tieredStoreDeleteGrant",
+                  "must be LINEAGE:OTHER,...; cafmq store rebuild --list shows the lineages");
+    if (!parse_give_up(c.tiered_store_give_up))
+      faults_.add("store.tieredStoreGiveUp",
+                  "must be names of objects or FIRST..LAST, separated by commas, as cafmq doctor "
+                  "shows them");
     if (!delay_levels::parse(c.message_delay_level))
       faults_.add("store.messageDelayLevel",
                   "is \"" + c.message_delay_level + "\", but must be up to "

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "messages/errors.hpp"
+#include "runtime/backup/record_check.hpp"
 #include "runtime/backup/store_snapshot.hpp"
 
 namespace cafmq::backup {
@@ -42,6 +43,7 @@ public:
       : request_(request), location_(location), files_(std::move(former)) {}
 
   std::int64_t copied_bytes() const { return copied_bytes_; }
+  const std::map<std::string, log_position>& corrupt() const { return corrupt_; }
   std::vector<indexed_file> take_files() { return std::move(files_); }
 
   /// Error: system_busy if a file was rewritten meanwhile.
@@ -64,6 +66,7 @@ public:
       return location_.put(chunk_object(source.path(), one), buffer);
     };
     if (auto done = for_each_chunk(files, copy_one, request_.progress); !done) return done;
+    if (auto checked = check_records(sources, is_known); !checked) return checked;
     files_ = std::move(files);
     return caf::unit;
   }
@@ -93,6 +96,23 @@ public:
   }
 
 private:
+  caf::expected<void> check_records(const std::vector<snapshot_file>& sources,
+                                    const std::vector<bool>& is_known) {
+    std::string last_segment;
+    for (const auto& one : sources)
+      if (one.path().starts_with("commitlog/") && one.used_bytes() > 0)
+        last_segment = std::max(last_segment, one.path());
+    for (std::size_t i = 0; i < sources.size(); ++i) {
+      if (is_known[i]) continue;
+      const auto& path = sources[i].path();
+      const auto found = find_corrupt_record(sources[i], path == last_segment);
+      if (!found) return found.error();
+      corrupt_.erase(path);
+      if (const auto& position = *found) corrupt_.emplace(path, *position);
+    }
+    return caf::unit;
+  }
+
   /// A listed chunk that the last backup does not use may have been pruned already.
   bool can_reuse(const chunk_set& listed, const std::string& path, const chunk& one) const {
     const auto object = chunk_object(path, one);
@@ -122,6 +142,7 @@ private:
   backup_location& location_;
   std::vector<indexed_file> files_;
   chunk_set in_use_;
+  std::map<std::string, log_position> corrupt_;
   std::atomic<std::int64_t> copied_bytes_ = 0;
 };
 
@@ -219,7 +240,7 @@ caf::expected<created_backup> create_backup(const backup_request& request,
   const auto number = names->empty() ? 1 : backup_number(names->back()).value_or(0) + 1;
   named_backup backup{backup_name(number, begun), std::move(*index)};
   if (auto completed = complete(location, backup, *names); !completed) return completed.error();
-  return created_backup{std::move(backup), copier.copied_bytes()};
+  return created_backup{std::move(backup), copier.copied_bytes(), copier.corrupt()};
 }
 
 } // namespace cafmq::backup

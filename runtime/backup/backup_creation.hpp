@@ -3,6 +3,7 @@
 #include <caf/expected.hpp>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "runtime/backup/backup_catalog.hpp"
@@ -25,6 +26,8 @@ struct backup_request {
 struct created_backup {
   named_backup backup;
   std::int64_t copied_bytes = 0; ///< the location had the rest
+  /// The first corrupt record of each file that was read. The backup holds them as they are.
+  std::map<std::string, log_position> corrupt{};
 };
 
 /// Adds a backup of a running or stopped broker to `location`. After an interruption or an error,

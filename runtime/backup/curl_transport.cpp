@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "messages/errors.hpp"
+#include "runtime/backup/s3_signature.hpp"
 
 namespace cafmq::backup {
 
@@ -104,13 +106,6 @@ private:
     return (curl_.easy_setopt)(handle, option, value) == CURLE_OK;
   }
 
-  bool set_signature(CURL* handle, const signing_key& key) const {
-    const auto signer = "aws:amz:" + key.region + ":s3";
-    return set(handle, CURLOPT_AWS_SIGV4, signer.c_str())
-           && set(handle, CURLOPT_USERNAME, key.access_key.c_str())
-           && set(handle, CURLOPT_PASSWORD, key.secret_key.c_str());
-  }
-
   static int must_abort(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
     return static_cast<const curl_pool*>(self)->is_cancelled_() ? 1 : 0;
   }
@@ -131,7 +126,6 @@ private:
     return set(handle, CURLOPT_URL, request.url.c_str())
            && set(handle, CURLOPT_LOW_SPEED_TIME, request.stall_seconds)
            && set(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str())
-           && (!request.signature || set_signature(handle, *request.signature))
            && (request.method != "HEAD" || set(handle, CURLOPT_NOBODY, 1L))
            && (!request.is_link_local
                || (set(handle, CURLOPT_NOPROXY, "*")
@@ -146,6 +140,12 @@ private:
     curl_slist* first = nullptr;
     for (const auto& header : request.headers)
       first = curl_.slist_append(first, header.c_str());
+    if (request.signature) {
+      const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+        std::chrono::system_clock::now().time_since_epoch());
+      for (const auto& header : signature_headers(request, *request.signature, now.count()))
+        first = curl_.slist_append(first, header.c_str());
+    }
     if (!request.body.empty())
       first = curl_.slist_append(first, ("content-type: " + request.content_type).c_str());
     const std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers{first,

@@ -33,7 +33,6 @@ void append_hex(std::string& to, unsigned char byte, const char* digits) {
   (to += digits[byte / 16]) += digits[byte % 16];
 }
 
-/// libcurl 7.88 neither sends this header, which S3 requires, nor hashes an upload.
 std::string sha256_header(std::string_view body) {
   std::string header = "x-amz-content-sha256: ";
   for (const auto byte : digest_of(body, EVP_sha256()))
@@ -120,7 +119,9 @@ struct s3_client::attempt {
     for (const auto* secret :
          {&credentials.session_token, &credentials.secret_key, &credentials.access_key})
       replace_all(text, *secret, "***");
-    return make_error(is_archive_refusal(code()) ? errc::not_supported : errc::io_error,
+    return make_error(is_archive_refusal(code()) ? errc::not_supported
+                      : reply.status == 416      ? errc::store_corrupt
+                                                 : errc::io_error,
                       shortened(text, shown_max) + advice_after(reply.status, code()) + addition);
   }
 };
@@ -128,7 +129,7 @@ struct s3_client::attempt {
 s3_client::s3_client(s3_settings settings, s3_ports ports)
     : ports_(std::move(ports)), credentials_(std::move(settings.credentials), ports_.send),
       has_fixed_addressing_(settings.has_fixed_addressing), attempts_max_(settings.attempts_max),
-      address_(std::move(settings.address)) {}
+      write_headers_(std::move(settings.write_headers)), address_(std::move(settings.address)) {}
 
 s3_client::attempt s3_client::try_once(const request& wanted, const std::string& redirect,
                                        std::string& response) {
@@ -147,7 +148,10 @@ s3_client::attempt s3_client::try_once(const request& wanted, const std::string&
   http_request sent{wanted.method, result.url, wanted.body};
   sent.response_bytes_max = std::max(wanted.expected_bytes + 1, error_bytes_max);
   sent.signature = signing_key{result.address.region, keys->access_key, keys->secret_key};
-  if (wanted.method == "PUT") sent.headers = md5_headers(wanted.body);
+  if (wanted.method == "PUT") {
+    sent.headers = md5_headers(wanted.body);
+    sent.headers.insert(sent.headers.end(), write_headers_.begin(), write_headers_.end());
+  }
   if (wanted.from) {
     sent.headers.push_back("range: bytes=" + std::to_string(*wanted.from) + "-"
                            + std::to_string(*wanted.from + wanted.expected_bytes - 1));
@@ -198,7 +202,10 @@ caf::expected<http_reply> s3_client::ask(const request& wanted, std::string& res
         && credentials_.replace(done.credentials, ports_.clock()))
       continue;
     if (done.failure ? code_of(done.failure) != errc::io_error : !is_temporary(status, done.code()))
-      return done.refusal({});
+      return done.refusal(
+        wanted.method == "PUT" && done.code() == "AccessDenied"
+          ? ". If the bucket's policy demands encryption, set the options sse and sse-kms-key-id"
+          : "");
     if (++failures >= attempts_max_)
       return done.refusal(", in " + std::to_string(failures) + " attempts");
     redirects = 0;

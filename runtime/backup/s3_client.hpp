@@ -31,7 +31,8 @@ public:
   };
 
   /// The reply has the status 404 if there is no such object. No error holds credentials. Errors:
-  /// not_supported, if the object is archived; io_error.
+  /// not_supported, if the object is archived; store_corrupt, if it ends before the range;
+  /// io_error.
   caf::expected<http_reply> ask(const request& wanted, std::string& response);
 
 private:
@@ -44,6 +45,7 @@ private:
   credentials_cache credentials_;
   bool has_fixed_addressing_;
   int attempts_max_;
+  std::vector<std::string> write_headers_;
   std::mutex mutex_;
   s3_address address_; ///< as the server has corrected it
 };

@@ -111,6 +111,15 @@ caf::expected<s3_credentials> fetch_from(const web_identity& identity, const htt
                         parse_time(field("Expiration")).value_or(0)};
 }
 
+s3_credentials credentials_in_json(const std::string& body) {
+  const auto found = parse_shallow_json(body);
+  const auto field = [&](const char* name) {
+    return found.contains(name) && found[name].is_string() ? found[name].get<std::string>() : "";
+  };
+  return s3_credentials{field("AccessKeyId"), field("SecretAccessKey"), field("Token"),
+                        parse_time(field("Expiration")).value_or(0)};
+}
+
 caf::expected<s3_credentials> fetch_from(const instance_role& service, const http_transport& send) {
   const auto ask = [&](const char* method, const std::string& path, const std::string& header) {
     return ask_source(
@@ -132,12 +141,26 @@ caf::expected<s3_credentials> fetch_from(const instance_role& service, const htt
   if (!fits_header(role) || role.find_first_of("/?#") != role.npos) return s3_credentials{};
   const auto body = ask("GET", roles + role, header);
   if (!body) return body.error();
-  const auto found = parse_shallow_json(*body);
-  const auto field = [&](const char* name) {
-    return found.contains(name) && found[name].is_string() ? found[name].get<std::string>() : "";
-  };
-  return s3_credentials{field("AccessKeyId"), field("SecretAccessKey"), field("Token"),
-                        parse_time(field("Expiration")).value_or(0)};
+  return credentials_in_json(*body);
+}
+
+caf::expected<s3_credentials> fetch_from(const container_role& agent, const http_transport& send) {
+  auto token = agent.token;
+  if (!agent.token_file.empty()) {
+    const auto text = read_whole_file(agent.token_file);
+    if (!text) return text.error();
+    token = trimmed(text->value_or(""));
+  }
+  if ((token.empty() && !agent.token_file.empty()) || token.find_first_of("\r\n") != token.npos)
+    return make_error(errc::config_invalid,
+                      "no S3 credentials: the container's token is missing, or has a line break; "
+                      "check AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
+  http_request request{.method = "GET", .url = agent.url};
+  request.is_link_local = agent.url.starts_with("http:");
+  if (!token.empty()) request.headers.push_back("Authorization: " + token);
+  const auto body = ask_source(send, request, "check the role of the task or the pod");
+  if (!body) return body.error();
+  return credentials_in_json(*body);
 }
 
 } // namespace

@@ -35,8 +35,14 @@ struct web_identity {
 struct instance_role {
   std::string endpoint;
 };
+/// The agent of ECS, or of EKS Pod Identity.
+struct container_role {
+  std::string url;
+  std::string token_file; ///< it is read for each request, and has priority
+  std::string token;
+};
 using credentials_source =
-  std::variant<s3_credentials, credentials_file, web_identity, instance_role>;
+  std::variant<s3_credentials, credentials_file, web_identity, instance_role, container_role>;
 
 /// Asks this source and no other. No error holds a secret. Errors: config_invalid, io_error.
 caf::expected<s3_credentials> fetch_credentials(const credentials_source& source,

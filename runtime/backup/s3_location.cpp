@@ -4,6 +4,7 @@
 #include <cctype>
 #include <charconv>
 
+#include "actors/support/log.hpp"
 #include "messages/errors.hpp"
 #include "runtime/backup/xml_tree.hpp"
 
@@ -31,13 +32,13 @@ caf::expected<http_reply> s3_location::ask(const s3_client::request& request, co
 
 caf::expected<void> s3_location::list_if(const std::string& folder, const entry_filter& is_wanted,
                                          const object_visitor& visit) {
-  const auto prefix = prefix_ + folder + "/";
+  const auto prefix = prefix_ + folder + (folder.empty() ? "" : "/");
   const auto malformed = [&](const char* why) {
     return failure("list", folder, make_error(errc::io_error, why));
   };
   std::set<std::string> tokens;
   for (std::string token, text;;) {
-    // libcurl 7.88 signs the query as it is written, so the parameters are in alphabetical order.
+    // The query is signed as it is written, so the parameters are in alphabetical order.
     const auto query = "/?"
                        + (token.empty() ? "" : "continuation-token=" + query_escaped(token) + "&")
                        + "list-type=2&max-keys=1000&prefix=" + query_escaped(prefix);
@@ -114,6 +115,10 @@ caf::expected<bool> s3_location::get_range(const std::string& object, std::size_
   if (reply->status == 404) return false;
   // With the status 200, the server has ignored the range.
   if (out.size() == bytes && (reply->status == 206 || at == 0)) return true;
+  // The range is cut off at the end of the object, whose size follows the slash.
+  const auto range = reply->header("content-range");
+  if (range.ends_with("/" + std::to_string(at + out.size())) && out.size() < bytes)
+    return failure("read", object, make_error(errc::store_corrupt, "it is truncated"));
   return failure("read", object,
                  make_error(errc::io_error, "the response is not the requested range"));
 }
@@ -122,6 +127,10 @@ caf::expected<void> s3_location::remove(const std::string& object) {
   std::string response;
   const auto asked = ask({"DELETE", "/" + prefix_ + object}, "remove", object, response);
   if (!asked) return asked.error();
+  if (asked->header("x-amz-delete-marker") == "true" && !has_seen_versions_.exchange(true))
+    log::warn("bucket-keeps-versions", name_,
+              " is in a bucket with versioning, which keeps deleted objects; give it a lifecycle "
+              "rule that expires noncurrent versions and delete markers");
   return caf::unit;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <set>
 #include <string>
@@ -45,6 +46,7 @@ private:
   std::string name_;
   std::string prefix_;
   s3_client client_;
+  std::atomic<bool> has_seen_versions_{false};
   std::set<std::string> found_readable_; ///< of the objects whose class does not tell
 };
 

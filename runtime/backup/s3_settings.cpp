@@ -1,6 +1,7 @@
 #include "runtime/backup/s3_settings.hpp"
 
 #include <algorithm>
+#include <arpa/inet.h>
 #include <cctype>
 #include <cstdlib>
 #include <initializer_list>
@@ -40,6 +41,30 @@ caf::expected<std::string> checked_endpoint(std::string endpoint, const std::str
                     + " endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
 }
 
+/// As AWS's SDKs: without TLS, the token goes only to this machine or to the agents of ECS and EKS.
+caf::expected<credentials_source> find_container_role(const environment& variable) {
+  const auto relative = variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  const auto url = relative.empty() ? variable("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+                                    : "http://169.254.170.2" + relative;
+  if (url.empty())
+    return invalid_s3("the credentials of a container need AWS_CONTAINER_CREDENTIALS_RELATIVE_URI "
+                      "or AWS_CONTAINER_CREDENTIALS_FULL_URI");
+  const auto origin = url.substr(0, url.find('/', url.find("//") + 2));
+  auto host = origin.substr(std::min(origin.find("//") + 2, origin.size()));
+  if (const auto port = host.rfind(':'); port != host.npos && !host.ends_with(']'))
+    host.resize(port);
+  in_addr address{};
+  const bool is_local =
+    (::inet_pton(AF_INET, host.c_str(), &address) == 1 && host.starts_with("127."))
+    || host == "localhost" || host == "[::1]" || host == "169.254.170.2" || host == "169.254.170.23"
+    || host == "[fd00:ec2::23]";
+  if (!is_endpoint(origin) || (!is_local && !url.starts_with("https://")))
+    return invalid_s3("the URI of a container's credentials must use https, or name a loopback "
+                      "address or the agent of ECS or EKS");
+  return credentials_source{container_role{url, variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
+                                           variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")}};
+}
+
 caf::expected<credentials_source> find_role(const std::string& kind, const std::string& region,
                                             const environment& variable) {
   if (kind == "instance-role") {
@@ -49,8 +74,7 @@ caf::expected<credentials_source> find_role(const std::string& kind, const std::
     if (!endpoint) return endpoint.error();
     return credentials_source{instance_role{*endpoint}};
   }
-  if (kind != "web-identity")
-    return invalid_s3("--credentials-from is web-identity or instance-role");
+  if (kind == "container") return find_container_role(variable);
   const auto endpoint =
     checked_endpoint(first_set({variable("AWS_ENDPOINT_URL_STS"), variable("AWS_ENDPOINT_URL"),
                                 aws_endpoint("sts", region)}),
@@ -98,10 +122,8 @@ caf::expected<s3_address> find_address(const std::string& bucket, const s3_optio
     address.endpoint = std::move(*endpoint);
     address.is_virtual_host = address.endpoint.ends_with(".aliyuncs.com");
   }
-  if (options.addressing.empty()) return address;
-  address.is_virtual_host = options.addressing == "virtual";
-  if (address.is_virtual_host || options.addressing == "path") return address;
-  return invalid_s3("--addressing is path or virtual");
+  if (!options.addressing.empty()) address.is_virtual_host = options.addressing == "virtual";
+  return address;
 }
 
 } // namespace
@@ -130,11 +152,17 @@ caf::expected<s3_settings> resolve_s3(std::string_view url, const s3_options& op
   s3_settings settings;
   settings.name = url.substr(0, url.find_last_not_of('/') + 1);
   const auto path = settings.name.substr(std::min(s3_scheme.size(), settings.name.size())) + "/";
-  // Versions of libcurl differ in how they sign a path with escaped characters.
+  // The path is signed as it is written.
   if (!url.starts_with(s3_scheme) || !consists_of(path, "._-/") || path.starts_with('/')
       || path.starts_with('.') || path.find("//") != path.npos || path.find("./") != path.npos)
     return invalid_s3("an S3 location is s3://BUCKET[/PREFIX], with names of letters, digits, '.', "
                       "'_' and '-' that do not end in '.'");
+  if (const auto checked = check_bucket_options(options); !checked) return checked.error();
+  for (const auto& [header, value] :
+       {std::pair{"x-amz-server-side-encryption: ", &options.encryption},
+        {"x-amz-server-side-encryption-aws-kms-key-id: ", &options.kms_key},
+        {"x-amz-storage-class: ", &options.storage_class}})
+    if (!value->empty()) settings.write_headers.push_back(header + *value);
   settings.prefix = path.substr(path.find('/') + 1);
   auto address = find_address(path.substr(0, path.find('/')), options, variable);
   if (!address) return address.error();

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/tier_options.hpp"
 #include "runtime/backup/s3_credentials.hpp"
 
 namespace cafmq::backup {
@@ -34,17 +35,11 @@ struct s3_settings {
   bool has_fixed_addressing = false;
   std::string ca_bundle; ///< empty: the system's
   credentials_source credentials;
-  int attempts_max = 7; ///< of a request; the pauses double from 250 ms
+  std::vector<std::string> write_headers; ///< for encryption and the storage class
+  int attempts_max = 7;                   ///< of a request; the pauses double from 250 ms
 };
 
-/// What the command line says; empty where it says nothing.
-struct s3_options {
-  std::string endpoint{};
-  std::string region{};
-  std::string credentials_file{};
-  std::string credentials_from{}; ///< web-identity or instance-role
-  std::string addressing{};       ///< path or virtual
-};
+using s3_options = bucket_options;
 
 /// The value of an environment variable; empty if it is not set.
 using environment = std::function<std::string(const char* name)>;

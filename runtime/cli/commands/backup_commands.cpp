@@ -167,12 +167,18 @@ exit_code create(const backup_options& options) {
                                                   *location));
   note_backup(broker.store.store_path_root_dir, made.backup.index.begun);
   backup::pruned_backups pruned;
-  if (options.keep > 0)
+  for (const auto& [path, position] : made.corrupt)
+    std::fprintf(stderr,
+                 "cafmq: %s has a corrupt record at log position %s, and so has this backup. No "
+                 "older backup is removed; back up another replica, or again after the repair\n",
+                 printable_line(path).c_str(), std::to_string(position.value).c_str());
+  if (options.keep > 0 && made.corrupt.empty())
     pruned = checked(backup::prune_backups(*location, options.keep, made.backup.name),
                      backup_text(made.backup) + " is complete, but pruning failed: ");
   if (options.json) {
     print(backup_line("summary", made.backup)
             .number("copiedBytes", made.copied_bytes)
+            .number("corruptFiles", std::ssize(made.corrupt))
             .number("prunedBackups", pruned.backups)
             .number("prunedBytes", pruned.bytes)
             .str()
@@ -285,13 +291,22 @@ void add_location_options(CLI::App& command, backup_options& options) {
   command
     .add_option("--credentials-from", options.s3.credentials_from,
                 "Use the temporary credentials of a role, and renew them")
-    ->type_name("web-identity|instance-role")
+    ->type_name("web-identity|instance-role|container")
     ->excludes("--credentials");
   command
     .add_option(
       "--addressing", options.s3.addressing,
       "Whether the bucket is in the path or in the host name; default: as the server needs it")
     ->type_name("path|virtual");
+  command
+    .add_option("--sse", options.s3.encryption, "Ask S3 to encrypt the objects that are written")
+    ->type_name("AES256|aws:kms|aws:kms:dsse");
+  command.add_option("--sse-kms-key-id", options.s3.kms_key, "The key, with --sse aws:kms")
+    ->type_name("KEY");
+  command
+    .add_option("--storage-class", options.s3.storage_class,
+                "Of the objects that are written, such as STANDARD_IA; no archive class")
+    ->type_name("CLASS");
   command.add_flag("--json", options.json, "JSON for scripts: one object per line");
 }
 

@@ -294,6 +294,18 @@ TEST_CASE_FIXTURE(backup_stage, "backup: bytes that change after they were copie
   CHECK(restored_bodies("orders") == numbered(0, 60));
 }
 
+TEST_CASE_FIXTURE(backup_stage, "backup: a corrupt record is reported with its position") {
+  const auto at = send(batch_of("orders", 0, {"to be corrupted"})).first_position;
+  send_each("orders", 60, 62);
+  flush(true);
+  CHECK(create().corrupt.empty());
+  const auto path = "commitlog/" + segment_name(at.value / 4096 * 4096);
+  std::fstream{directory / path}.seekp(at.value % 4096 + 90) << '!';
+  send_each("orders", 62, 64);
+  ++now;
+  CHECK(create().corrupt == std::map<std::string, log_position>{{path, at}});
+}
+
 TEST_CASE_FIXTURE(backup_stage, "backup: an interrupted one is refused, and is then completed") {
   location.requests_left = 3;
   CHECK(refusal(try_create()) == "interrupted");

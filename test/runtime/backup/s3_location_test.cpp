@@ -7,6 +7,7 @@
 
 #include "messages/errors.hpp"
 #include "runtime/backup/s3_location.hpp"
+#include "runtime/backup/s3_signature.hpp"
 #include "runtime/backup/xml_tree.hpp"
 #include "support/child_process.hpp"
 #include "support/mutated_text.hpp"
@@ -285,6 +286,80 @@ TEST_CASE_FIXTURE(s3_stage, "s3_credentials: an instance role needs a session to
     const bool is_done = remove(test::mutated_text(keys, seed));
     REQUIRE_MESSAGE(is_done == !last_key().secret_key.empty(), seed);
   }
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_settings: a container's token goes only to its agent") {
+  const auto agent = [&](const char* name, const std::string& value) {
+    variables = {{name, value}};
+    const auto found = resolve("s3://b", {.credentials_from = "container"});
+    return found ? std::get<container_role>(found->credentials).url : "";
+  };
+  CHECK(agent("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/x") == "http://169.254.170.2/v2/x");
+  CHECK(agent("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "@other/").empty());
+  CHECK(agent("HOME", "/").empty());
+  for (const std::string url : {"http://169.254.170.23/v1/credentials", "http://[fd00:ec2::23]/v1",
+                                "http://127.0.0.1:2/x", "https://agent.invalid/x"})
+    CHECK(agent("AWS_CONTAINER_CREDENTIALS_FULL_URI", url) == url);
+  for (const auto* url : {"http://agent.invalid/x", "http://127.0.0.1.invalid/x",
+                          "http://127.0.0.1@agent.invalid/", "file:///x"})
+    CHECK_MESSAGE(agent("AWS_CONTAINER_CREDENTIALS_FULL_URI", url).empty(), url);
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_credentials: a container's role is renewed with its newest token") {
+  const test::temporary_directory home;
+  variables = {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:2/v1/credentials"},
+               {"AWS_CONTAINER_AUTHORIZATION_TOKEN", "unused"},
+               {"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", home / "token"}};
+  auto bucket = open({.endpoint = "http://127.0.0.1:1", .credentials_from = "container"});
+  for (const std::string token : {"one", "two"}) {
+    std::ofstream{home / "token"} << token << "\n";
+    responses = {
+      {200, R"({"SecretAccessKey":"s","Expiration":"2027-01-15T09:00:00Z","AccessKeyId":")" + token
+              + "\"}"},
+      {200, ""}};
+    REQUIRE(bucket.remove("a"));
+    CHECK(requests.end()[-2].url == "http://127.0.0.1:2/v1/credentials");
+    CHECK(requests.end()[-2].headers == std::vector{"Authorization: " + token});
+    CHECK(last_key().access_key == token);
+    now += 58 * 60'000;
+  }
+}
+
+TEST_CASE_FIXTURE(s3_stage, "s3_location: only writes name the encryption and the storage class") {
+  auto bucket = open({.endpoint = "http://127.0.0.1:1",
+                      .encryption = "aws:kms",
+                      .kms_key = "alias/tier",
+                      .storage_class = "STANDARD_IA"});
+  responses = {{200, ""}};
+  std::string out;
+  REQUIRE(bucket.put("a", "abc"));
+  REQUIRE(bucket.get("a", 1, out));
+  for (const auto* header : {"x-amz-server-side-encryption: aws:kms",
+                             "x-amz-server-side-encryption-aws-kms-key-id: alias/tier",
+                             "x-amz-storage-class: STANDARD_IA"}) {
+    CHECK(std::ranges::count(requests[0].headers, header) == 1);
+    CHECK(std::ranges::count(requests[1].headers, header) == 0);
+  }
+}
+
+TEST_CASE("s3_signature: the examples of S3's documentation, and the order of headers") {
+  const auto sign = [](const std::string& target, std::vector<std::string> headers) {
+    headers.emplace_back(
+      "x-amz-content-sha256: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+    signing_key key;
+    key.access_key = "AKIAIOSFODNN7EXAMPLE";
+    key.secret_key = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+    key.region = "us-east-1";
+    const auto url = "https://examplebucket.s3.amazonaws.com" + target;
+    return signature_headers({.method = "GET", .url = url, .headers = headers}, key,
+                             1'369'353'600'000)
+      .back();
+  };
+  CHECK(sign("/test.txt", {"range: bytes=0-9"})
+          .ends_with("f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41"));
+  CHECK(sign("/?max-keys=2&prefix=J", {})
+          .ends_with("34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"));
+  CHECK(sign("/", {"x-b-c: 1", "x-b: 2"}).find(";x-b;x-b-c,") != std::string::npos);
 }
 
 TEST_CASE("xml_tree: it reads what XML allows, and refuses the rest") {
