@@ -8,12 +8,12 @@
 
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::program {
 
 void add_yes_flag(CLI::App& command, bool& is_confirmed) {
-  command.add_flag("-y,--yes", is_confirmed,
-                   "On a terminal, do not ask before unread messages are lost");
+  command.add_flag("-y,--yes", is_confirmed, "On a terminal, do not ask before messages are lost");
 }
 
 void confirm_loss(const std::string& what, bool is_confirmed) {
@@ -26,13 +26,14 @@ void confirm_loss(const std::string& what, bool is_confirmed) {
     throw command_failed(exit_code::failed, "cancelled; no message was given up");
 }
 
-void confirm_loss(const result<std::vector<unread_messages>>& unread, const std::string& fate,
-                  bool is_confirmed) {
+namespace {
+
+/// Empty if there are none.
+std::string unread_text(const result<std::vector<unread_messages>>& unread,
+                        const std::string& fate) {
   constexpr int named_max = 5;
   if (!unread)
-    return confirm_loss("any unread messages " + fate
-                          + ", and they cannot be counted: " + unread.sentence(),
-                        is_confirmed);
+    return "any unread messages " + fate + ", and they cannot be counted: " + unread.sentence();
   std::map<message_queue, std::int64_t> queues; // the groups of a queue share its messages
   std::map<std::string, std::int64_t> groups;
   for (const auto& one : *unread) {
@@ -42,7 +43,7 @@ void confirm_loss(const result<std::vector<unread_messages>>& unread, const std:
   std::int64_t total = 0;
   for (const auto& [queue, count] : queues)
     total += count;
-  if (total == 0) return;
+  if (total == 0) return {};
   auto text = grouped(total) + " unread messages " + fate;
   int named = 0;
   for (const auto& [group, count] : groups)
@@ -52,7 +53,33 @@ void confirm_loss(const result<std::vector<unread_messages>>& unread, const std:
         .append(" of group ")
         .append(group);
   if (named > named_max) text += ", and those of " + grouped(named - named_max) + " more groups";
-  confirm_loss(text, is_confirmed);
+  return text;
+}
+
+} // namespace
+
+void confirm_loss(const result<std::vector<unread_messages>>& unread, const std::string& fate,
+                  bool is_confirmed) {
+  if (const auto text = unread_text(unread, fate); !text.empty()) confirm_loss(text, is_confirmed);
+}
+
+void confirm_expiry(admin& cluster, unread_query query, const std::string& fate,
+                    bool is_confirmed) {
+  auto text = unread_text(cluster.unread(query), fate);
+  query.includes_read = true;
+  const auto stored = cluster.unread(query);
+  std::int64_t total = 0;
+  for (const auto& one : stored ? *stored : std::vector<unread_messages>{})
+    total += one.count;
+  const std::chrono::milliseconds age = query.older_than.value_or(std::chrono::seconds{0});
+  if (!stored || total > 0)
+    text.append(text.empty() ? "" : ". In all, ")
+      .append(stored ? grouped(total) : "all")
+      .append(" stored messages, read or unread, " + fate)
+      .append(age.count() == 0
+                ? ""
+                : ": the history before " + readable_time(system_wall_clock()() - age.count()));
+  if (!text.empty()) confirm_loss(text, is_confirmed);
 }
 
 } // namespace cafmq::program

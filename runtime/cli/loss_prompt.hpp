@@ -19,4 +19,8 @@ void confirm_loss(const std::string& what, bool is_confirmed);
 void confirm_loss(const result<std::vector<unread_messages>>& unread, const std::string& fate,
                   bool is_confirmed);
 
+/// The same for a shorter retention, which also takes the history that was read. Pre: the query has
+/// an age.
+void confirm_expiry(admin& cluster, unread_query query, const std::string& fate, bool is_confirmed);
+
 } // namespace cafmq::program

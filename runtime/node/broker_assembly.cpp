@@ -34,6 +34,7 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
+#include "config/tier_options.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/storage/memory_directory.hpp"
@@ -261,6 +262,7 @@ void add_surroundings(const broker_ports& from, broker_parts& to) {
 
 void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_parts& to) {
   to.has_messages = [view] { return view->has_messages(); };
+  to.tier_grant = [view] { return delete_grant_text(view->tier().catalog()->lineages); };
   to.stored_end = [view](const local_queue& queue) { return view->max(queue); };
   to.hides_messages = [view] {
     return std::ranges::any_of(view->queues(), [&](const local_queue& queue) {

@@ -36,7 +36,7 @@ caf::expected<void> write_verified(const std::string& path, std::string_view con
 
 class folder_backend : public tier_backend {
 public:
-  explicit folder_backend(std::string root) : root_(std::move(root)) {}
+  explicit folder_backend(std::string root) : root_(fs::path{std::move(root)}.lexically_normal()) {}
 
   caf::expected<void> put(const std::string& name, std::string_view contents) override {
     if (auto missing = check_root()) return missing;
@@ -64,23 +64,23 @@ public:
       return false;
     }
     if (const auto done = file->read(at, bytes, out); !done) return done.error();
-    if (std::ssize(out) != bytes) return make_error(errc::io_error, path + " is truncated");
+    if (std::ssize(out) != bytes) return make_error(errc::store_corrupt, path + " is truncated");
     return true;
   }
 
   caf::expected<listing> list(const std::string& folder) override {
     listing found;
     std::error_code problem;
-    for (fs::directory_iterator one{root_ / folder, problem}, end; !problem && one != end;
+    for (fs::recursive_directory_iterator one{root_ / folder, problem}, end; !problem && one != end;
          one.increment(problem)) {
       const auto bytes = static_cast<std::int64_t>(one->file_size(problem));
       if (!problem)
-        found.push_back({folder + "/" + one->path().filename().string(), bytes});
+        found.push_back({one->path().lexically_relative(root_).string(), bytes});
       else if (problem != std::errc::no_such_file_or_directory
                && problem != std::errc::is_a_directory)
         break;
     }
-    if (auto missing = check_root()) return missing;
+    if (auto missing = check_root(errc::message_not_found)) return missing;
     if (!problem || problem == std::errc::no_such_file_or_directory) return found;
     return make_error(errc::io_error,
                       "cannot list " + (root_ / folder).string() + ": " + problem.message());
@@ -94,13 +94,17 @@ public:
     return caf::unit;
   }
 
+  caf::expected<void> prepare() override { return backup::make_folders(root_, 0700); }
+
 private:
   fs::path uploads() const { return root_ / "uploads"; }
 
-  caf::error check_root() const {
-    if (std::error_code unknown; fs::is_directory(root_, unknown)) return {};
-    return make_error(errc::io_error,
-                      "the folder " + root_.string() + " is missing; mount its volume");
+  caf::error check_root(errc if_missing = errc::io_error) const {
+    std::error_code problem;
+    if (fs::is_directory(root_, problem)) return {};
+    if (problem && problem != std::errc::no_such_file_or_directory)
+      return make_error(errc::io_error, "cannot use " + root_.string() + ": " + problem.message());
+    return make_error(if_missing, "the folder " + root_.string() + " is missing; mount its volume");
   }
 
   /// A killed process leaves its upload behind. Removing a live one only makes it fail.

@@ -1,26 +1,11 @@
 #include "runtime/tier/open_tier.hpp"
 
-#include "runtime/backup/open_file.hpp"
-#include "runtime/storage/file_directory.hpp"
 #include "runtime/tier/folder_backend.hpp"
 #include "runtime/tier/s3_backend.hpp"
 
 namespace cafmq {
 
 namespace {
-
-/// Only once: after that a missing folder means that its volume is not mounted.
-caf::expected<void> create_tier_folder(const std::string& folder, const std::string& store_root) {
-  constexpr const char* marker = "tierFolder";
-  if (auto made = backup::make_folders(store_root, 0755); !made) return made;
-  file_directory store{store_root};
-  const auto known = store.read_small(marker);
-  if (!known) return known.error();
-  if (*known == folder) return caf::unit;
-  auto made = backup::make_folders(folder, 0700);
-  if (!made) return made;
-  return store.write_small(marker, folder);
-}
 
 caf::expected<std::shared_ptr<tier_backend>> backend_of(const broker_config& config, tier_use use) {
   const auto& place = config.store.tiered_store_file_path;
@@ -33,10 +18,7 @@ caf::expected<std::shared_ptr<tier_backend>> backend_of(const broker_config& con
     if (!settings) return settings.error();
     return make_s3_backend(*settings);
   }
-  const auto folder = place + "/" + own;
-  if (use == tier_use::serve)
-    if (const auto made = create_tier_folder(folder, store_root); !made) return made.error();
-  return make_folder_backend(folder);
+  return make_folder_backend(place + "/" + own);
 }
 
 } // namespace

@@ -7,7 +7,7 @@ namespace cafmq {
 
 enum class tier_use : std::uint8_t {
   inspect,
-  serve, ///< a folder is created, unless this store has used it before
+  serve, ///< it needs a store on disk
 };
 
 /// The tier of this broker name, at `tieredStoreFilePath`/CLUSTER/BROKER; null if it has none. The

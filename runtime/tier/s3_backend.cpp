@@ -1,7 +1,6 @@
 #include "runtime/tier/s3_backend.hpp"
 
 #include <atomic>
-#include <map>
 #include <thread>
 
 #include "runtime/backup/curl_transport.hpp"
@@ -27,7 +26,8 @@ public:
                           std::string& out) override {
     auto found =
       location_.get_range(name, static_cast<std::size_t>(at), static_cast<std::size_t>(bytes), out);
-    if (!found) return make_error(errc::io_error, sentence(found.error()));
+    if (!found && code_of(found.error()) != errc::store_corrupt)
+      return make_error(errc::io_error, sentence(found.error()));
     return found;
   }
 
@@ -48,36 +48,13 @@ private:
   shared_flag is_cancelled_;
 };
 
-/// Returns what precedes the first `separator`, and leaves what follows it.
-std::string_view take_until(std::string_view& text, char separator) {
-  const auto first = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(first.size() + 1, text.size()));
-  return first;
-}
-
 } // namespace
 
 caf::expected<backup::s3_settings> resolve_s3_tier(std::string_view url, const std::string& folder,
                                                    const backup::environment& variable) {
-  backup::s3_options options;
-  const std::map<std::string_view, std::string*> known{
-    {"endpoint", &options.endpoint},
-    {"region", &options.region},
-    {"addressing", &options.addressing},
-    {"credentials", &options.credentials_file},
-    {"credentials-from", &options.credentials_from}};
-  auto place = take_until(url, '?');
-  if (place.ends_with('/') && place != backup::s3_scheme) place.remove_suffix(1);
-  while (!url.empty()) {
-    auto value = take_until(url, '&');
-    const auto option = known.find(take_until(value, '='));
-    if (option == known.end() || value.empty())
-      return make_error(errc::config_invalid,
-                        "its options are endpoint, region, addressing, credentials and "
-                        "credentials-from, each as NAME=VALUE");
-    *option->second = value;
-  }
-  auto settings = backup::resolve_s3(std::string{place} + "/" + folder, options, variable);
+  const auto parsed = parse_tier_url(url);
+  if (!parsed) return parsed.error();
+  auto settings = backup::resolve_s3(parsed->place + "/" + folder, parsed->options, variable);
   if (settings) settings->attempts_max = 2; // the broker repeats what has failed
   return settings;
 }

@@ -145,4 +145,8 @@ void threaded_object_store::remove(std::string name, callback<void> done) {
   writers_->submit(std::move(done), [=, from = backend_] { return from->remove(name); });
 }
 
+void threaded_object_store::prepare(const callback<void>& done) {
+  writers_->submit(done, [in = backend_] { return in->prepare(); });
+}
+
 } // namespace cafmq

@@ -18,6 +18,7 @@ public:
            callback<byte_block> done) override;
   void list(std::string folder, callback<std::vector<listed_object>> done) override;
   void remove(std::string name, callback<void> done) override;
+  void prepare(const callback<void>& done) override;
 
   /// Drops all requests; no callback runs afterwards. A thread that hangs in the backend is
   /// abandoned after two seconds. Pre: the caller is not a callback, unless it has stopped before.

@@ -17,6 +17,7 @@ public:
                                   std::string& out) = 0;
   virtual caf::expected<listing> list(const std::string& folder) = 0;
   virtual caf::expected<void> remove(const std::string& name) = 0;
+  virtual caf::expected<void> prepare() { return caf::unit; }
   /// Lets current and later calls fail early, where that is possible.
   virtual void cancel() {}
 };

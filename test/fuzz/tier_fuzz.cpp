@@ -3,13 +3,16 @@
 
 #include <cstdlib>
 
-#include "actors/broker/store/tier/tier_format.hpp"
+#include "actors/broker/store/tier/range_index.hpp"
+#include "config/tier_options.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/crc32.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/codec/record.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cafmq;
+  static const delay_levels delays;
   byte_block::bytes bytes(4);
   store_big_endian(bytes.data(), crc32({data, size}));
   bytes.insert(bytes.end(), data, data + size);
@@ -36,6 +39,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto page = page_address(range, text);
       page && page->at + page->bytes > range.index_bytes)
     std::abort();
+  measure_index(range, object.view());
+  range_scan scan{tier_range{.begin = {0}, .end = {4'096}}, delays, 0};
+  scan.add(0, object.view());
+  if (const auto grant = parse_delete_grant(text); grant && grant->others.contains(""))
+    std::abort();
+  parse_give_up(text);
+  static_cast<void>(parse_tier_url(text));
+  key_copy_progress::parse(text);
   parse_catalog_name(text);
   sequence_of_object(text);
   return 0;

@@ -15,33 +15,49 @@ struct memory_objects : object_store {
   /// Asked before and after each request takes effect.
   std::function<bool()> fails = [] { return false; };
   std::function<byte_block(byte_block)> on_write = [](byte_block same) { return same; };
+  bool hangs = false; ///< writes and reads get no response
 
   static caf::error outage() { return make_error(errc::io_error, "the bucket is down"); }
 
   void put(std::string name, byte_block contents, callback<void> done) override {
+    if (hangs) return;
     if (fails()) return done(outage());
     objects[name] = on_write(contents);
     fails() ? done(outage()) : done(caf::unit);
   }
   void get(std::string name, std::int64_t at, std::int64_t bytes,
            callback<byte_block> done) override {
+    if (hangs) return;
     if (fails()) return done(outage());
     const auto found = objects.find(name);
     if (found == objects.end()) return done(make_error(errc::message_not_found, name));
-    REQUIRE(at + bytes <= std::ssize(found->second));
+    if (at + bytes > std::ssize(found->second)) return done(make_error(errc::store_corrupt, name));
     done(byte_block{{found->second.data() + at, found->second.data() + at + bytes}});
   }
   void list(std::string folder, callback<std::vector<listed_object>> done) override {
     if (fails()) return done(outage());
     std::vector<listed_object> all;
     for (const auto& [name, contents] : objects)
-      if (name.starts_with(folder + "/")) all.push_back({name, std::ssize(contents)});
+      if (folder.empty() || name.starts_with(folder + "/"))
+        all.push_back({name, std::ssize(contents)});
     done(all);
   }
   void remove(std::string name, callback<void> done) override {
     if (fails()) return done(outage());
     objects.erase(name);
     fails() ? done(outage()) : done(caf::unit);
+  }
+
+  void corrupt(const std::string& name, std::size_t at = 10) {
+    byte_block::bytes bytes{objects.at(name).span().begin(), objects.at(name).span().end()};
+    bytes.at(at) ^= 1U;
+    objects[name] = byte_block{std::move(bytes)};
+  }
+  std::set<std::string> names() const {
+    std::set<std::string> all;
+    for (const auto& [name, contents] : objects)
+      all.insert(name);
+    return all;
   }
 };
 
@@ -52,6 +68,7 @@ struct tier_stage : retention_stage {
   std::set<topic_name> compacted;
   metadata_change metadata;
   bool has_lease = true;
+  std::string log_id = "log";
   std::deque<std::function<void()>> tasks;
   std::unique_ptr<tier_uploader> uploader;
   std::unique_ptr<tier_cache> cache;
@@ -75,6 +92,9 @@ struct tier_stage : retention_stage {
     REQUIRE(store->set_acknowledges_all(true));
     REQUIRE(store->lead(0));
     store->find_starts(positions(), now);
+    connect();
+  }
+  void connect() {
     const auto post = [this](std::function<void()> task) { tasks.push_back(std::move(task)); };
     const auto append = [this](const catalog_change& change, const auto& done) {
       REQUIRE(change.former_sequence == catalog().sequence);
@@ -109,7 +129,7 @@ struct tier_stage : retention_stage {
   /// All that the uploader does with one policy, or its first steps.
   void upload(int steps = INT32_MAX) {
     const auto policy = std::make_shared<tier_policy>(
-      tier_policy{positions(), config, store->jumps(), ++now, store->end()});
+      tier_policy{positions(), config, store->jumps(), ++now, store->end(), log_id});
     while (steps > 0) {
       flush(false);
       store->refresh_catalog();
@@ -119,6 +139,30 @@ struct tier_stage : retention_stage {
       if (tasks.empty()) return;
       steps = run_tasks(steps);
     }
+  }
+
+  /// A retention check of a replica that is not the master.
+  void watch() {
+    uploader->watch({log_id, give_up_in(config), config.clean_resource_interval, false, steady()});
+    run_tasks();
+  }
+  bool reports(std::string_view words) const {
+    return store->tier().problem.find(words) != std::string::npos;
+  }
+  void grant_predecessors() {
+    config.tiered_store_delete_grant = delete_grant_text(catalog().lineages);
+  }
+  /// Takes over the disk of another store, as a restored backup does.
+  void become_copy_of(const tier_stage& original, const std::string& name) {
+    for (const auto& [path, file] : directory.copy_files())
+      directory.erase(path);
+    for (const auto& [path, file] : original.directory.copy_files())
+      directory.put(path, file);
+    directory.serial_number = name;
+    config = original.config;
+    now = original.now;
+    bucket = original.bucket;
+    restart();
   }
 
   void delete_segments() {

@@ -55,6 +55,24 @@ caf::result<settings_changed> ask_settings_keeper(pointer self, const Request& w
   return promise;
 }
 
+/// D40: tieredStoreDeleteInherited travels in backups, so it only stands for the grant that it
+/// means here and now.
+change_settings with_delete_grant(const state& broker, change_settings wanted) {
+  const auto is_key = [](std::string_view key) {
+    return key == "tieredStoreDeleteInherited" || key == "store.tieredStoreDeleteInherited";
+  };
+  const std::string grant_key = "store.tieredStoreDeleteGrant";
+  std::optional<bool> grants;
+  if (std::ranges::any_of(wanted.resets, is_key)) grants = false;
+  for (const std::string_view one : wanted.assignments)
+    if (is_key(one.substr(0, one.find('=')))) grants = one.ends_with("=true");
+  if (grants == false)
+    wanted.resets.push_back(grant_key);
+  else if (grants && broker.parts.tier_grant)
+    wanted.assignments.push_back(grant_key + "=" + broker.parts.tier_grant());
+  return wanted;
+}
+
 } // namespace
 
 broker_settings settings_in_force(const state& broker) {
@@ -79,7 +97,8 @@ caf::result<settings_changed> take_settings(pointer self, const change_settings&
       return make_error(errc::invalid_parameter, std::move(fault));
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
-  return ask_settings_keeper(self, wanted, wanted);
+  const auto complete = with_delete_grant(self->state, wanted);
+  return ask_settings_keeper(self, complete, complete);
 }
 
 caf::result<settings_changed> take_settings(pointer self, const reload_settings& wanted) {

@@ -78,11 +78,16 @@ void deliver_read(cold_reader_pointer self, caf::typed_response_promise<T>& prom
     promise.deliver(std::move(found.error()));
 }
 
+enum class tier_need : std::uint8_t {
+  required,
+  if_nothing_is_local, ///< its client would give up before the usual limit
+  optional,
+};
+
 /// Calls `done` at once, or when the tier has responded. Other requests are served meanwhile.
 template <class T, class Attempt>
 void read_across_tier(cold_reader_pointer self, Attempt attempt,
-                      const object_store::callback<T>& done,
-                      std::chrono::milliseconds limit = std::chrono::seconds{8}) {
+                      const object_store::callback<T>& done, tier_need need = tier_need::required) {
   const auto guarded = [=, is_first = true](tier_access& tier) mutable -> caf::expected<T> {
     // Many reads can wait for one block, and none of them is charged yet.
     if (!std::exchange(is_first, false) && self->state.responses.is_exhausted())
@@ -94,18 +99,26 @@ void read_across_tier(cold_reader_pointer self, Attempt attempt,
       return make_error(errc::system_busy, "the broker is out of memory; try again");
     }
   };
-  if (const auto id = self->state.tier->run<T>(guarded, done); id != 0)
-    self->delayed_send(self, limit, posted_task{[=] {
-                         self->state.tier->give_up(id, "it did not respond in time");
-                       }});
+  const auto id = self->state.tier->run<T>(guarded, done);
+  if (id == 0) return;
+  using impatience = tier_cache::impatience;
+  const auto give_up = [=](std::chrono::milliseconds limit, impatience why) {
+    self->delayed_send(self, limit, posted_task{[=] { self->state.tier->give_up(id, why); }});
+  };
+  if (need == tier_need::optional)
+    return give_up(std::chrono::milliseconds{200}, impatience::optional);
+  if (need == tier_need::if_nothing_is_local)
+    give_up(std::chrono::seconds{2}, impatience::if_no_progress);
+  give_up(std::chrono::seconds{8}, impatience::failure);
 }
 
 template <class T, class Attempt>
 void respond_across_tier(cold_reader_pointer self, caf::typed_response_promise<T> promise,
                          Attempt attempt) {
-  read_across_tier<T>(self, std::move(attempt), [=](caf::expected<T> found) mutable {
-    deliver_read(self, promise, std::move(found));
-  });
+  read_across_tier<T>(
+    self, std::move(attempt),
+    [=](caf::expected<T> found) mutable { deliver_read(self, promise, std::move(found)); },
+    tier_need::if_nothing_is_local);
 }
 
 /// A read changes nothing, so the actor can go on after a failed allocation.
@@ -300,7 +313,7 @@ caf::result<store_times> find_store_times(cold_reader_pointer self,
     [=](const caf::expected<store_times>& found) mutable {
       promise.deliver(found ? *found : times(nullptr));
     },
-    std::chrono::milliseconds{200});
+    tier_need::optional);
   return promise;
 }
 

@@ -6,6 +6,7 @@
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/latest_values.hpp"
 #include "actors/broker/store/log_home.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -29,6 +30,13 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   const bool wants_sync = ((config.flush_disk == flush_disk_type::sync_flush && batch.wait_store)
                            || (is_only_copy() && batch.topic.value != metadata_topic))
                           && !planted(bug::acknowledge_before_sync);
+  if (batch.is_key_copy) {
+    close_burst(); // a newer value may be in it
+    const auto rest = without_outdated_copies(*store().contents(), batch);
+    if (!rest) return rest.error();
+    return rest->batch.count > 0 ? take(rest->batch)
+                                 : confirm({rest->receipt, 0, store().end()}, batch, wants_sync);
+  }
   std::optional<earlier_send> earlier;
   if (batch.repeated) {
     close_burst(); // an earlier attempt may be in it

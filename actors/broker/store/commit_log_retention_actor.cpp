@@ -78,9 +78,12 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
         then({});
         if (!parts.tier) return;
         advance_tier();
-        if (!ending)
-          self->send(running_sealer(), copy_popped{consumers, parts.cold_reader,
-                                                   config.disk_space_warning_level_ratio});
+        if (ending) return;
+        self->send(running_sealer(),
+                   tier_check{facts.log_id, give_up_in(config), config.clean_resource_interval,
+                              has_led && facts.is_leading, now()});
+        self->send(running_sealer(), copy_popped{consumers, parts.cold_reader,
+                                                 config.disk_space_warning_level_ratio});
       },
       then);
 }

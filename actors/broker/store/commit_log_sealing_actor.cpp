@@ -2,6 +2,7 @@
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/broker/store/tier/tier_health.hpp"
 #include "actors/support/request_actor.hpp"
 
 namespace cafmq::writing {
@@ -41,12 +42,14 @@ void commit_log_state::run_sealing_if_synced() {
 
 void commit_log_state::advance_tier() {
   store().refresh_catalog();
-  if (!parts.tier || ending) return;
   const auto contents = store().contents();
+  if (!parts.tier) return report_missing_location(*contents);
+  if (ending) return;
   const auto catalog = contents->sealed.tier.catalog();
-  // A small disk cannot wait for the next round: there is a segment to upload, or one to delete.
+  // A small disk cannot wait for the next round: there is a segment to upload, an upload to verify,
+  // or a segment to delete.
   const std::pair state{store().end().value / config.mapped_file_size_commit_log,
-                        catalog->uploaded_until};
+                        catalog->uploaded_until + contents->sealed.tier.health().verified_until};
   if (!awaits_positions && std::exchange(tier_seen, state) != state) start_cleaning();
   if (!has_led || !tier_facts || !may_store() || store().needs_probe()
       || !store().is_catalog_settled())

@@ -9,6 +9,7 @@
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_stalls.hpp"
+#include "actors/broker/store/tier/tier_location.hpp"
 #include "messages/names.hpp"
 
 // What a store deletes, and what it keeps beyond the age of its segment.
@@ -68,7 +69,7 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
   const bool keeps_messages = contents_->directory.keeps_messages();
   auto config = contents_->config;
   config.clean_file_forcibly_enable |= !keeps_messages;
-  const bool has_tier = contents_->has_tier();
+  const bool has_tier = contents_->has_tier() || lacks_tier_location(*contents_);
   config.clean_file_forcibly_enable &= !has_tier;
   const auto used = contents_->directory.used_percent();
   auto decision = decide_retention(modified, now, hour, used, config);
@@ -84,7 +85,7 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
                  static_cast<std::size_t>(config.delete_file_batch_max));
       may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
-  if (has_tier) keep_from(decision, log, contents_->sealed.tier.catalog()->uploaded_until);
+  if (has_tier) keep_from(decision, log, deletable_until(*contents_));
   return decision;
 }
 
@@ -129,7 +130,8 @@ std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int h
     if (!contents_->sealed.retained.files().empty()) review_from = log_position{};
     remove_unacknowledged(wall);
   }
-  if (now == 0) return nullptr; // the master has expired nothing so far
+  if (now == 0) return nullptr;                        // the master has expired nothing so far
+  if (lacks_tier_location(*contents_)) return nullptr; // it does not know the retention either
   // A start shows all records, but a failover may still truncate the last ones.
   if (contents_->has_tier() && catalog_position_ >= acknowledged_) return nullptr;
   // D23: what the master has dropped stays dropped, even if a retention has grown since.

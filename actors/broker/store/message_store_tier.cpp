@@ -4,8 +4,26 @@
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
 #include "actors/broker/store/tier/tier_health.hpp"
+#include "actors/broker/store/tier/tier_location.hpp"
 
 namespace cafmq {
+
+namespace {
+
+/// A longer retention has brought them back.
+void show_returned_messages(const store_contents& contents, const tier_catalog& former) {
+  const auto catalog = contents.sealed.tier.catalog();
+  for (const auto& before : former.queues) {
+    const auto* entry = before.expired.empty() ? nullptr : catalog->find(before.queue);
+    if (entry == nullptr || entry->first >= before.first) continue;
+    const auto queue = contents.queues.find(entry->queue.topic.value, entry->queue.id);
+    if (!queue || queue->tier_first < 0) continue;
+    for (auto* start : {&queue->first_readable, &queue->expired_until, &queue->first_kept})
+      *start = std::min(start->load(), entry->first.value);
+  }
+}
+
+} // namespace
 
 bool message_store::refresh_catalog() {
   const auto end = view_->shown_max(catalog_queue());
@@ -15,8 +33,10 @@ bool message_store::refresh_catalog() {
   if (catalog_first_ != no_offset) is_catalog_restored_ = false;
   catalog_first_ = found->first;
   catalog_position_ = found->position;
+  const auto former = contents_->sealed.tier.catalog();
   contents_->sealed.tier.set_catalog(std::move(found->catalog));
   apply_catalog();
+  show_returned_messages(*contents_, *former);
   return true;
 }
 
@@ -25,6 +45,7 @@ void message_store::reload_catalog() {
   catalog_first_ = no_offset;
   catalog_end_ = {};
   catalog_position_ = {-1};
+  contents_->sealed.tier.health().verified_until = 0;
   if (refresh_catalog()) return;
   contents_->sealed.tier.set_catalog({});
   apply_catalog();
@@ -53,8 +74,8 @@ void message_store::apply_catalog() {
   const auto catalog = tier.catalog();
   for (const auto& queue : contents_->queues.all()) {
     const auto* entry = catalog->find(queue->name);
-    const bool counts =
-      entry != nullptr && !contents_->deletions.covers(queue->name.topic.value, entry->last);
+    const bool counts = entry != nullptr && entry->first < entry->end
+                        && !contents_->deletions.covers(queue->name.topic.value, entry->last);
     queue->tier_first = counts ? entry->first.value : -1;
     if (!counts || !tier.is_incomplete) continue;
     // Its start was found without these messages.
@@ -85,6 +106,7 @@ caf::expected<void> message_store::append_catalog(std::string_view encoded, wall
 }
 
 tier_status message_store::tier() const {
+  if (!contents_->has_tier()) report_missing_location(*contents_);
   const auto& state = contents_->sealed.tier;
   const auto catalog = state.catalog();
   const auto segment = contents_->log.segment_bytes();
@@ -103,12 +125,13 @@ tier_status message_store::tier() const {
                      state.removals,
                      state.failures,
                      state.cache_bytes,
-                     is_copy_ ? "" : state.health().problem()};
+                     state.health().problem()};
   const auto is_needed = [this](const tier_queue& one) {
     const auto queue = contents_->queues.find(one.queue.topic.value, one.queue.id);
     return queue && queue->tier_first >= 0 && queue->first_kept < one.end.value;
   };
-  if (!result.is_enabled && std::ranges::any_of(catalog->queues, is_needed))
+  if (!result.is_enabled && result.problem.empty()
+      && std::ranges::any_of(catalog->queues, is_needed))
     result.problem =
       "this replica cannot read the messages in tiered storage; set store.tieredStoreFilePath";
   return result;

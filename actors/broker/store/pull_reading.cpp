@@ -185,20 +185,21 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
                                       tier_access* tier, pulled_messages& reply) {
   const auto catalog = contents.sealed.tier.catalog();
   const auto* entry = catalog->find(queue);
+  const auto skip_lost = [&](queue_offset end) {
+    constexpr std::int64_t reported_max = 1'024;
+    reply.next = std::min({end, request.from + reported_max, reply.max});
+    static_cast<void>(
+      for_each_unit(contents, queue, request.from, [&](queue_offset local, const auto&) {
+        reply.next = std::min(reply.next, local);
+        return false;
+      }));
+    for (auto offset = request.from; offset < reply.next; offset = offset + 1)
+      reply.damaged.push_back(offset);
+  };
   if (entry == nullptr || !entry->has(request.from)) {
     if (contents.sealed.tier.is_incomplete) return catalog_incomplete();
-    if (entry != nullptr && entry->first <= request.from && request.from < entry->end) {
-      constexpr std::int64_t reported_max = 1'024;
-      reply.next =
-        std::min({entry->next_present(request.from), request.from + reported_max, reply.max});
-      static_cast<void>(
-        for_each_unit(contents, queue, request.from, [&](queue_offset local, const auto&) {
-          reply.next = std::min(reply.next, local);
-          return false;
-        }));
-      for (auto offset = request.from; offset < reply.next; offset = offset + 1)
-        reply.damaged.push_back(offset);
-    }
+    if (entry != nullptr && entry->first <= request.from && request.from < entry->end)
+      skip_lost(entry->next_present(request.from));
     return caf::unit; // else it has just expired, and the next pull goes on
   }
   byte_block::bytes records;
@@ -217,14 +218,17 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
   };
   while (const auto copy = contents.sealed.popped.find(*catalog, {queue, reply.next}))
     if (!take(reply.next, copy->record.bytes)) break;
-  caf::expected<void> read = caf::unit;
   if (reply.next == request.from) {
     tier_reader reader{*catalog, tier};
-    read = reader.read(*entry, request.from, take);
-    if (read && request.count_max > 1) reader.read_ahead(*entry, request.from);
+    const auto next = reader.read(*entry, request.from, take);
+    if (!next) return next.error();
+    if (*next > request.from)
+      skip_lost(*next);
+    else if (request.count_max > 1)
+      reader.read_ahead(*entry, request.from);
   }
   reply.records = without_checksums(std::move(records));
-  return read;
+  return caf::unit;
 }
 
 } // namespace

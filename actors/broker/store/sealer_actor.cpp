@@ -108,6 +108,7 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
       self->state.writer = caf::actor_cast<caf::actor_addr>(self->current_sender());
       self->state.uploader->advance(std::move(round));
     },
+    [=](tier_check& check) { self->state.uploader->watch(std::move(check)); },
     [](close_files& request) { request.files.clear(); },
     [=](copy_popped& request) {
       if (self->state.is_copying) return;

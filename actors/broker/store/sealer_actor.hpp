@@ -25,8 +25,8 @@ struct copy_popped {
   int disk_percent_max = 0;
 };
 
-using sealer_handle =
-  typed_handle<run_sealing(run_sealing), void(tier_round), void(close_files), void(copy_popped)>;
+using sealer_handle = typed_handle<run_sealing(run_sealing), void(tier_round), void(tier_check),
+                                   void(close_files), void(copy_popped)>;
 /// The sender of a `tier_round`. Errors: is_slave, service_not_available.
 using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
 
@@ -39,6 +39,7 @@ sealer_handle spawn_sealer(caf::actor_system& system, placement where, tier_uplo
 
 CAFMQ_LOCAL_MESSAGE(cafmq::run_sealing)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_round)
+CAFMQ_LOCAL_MESSAGE(cafmq::tier_check)
 CAFMQ_LOCAL_MESSAGE(cafmq::catalog_change)
 CAFMQ_LOCAL_MESSAGE(cafmq::close_files)
 CAFMQ_LOCAL_MESSAGE(cafmq::copy_popped)

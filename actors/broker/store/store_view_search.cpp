@@ -3,6 +3,7 @@
 
 #include "actors/broker/store/binary_search.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/latest_values.hpp"
 #include "actors/broker/store/light/light_reader.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/pull_reading.hpp"
@@ -13,6 +14,7 @@
 #include "actors/broker/store/tier/tier_reading.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/java_hash.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record_checksum.hpp"
 #include "messages/metadata_log.hpp"
@@ -150,8 +152,9 @@ caf::expected<key_candidates> rarest_word(const store_contents& contents,
 }
 
 /// The newest message whose whole KEYS property is the key; none if there is no such message.
-caf::expected<found_messages> find_latest(const store_view& view, const store_contents& contents,
-                                          const query_messages& query) {
+caf::expected<found_messages>
+find_latest(const store_contents& contents, const query_messages& query,
+            const std::function<caf::expected<found_messages>(log_position)>& read) {
   constexpr std::size_t words_max = 16;
   if (!contents.opened_with.message_index_enable)
     return make_error(errc::not_supported, "a read by key needs store.messageIndexEnable");
@@ -165,7 +168,7 @@ caf::expected<found_messages> find_latest(const store_view& view, const store_co
     [&](const std::vector<log_position>& positions) -> caf::expected<found_messages> {
     for (auto i = positions.rbegin();
          i != positions.rend() && !deletions.covers(query.topic.value, *i); ++i) {
-      auto one = view_indexed(view, contents, *i);
+      auto one = read(*i);
       if (!one && code_of(one.error()) == errc::message_damaged) return one; // not an older value
       const auto record = one ? check_record(one->records.span()).record : record_view{};
       if (record.topic == query.topic.value
@@ -192,7 +195,49 @@ caf::expected<found_messages> find_latest(const store_view& view, const store_co
   return newest_of(retained->find(std::ranges::min(hashes, {}, retained_count)));
 }
 
+/// As `view_message`, but also a message that waits for replicas.
+caf::expected<found_messages> read_written(const store_contents& contents, log_position position) {
+  const auto reading = read_bytes(contents, position);
+  const auto checked = check_record(reading.bytes);
+  const bool is_there = checked.kind == record_kind::valid && checked.record.position == position;
+  if (contents.damage.covers(position)
+      || (is_there && check_record(reading.bytes, body_check::crc).kind != record_kind::valid))
+    return corrupt_message(position);
+  if (!is_there) return found_messages{};
+  const auto bytes = reading.bytes.first(static_cast<std::size_t>(checked.size));
+  return found_messages{1, byte_block{{bytes.begin(), bytes.end()}}};
+}
+
 } // namespace
+
+caf::expected<new_key_copies> without_outdated_copies(const store_contents& contents,
+                                                      const send_batch& copies) {
+  new_key_copies result{copies, {}};
+  auto& batch = result.batch;
+  batch.count = 0;
+  batch.is_key_copy = batch.repeated = false;
+  byte_block::bytes drafts;
+  for (auto rest = copies.drafts.span(); !rest.empty();) {
+    const auto copy = check_record(rest);
+    if (copy.kind != record_kind::valid)
+      return make_error(errc::message_illegal, "a batch of copies is malformed");
+    const auto bytes = rest.first(static_cast<std::size_t>(copy.size));
+    rest = rest.subspan(bytes.size());
+    const auto latest = find_latest(
+      contents, {copies.topic, std::string{find_property(copy.record.properties, property::keys)}},
+      [&](log_position at) { return read_written(contents, at); });
+    if (!latest) return latest.error();
+    if (const auto own = check_record(latest->records.span()).record;
+        latest->count > 0 && origin_of(own) >= origin_of(copy.record)) {
+      result.receipt = {send_status::send_ok, own.offset, own.position, own.store_timestamp};
+      continue;
+    }
+    drafts.insert(drafts.end(), bytes.begin(), bytes.end());
+    ++batch.count;
+  }
+  batch.drafts = byte_block{std::move(drafts)};
+  return result;
+}
 
 queue_offset store_view::search(const local_queue& queue, wall_time_ms time,
                                 time_boundary boundary) const {
@@ -243,7 +288,9 @@ caf::expected<found_messages> store_view::view_message(log_position position,
 caf::expected<found_messages> store_view::query(const query_messages& query,
                                                 tier_access* tier) const {
   if (query.wants_latest)
-    if (auto latest = find_latest(*this, *contents_, query); !latest || latest->count > 0)
+    if (auto latest =
+          find_latest(*contents_, query, [this](log_position at) { return view_indexed(*this, *contents_, at); });
+        !latest || latest->count > 0)
       return latest;
   const auto hash = key_hash(query.topic, query.key);
   auto count_max = std::clamp(query.count_max, 1, contents_->opened_with.max_msgs_num_batch);
@@ -269,12 +316,18 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
   bounded.count_max = count_max;
   if (tier != nullptr && !query.skips_tier && !query.wants_latest && may_be_tiered(query.topic)
       && !is_search_complete(found, bounded)) {
-    if (contents_->sealed.tier.is_incomplete) return catalog_incomplete();
     const auto catalog = contents_->sealed.tier.catalog();
-    const auto older = tier_reader{*catalog, tier}.find(bounded, hash, contents_->log.read_begin());
-    if (!older) return older.error();
-    for (const auto& one : *older)
-      if (is_readable_in_tier(*contents_, one.second)) found.insert(one);
+    tier->has_local_result = !found.empty();
+    const auto older =
+      contents_->sealed.tier.is_incomplete
+        ? catalog_incomplete()
+        : tier_reader{*catalog, tier}.find(bounded, hash, contents_->log.read_begin());
+    // What is on the disk stays readable. The failure is the store's problem meanwhile.
+    if (!older && (found.empty() || code_of(older.error()) != errc::service_not_available))
+      return older.error();
+    if (older)
+      for (const auto& one : *older)
+        if (is_readable_in_tier(*contents_, one.second)) found.insert(one);
   }
   std::vector<byte_block> newest_first;
   size = 0;

@@ -66,13 +66,14 @@ void confirm_settings(admin& cluster, const live_options& options, change_settin
     if (broker.id != 0) continue;
     const auto next = settings_after(cluster, broker, changes);
     for (const auto& one : changes)
-      if (const auto query = loss_by(one, broker, next))
-        confirm_loss(
-          cluster.unread(*query),
-          "on " + broker.name.value
-            + (query->older_than ? " are older than the new " : " are closed by the new ")
-            + one.key,
-          options.yes || options.only_checks);
+      if (const auto query = loss_by(one, broker, next); query && query->older_than)
+        confirm_expiry(cluster, *query,
+                       "on " + broker.name.value + " are older than the new " + one.key,
+                       options.yes || options.only_checks);
+      else if (query)
+        confirm_loss(cluster.unread(*query),
+                     "on " + broker.name.value + " are closed by the new " + one.key,
+                     options.yes || options.only_checks);
   }
 }
 

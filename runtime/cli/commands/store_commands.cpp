@@ -20,6 +20,8 @@ struct store_options : tier_options {
   std::string directory;
   bool json = false;
   bool dry_run = false;
+  bool only_tier = false;
+  std::string catalog;
 };
 
 std::string summary_line(const std::string& directory, const store_summary& summary,
@@ -46,23 +48,30 @@ std::string summary_line(const std::string& directory, const store_summary& summ
 std::string summary_text(const std::string& directory, const store_summary& summary,
                          const checked_tier& tier) {
   text_table table{{"", "checked"}};
-  table.add({"messages", grouped(summary.records)});
-  table.add({"log bytes", grouped(summary.log_end - summary.log_begin)});
-  table.add({"log files", grouped(summary.segments)});
-  table.add({"queues", grouped(summary.queues)});
-  table.add({"queue entries", grouped(summary.units)});
-  table.add({"index files", grouped(summary.index_files)});
-  table.add({"index entries", grouped(summary.index_entries)});
+  if (!directory.empty()) {
+    table.add({"messages", grouped(summary.records)});
+    table.add({"log bytes", grouped(summary.log_end - summary.log_begin)});
+    table.add({"log files", grouped(summary.segments)});
+    table.add({"queues", grouped(summary.queues)});
+    table.add({"queue entries", grouped(summary.units)});
+    table.add({"index files", grouped(summary.index_files)});
+    table.add({"index entries", grouped(summary.index_entries)});
+  }
   if (tier.objects > 0) {
     table.add({"objects in the tier", grouped(tier.objects)});
     table.add({"messages in the tier", grouped(tier.messages)});
   }
-  return table.render() + directory
+  return table.render() + (directory.empty() ? "the tier" : directory)
          + (summary.faults == 0 ? " is intact" : " has " + grouped(summary.faults) + " faults")
-         + (summary.ended_in_order ? "\n" : "; its last broker did not stop cleanly\n");
+         + (summary.ended_in_order || directory.empty()
+              ? "\n"
+              : "; its last broker did not stop cleanly\n");
 }
 
 exit_code verify(const store_options& options) {
+  if (options.directory.empty() != options.only_tier)
+    throw command_failed(exit_code::wrong_use,
+                         "name the DIR of a stopped broker, or else add --tier");
   progress_line progress{"checked bytes", 0};
   inspection_watch watch;
   watch.on_progress = [&](std::int64_t done, std::int64_t) { progress.update(done); };
@@ -71,9 +80,10 @@ exit_code verify(const store_options& options) {
     print(options.json ? json_line{}.text("kind", kind).text("text", found.text).str() + "\n"
                        : std::string{kind} + ": " + found.text + "\n");
   };
-  auto summary = verify_store(options.directory, watch);
+  auto summary = options.only_tier ? store_summary{} : verify_store(options.directory, watch);
   if (!summary) throw command_failed(exit_code::failed, sentence(summary.error()));
-  const auto tier = check_tier_of(options.directory, options);
+  const auto tier = options.only_tier ? check_live_tier(options, options.catalog)
+                                      : check_tier_of(options.directory, options);
   for (const auto& one : tier.findings) {
     watch.on_finding(one);
     ++(one.weight == finding::severity::fault ? summary->faults : summary->notes);
@@ -158,7 +168,8 @@ void add_store_commands(CLI::App& app, action& chosen) {
   const auto add = [&](const char* name, const char* about, const char* closing,
                        exit_code (*run)(const store_options&)) {
     auto* command = store->add_subcommand(name, about);
-    command->add_option("DIR", options->directory, "The store's directory")->required();
+    command->add_option("DIR", options->directory, "The store's directory")
+      ->required(run != verify);
     command->add_flag("--json", options->json, "JSON for scripts: one object per line");
     command->footer(closing);
     command->callback(
@@ -174,6 +185,12 @@ void add_store_commands(CLI::App& app, action& chosen) {
         "Exits with 1 if there is a fault.",
         verify);
   add_tier_options(*verifying, *options);
+  auto* only_tier = verifying->add_flag("--tier", options->only_tier,
+                                        "Check only the tier, without DIR; its brokers may run");
+  verifying
+    ->add_option("--catalog", options->catalog, "With this catalog; default: the most recent one")
+    ->type_name("NAME")
+    ->needs(only_tier);
   add("dump", "Show the queues, and every message in the order of the log",
       "--json prints lines of kind queue (topic, queueId, minOffset, maxOffset), then of kind "
       "message: topic, queueId, queueOffset, commitLogOffset, storeSize, bodyCrc, sysFlag, flag, "

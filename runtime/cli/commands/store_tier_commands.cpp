@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <filesystem>
 
-#include "actors/broker/store/tier/tier_tools.hpp"
+#include "actors/broker/store/tier/tier_rebuild.hpp"
 #include "config/config_reader.hpp"
 #include "messages/metadata_log.hpp"
 #include "runtime/format/json_line.hpp"
@@ -20,6 +20,7 @@ namespace {
 struct rebuild_options : tier_options {
   std::string directory;
   std::string catalog;
+  std::vector<std::string> lineages;
   bool only_lists = false;
   bool json = false;
 };
@@ -41,13 +42,15 @@ broker_config tiered_broker(const tier_options& options) {
 }
 
 void print_catalogs(const std::vector<saved_catalog>& all, bool as_json) {
-  text_table table{{"catalog", "written", "objects", "size"}};
+  text_table table{{"catalog", "lineages", "written", "objects", "size"}};
   for (const auto& [name, catalog, metadata] : all) {
-    table.add({name, readable_time(catalog.time), grouped(catalog.objects()),
-               readable_bytes(catalog.bytes())});
+    table.add({name.empty() ? "none" : printable_line(name),
+               printable_line(delete_grant_text(catalog.lineages)), readable_time(catalog.time),
+               grouped(catalog.objects()), readable_bytes(catalog.bytes())});
     if (as_json)
       print(json_line{}
               .text("catalog", name)
+              .texts("lineages", catalog.lineages)
               .number("written", catalog.time)
               .number("objects", catalog.objects())
               .number("bytes", catalog.bytes())
@@ -66,28 +69,76 @@ void rebuild_from(const saved_catalog& saved, const std::string& path, const sto
   tier_result(rebuild_store(directory, config, saved, system_wall_clock()()));
 }
 
-exit_code rebuild(const rebuild_options& options) {
-  const auto broker = tiered_broker(options);
-  const auto tier = tier_result(open_tier(broker, tier_use::inspect));
+std::shared_ptr<threaded_object_store> named_tier(const broker_config& broker) {
+  auto tier = tier_result(open_tier(broker, tier_use::inspect));
   if (!tier)
     throw command_failed(
       exit_code::wrong_use,
       "name the tier with --config FILE, or with --set tieredStoreFilePath=LOCATION");
-  auto found = tier_result(list_catalogs(*tier));
-  if (!options.catalog.empty())
-    std::erase_if(found, [&](const auto& one) { return one.name != options.catalog; });
-  if (found.empty())
-    throw command_failed(exit_code::not_found, "the tier has no such catalog of "
-                                                 + broker.broker_cluster_name + "/"
-                                                 + broker.broker_name);
+  return tier;
+}
+
+[[noreturn]] void fail_without_catalog(const broker_config& broker) {
+  throw command_failed(exit_code::not_found, "the tier has no such catalog of "
+                                               + broker.broker_cluster_name + "/"
+                                               + broker.broker_name + ", or it is corrupt");
+}
+
+void print_remark(const std::string& text) {
+  std::fprintf(stderr, "cafmq: %s\n", printable_line(text).c_str());
+}
+
+/// What a rebuild begins with if the tier has no intact catalog.
+saved_catalog without_catalog(object_store& tier, const rebuild_options& options,
+                              const broker_config& broker) {
+  saved_catalog none;
+  auto& lineages = none.catalog.lineages = lineages_in(tier_result(list_objects(tier, {})));
+  std::string all;
+  for (const auto& one : lineages)
+    all += " --lineage " + one;
+  if (!options.lineages.empty())
+    std::erase_if(lineages,
+                  [&](const auto& one) { return std::ranges::count(options.lineages, one) == 0; });
+  if (lineages.empty()) fail_without_catalog(broker);
+  if (options.lineages.empty() && lineages.size() > 1)
+    throw command_failed(exit_code::wrong_use,
+                         "the tier has no intact catalog, and several stores have written to it; "
+                         "choose this store and its predecessors among"
+                           + all);
+  print_remark("all objects are read; groups, offsets and the settings of topics are lost");
+  return none;
+}
+
+checked_tier findings_in(const tier_report& report) {
+  checked_tier result{report.objects, report.messages};
+  for (const auto& note : report.notes)
+    result.findings.push_back({finding::severity::note, printable_line(note)});
+  for (const auto& problem : report.problems)
+    result.findings.push_back({finding::severity::fault, printable_line(problem)});
+  return result;
+}
+
+exit_code rebuild(const rebuild_options& options) {
+  const auto broker = tiered_broker(options);
+  const auto tier = named_tier(broker);
+  auto catalogs = tier_result(list_catalogs(*tier, options.catalog));
+  for (const auto& name : catalogs.corrupt)
+    print_remark("object " + name + " is corrupt, or of a later release, and is passed over");
+  auto& found = catalogs.intact;
+  if (found.empty() && (options.only_lists || !options.catalog.empty()))
+    fail_without_catalog(broker);
   if (options.only_lists) {
     print_catalogs(found, options.json);
     return exit_code::ok;
   }
+  if (found.empty() || !options.lineages.empty()) found = {without_catalog(*tier, options, broker)};
   if (std::ranges::count_if(found, [](const auto& one) { return one.catalog.objects() > 0; }) > 1)
     throw command_failed(
       exit_code::wrong_use,
       "several stores have written to this tier; see them with --list, and choose with --catalog");
+  for (const auto& remark :
+       tier_result(add_later_uploads(*tier, found.front(), system_wall_clock()())))
+    print_remark(remark);
   rebuild_from(found.front(), options.directory, broker.store);
   print_catalogs({found.front()}, options.json);
   if (!options.json)
@@ -109,11 +160,24 @@ checked_tier check_tier_of(const std::string& directory, const tier_options& opt
   if (!tier)
     return {.findings = {{finding::severity::note,
                           "the store's tier is not checked; name it with --config FILE"}}};
-  const auto report =
-    tier_result(verify_tier(*tier, tier_result(stored_catalog(store, broker.store))));
-  checked_tier result{report.objects, report.messages};
-  for (const auto& problem : report.problems)
-    result.findings.push_back({finding::severity::fault, printable_line(problem)});
+  return findings_in(
+    tier_result(verify_tier(*tier, tier_result(stored_catalog(store, broker.store)))));
+}
+
+checked_tier check_live_tier(const tier_options& options, const std::string& catalog) {
+  const auto broker = tiered_broker(options);
+  const auto tier = named_tier(broker);
+  const auto found = tier_result(list_catalogs(*tier, catalog)).intact;
+  if (found.empty())
+    return {.findings = {{finding::severity::fault, "the location has no such intact catalog of "
+                                                      + broker.broker_cluster_name + "/"
+                                                      + broker.broker_name}}};
+  auto result = findings_in(tier_result(verify_tier(*tier, found.front().catalog)));
+  result.findings.push_back(
+    {finding::severity::note,
+     "checked by " + printable_line(found.front().name)
+       + (found.size() > 1 ? "; other stores have written here, too: see store rebuild --list"
+                           : "")});
   return result;
 }
 
@@ -137,11 +201,22 @@ void add_rebuild_command(CLI::App& store, action& chosen) {
   command->add_option("DIR", options->directory, "An empty directory")->required();
   add_tier_options(*command, *options);
   command->add_flag("--list", options->only_lists, "Show the catalogs, and change nothing");
-  command->add_option("--catalog", options->catalog, "The catalog to use, if there are several")
+  command
+    ->add_option("--catalog", options->catalog,
+                 "The catalog to begin with; default: the newest intact one")
     ->type_name("NAME");
-  command->add_flag("--json", options->json, "JSON for scripts: catalog, written, objects, bytes");
-  command->footer("It downloads no messages, and changes nothing in the tier.\nExits with 3 if "
-                  "there is no catalog.");
+  command
+    ->add_option("--lineage", options->lineages,
+                 "Use no catalog, but the objects in this folder of the tier; repeatable")
+    ->type_name("NAME")
+    ->take_all()
+    ->allow_extra_args(false)
+    ->excludes("--catalog");
+  command->add_flag("--json", options->json,
+                    "JSON for scripts: catalog, lineages, written, objects, bytes");
+  command->footer(
+    "It changes nothing in the tier, and downloads only the objects that were uploaded "
+    "after the catalog.\nExits with 3 if there is neither a catalog nor an object.");
   command->callback([&chosen, options] { chosen = [options] { return rebuild(*options); }; });
 }
 

@@ -21,6 +21,9 @@ struct checked_tier {
 /// unchecked. Throws command_failed.
 checked_tier check_tier_of(const std::string& directory, const tier_options& options);
 
+/// The same by a catalog in the tier, so that the broker may run. `catalog`: empty for the newest.
+checked_tier check_live_tier(const tier_options& options, const std::string& catalog);
+
 void add_rebuild_command(CLI::App& store, action& chosen);
 
 } // namespace cafmq::program

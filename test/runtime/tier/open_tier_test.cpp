@@ -25,6 +25,7 @@ struct folder_tier {
     config.store.store_path_root_dir = home / "store";
     config.store.tiered_store_file_path = home / "tier";
     open();
+    REQUIRE(awaited<void>([&](const auto& done) { tier->prepare(done); }));
   }
   void open() { tier = open_tier(config, tier_use::serve).value(); }
   auto put() const {
@@ -51,7 +52,7 @@ TEST_CASE_FIXTURE(folder_tier, "open_tier: a folder stores, lists and removes ob
   CHECK(list().value().empty());
   REQUIRE(put());
   CHECK(get(1).value().view() == "yz");
-  CHECK(code_of(get(2).error()) == errc::io_error);
+  CHECK(code_of(get(2).error()) == errc::store_corrupt);
   CHECK(list().value().at(0).name == "a/b");
   CHECK(list().value().at(0).bytes == 3);
   CHECK(remove());

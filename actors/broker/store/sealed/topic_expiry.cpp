@@ -5,6 +5,7 @@
 #include "actors/broker/store/binary_search.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/store_stalls.hpp"
+#include "actors/broker/store/tier/tier_location.hpp"
 
 namespace cafmq {
 
@@ -103,7 +104,8 @@ void move_start(const store_contents& contents, stored_queue& queue,
     if (kept == no_offset) kept = log_min;
     // The tier expires whole ranges, but what has expired in the log does not come back.
     const queue_offset former{has_own && is_same_limit ? queue.first_kept.load() : 0};
-    if (!clock.has_expired(uploaded->last_time, now, limit.retention.count()))
+    if (!clock.has_expired(uploaded->last_time, now, limit.retention.count())
+        || (!has_own && lacks_tier_location(contents)))
       kept = std::min(kept, std::max(uploaded->first, former));
   }
   auto readable = has_own ? kept : queue_offset{};

@@ -1,33 +1,14 @@
 #include "actors/broker/store/tier/range_builder.hpp"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <utility>
 
-#include "actors/broker/store/indexes/dispatch.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
-#include "messages/codec/big_endian.hpp"
 
 namespace cafmq {
-
-namespace {
-
-/// With messages of 1 KiB, a page has about 6 KiB.
-constexpr std::int64_t log_bytes_per_page = std::int64_t{256} * 1024;
-constexpr std::int64_t range_pages_max = 4'096;
-
-template <class Number>
-std::string big_endian_pair(Number first, Number second) {
-  std::array<std::uint8_t, 2 * sizeof(Number)> bytes{};
-  store_big_endian(bytes.data(), first);
-  store_big_endian(bytes.data() + sizeof(Number), second);
-  return {bytes.begin(), bytes.end()};
-}
-
-} // namespace
 
 range_builder::range_builder(const store_contents& contents, const tier_policy& policy,
                              tier_catalog catalog, log_position end, std::string name,
@@ -35,18 +16,20 @@ range_builder::range_builder(const store_contents& contents, const tier_policy& 
     : contents_(contents), catalog_(std::move(catalog)), sizes_(sizes),
       time_max_(std::max(policy.now, contents.newest_time.load())), range_{catalog_.uploaded_until,
                                                                            end, std::move(name),
-                                                                           time_max_} {
-  drop_deleted_queues(catalog_, contents.deletions.shared());
-  range_.pages =
-    std::clamp<std::int64_t>((end - range_.begin) / log_bytes_per_page, 1, range_pages_max);
-  pages_.resize(static_cast<std::size_t>(range_.pages));
+                                                                           time_max_},
+      index_(range_, contents.delays) {
+  drop_deleted_queues(catalog_, contents.deletions.shared(), policy.now);
+  const bool is_in_log = range_.begin >= contents.log.read_begin();
   for (const auto& queue : contents.queues.all()) {
     if (!policy.consumers.is_tiered(queue->name.topic)) continue;
     const auto retention = policy.consumers.retention(queue->name.topic, policy.config);
     const auto* known = catalog_.find(queue->name);
-    const auto from = known != nullptr
-                        ? known->end
-                        : first_younger(contents, *queue, {policy.clock, policy.now, retention});
+    auto from = known != nullptr ? known->end : queue->units.min();
+    // Expired messages of the log are uploaded, too, since the retention may be a mistake.
+    if (known == nullptr && !is_in_log)
+      from = first_younger(contents, *queue, {policy.clock, policy.now, retention});
+    else if (known == nullptr)
+      if (const auto first = queue->units.first_at_or_behind(range_.begin)) from = *first;
     sources_.push_back(
       {static_cast<int>(std::bit_width(static_cast<std::uint64_t>(retention.count()))),
        queue,
@@ -71,7 +54,7 @@ caf::expected<std::optional<range_builder::object>> range_builder::next() {
     if (block_.empty()) continue;
     if (bytes.size() > sizes_.block_bytes)
       bytes.reserve(sizes_.object_bytes + 2 * sizes_.block_bytes);
-    auto& block = table_.blocks.back();
+    auto& block = index_.blocks().back();
     block.at = std::ssize(bytes);
     append_frame(bytes, name, block_, frame_kind::block);
     block.bytes = std::ssize(bytes) - block.at;
@@ -80,7 +63,7 @@ caf::expected<std::optional<range_builder::object>> range_builder::next() {
     range_.object_bytes.push_back(std::ssize(bytes));
     return std::optional{object{name, byte_block{std::move(bytes)}}};
   }
-  if (table_.blocks.empty() || range_.index_bytes > 0) return std::optional<object>{};
+  if (index_.blocks().empty() || range_.index_bytes > 0) return std::optional<object>{};
   return std::optional{make_index()};
 }
 
@@ -117,56 +100,31 @@ void range_builder::add_record(source& from, queue_offset offset,
   const auto time = std::clamp<wall_time_ms>(record.store_timestamp, 0, time_max_);
   auto& entry = from.entry;
   if (entry.end.value == 0) entry = {entry.queue, offset, offset, range_.begin, {}, time};
+  if (entry.first == entry.end) entry.first_time = time;
   if (block_.empty()) {
     if (from.section.block_count++ == 0) {
       from.section.first = entry.end;
-      from.section.first_block = std::ssize(table_.blocks);
+      from.section.first_block = std::ssize(index_.blocks());
     }
-    table_.blocks.push_back({offset, std::ssize(range_.object_bytes), 0, 0, time, time});
+    index_.blocks().push_back({offset, std::ssize(range_.object_bytes), 0, 0, time, time});
   }
   if (offset > entry.end) entry.gaps.push_back({entry.end, offset});
   from.section.end = entry.end = offset + 1;
   entry.last = record.position;
-  auto& block = table_.blocks.back();
-  for (auto* oldest : {&block.oldest, &range_.oldest})
-    *oldest = std::min(*oldest, time);
-  for (auto* newest : {&block.newest, &range_.newest, &entry.last_time})
+  range_.oldest = std::min(range_.oldest, time);
+  for (auto* newest : {&range_.newest, &entry.last_time})
     *newest = std::max(*newest, time);
   block_.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  add_lookup(lookup_hash(record.position));
-  keys_.clear();
-  dispatch(record, contents_.delays, from.stored->key_seed, &keys_);
-  for (const auto& key : keys_)
-    add_lookup(lookup_hash(key.hash));
-}
-
-void range_builder::add_lookup(std::uint32_t hash) {
-  const auto entry = big_endian_pair(hash, static_cast<std::uint32_t>(table_.blocks.size() - 1));
-  if (auto& page = pages_[hash % pages_.size()]; !page.ends_with(entry)) page += entry;
+  index_.add(record, time, from.stored->key_seed);
 }
 
 range_builder::object range_builder::make_index() {
-  std::map<local_queue, range_table::section> sections;
+  range_index::section_map sections;
   for (const auto& one : catalog_.queues)
     sections[one.queue] = {one.queue, one.end, one.end};
   for (const auto& one : sources_)
     if (one.section.block_count > 0) sections[one.section.queue] = one.section;
-  for (const auto& [queue, section] : sections)
-    table_.sections.push_back(section);
-  const auto name = range_.index_name();
-  byte_block::bytes bytes;
-  append_frame(bytes, name, encode_table(table_), frame_kind::table);
-  range_.table_bytes = std::ssize(bytes);
-  range_.index_bytes = slot_address(range_, range_.pages).at;
-  for (const auto& page : pages_) {
-    const std::int64_t size = frame_header_bytes + std::ssize(page);
-    append_frame(bytes, name, big_endian_pair(range_.index_bytes, size), frame_kind::plain);
-    range_.index_bytes += size;
-  }
-  bytes.reserve(static_cast<std::size_t>(range_.index_bytes));
-  for (auto& page : pages_)
-    append_frame(bytes, name, std::exchange(page, {}), frame_kind::plain);
-  return {name, byte_block{std::move(bytes)}};
+  return {range_.index_name(), index_.encode(range_, sections)};
 }
 
 tier_catalog range_builder::finish() {
@@ -179,7 +137,7 @@ tier_catalog range_builder::finish() {
     catalog_.queues.push_back(entry);
   catalog_.uploaded_until = range_.end;
   catalog_.complete_until = std::max(catalog_.complete_until, range_.end);
-  if (!table_.blocks.empty()) catalog_.ranges.push_back(std::move(range_));
+  if (!index_.blocks().empty()) catalog_.ranges.push_back(std::move(range_));
   return std::move(catalog_);
 }
 

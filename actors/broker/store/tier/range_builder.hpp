@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "actors/broker/store/tier/range_index.hpp"
 #include "actors/broker/store/tier/tier_expiry.hpp"
 
 namespace cafmq {
@@ -42,7 +43,6 @@ private:
 
   caf::expected<bool> read_block(source& from);
   void add_record(source& from, queue_offset offset, std::span<const std::uint8_t> bytes);
-  void add_lookup(std::uint32_t hash);
   object make_index();
 
   const store_contents& contents_;
@@ -52,10 +52,8 @@ private:
   tier_range range_;
   std::vector<source> sources_;
   std::size_t current_ = 0;
-  range_table table_;
-  std::vector<std::string> pages_;
+  range_index index_;
   std::string block_;
-  std::vector<index_key> keys_;
 };
 
 } // namespace cafmq

@@ -3,6 +3,9 @@
 #include <new>
 #include <utility>
 
+#include "actors/broker/store/tier/tier_health.hpp"
+#include "actors/broker/store/tier/tier_location.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -17,8 +20,9 @@ caf::error tier_unavailable(const std::string& reason) {
   return make_error(errc::service_not_available, "tiered storage cannot be read: " + reason);
 }
 
-caf::expected<std::shared_ptr<const tier_frame>>
-decode_response(const frame_address& address, const caf::expected<byte_block>& bytes) {
+} // namespace
+
+fetched_frame frame_in(const frame_address& address, const caf::expected<byte_block>& bytes) {
   if (!bytes) return bytes.error();
   try {
     if (auto frame = decode_frame(address, bytes->view()))
@@ -30,13 +34,26 @@ decode_response(const frame_address& address, const caf::expected<byte_block>& b
                                            + std::to_string(address.at));
 }
 
-} // namespace
+void note_failed_read(tier_state& state, const frame_address& address, const caf::error& why) {
+  if (is_object_lost(why) && is_given_up(*state.catalog(), address.object)) return;
+  ++state.failures;
+  state.health().read_failed(address, why);
+}
+
+bool tier_access::is_lost(const frame_address& address) const {
+  const auto failed = failed_.find(address);
+  return failed != failed_.end() && is_object_lost(failed->second)
+         && cache_.state_.health().is_located;
+}
 
 const tier_frame* tier_access::need(const frame_address& address) {
   if (const auto held = held_.find(address); held != held_.end()) return held->second.get();
   const auto cached = cache_.by_address_.find(address);
   if (cached == cache_.by_address_.end()) {
-    missing_.insert(address);
+    if (const auto failed = failed_.find(address); failed != failed_.end() || timeout_)
+      failure_ = tier_unavailable(sentence(failed != failed_.end() ? failed->second : timeout_));
+    else
+      missing_.insert(address);
     return nullptr;
   }
   const auto entry = cached->second;
@@ -63,12 +80,15 @@ tier_cache::request_id tier_cache::start(request fresh) {
 
 /// False: the request waits, and has been moved.
 bool tier_cache::attempt(request_id id, request& one) {
+  one.access.failure_ = caf::error{};
   one.attempt(one.access);
   if (!one.access.is_waiting()) return true;
   if (!objects_ || requests_.size() >= tier_requests_max) {
-    one.fail(tier_unavailable(objects_ ? "too many reads are waiting; try again"
-                                       : "store.tieredStoreFilePath is not set on this replica"));
-    return true;
+    one.access.missing_.clear();
+    one.access.timeout_ =
+      make_error(errc::io_error, objects_ ? "too many reads are waiting; try again"
+                                          : "store.tieredStoreFilePath is not set on this replica");
+    return attempt(id, one);
   }
   for (const auto& address : one.access.missing_) {
     const auto [waiting, is_new] = fetches_.try_emplace(address);
@@ -80,13 +100,21 @@ bool tier_cache::attempt(request_id id, request& one) {
   return false;
 }
 
-void tier_cache::give_up(request_id id, const std::string& reason) {
-  const auto found = requests_.extract(id);
-  if (found.empty()) return;
-  for (const auto& address : found.mapped().access.missing_)
+void tier_cache::give_up(request_id id, impatience why) {
+  const auto known = requests_.find(id);
+  if (known == requests_.end()
+      || (why == impatience::if_no_progress
+          && (known->second.has_progress || !known->second.access.has_local_result)))
+    return;
+  const auto found = requests_.extract(known);
+  auto& access = found.mapped().access;
+  access.timeout_ = make_error(errc::request_timeout, "it did not respond in time");
+  if (why != impatience::optional)
+    note_failed_read(state_, *access.missing_.begin(), access.timeout_);
+  for (const auto& address : std::exchange(access.missing_, {}))
     if (const auto waiting = fetches_.find(address); waiting != fetches_.end())
       waiting->second.erase(id);
-  found.mapped().fail(tier_unavailable(reason));
+  attempt(id, found.mapped());
 }
 
 void tier_cache::fetch_queued() {
@@ -101,12 +129,11 @@ void tier_cache::fetch_queued() {
 void tier_cache::fetch(const frame_address& address) {
   ++in_flight_;
   ++state_.reads;
-  objects_->get(address.object, address.at, address.bytes,
-                [this, address, post = post_](const caf::expected<byte_block>& bytes) {
-                  post([this, address, frame = decode_response(address, bytes)] {
-                    finish_fetch(address, frame);
-                  });
-                });
+  objects_->get(
+    address.object, address.at, address.bytes,
+    [this, address, post = post_](const caf::expected<byte_block>& bytes) {
+      post([this, address, frame = frame_in(address, bytes)] { finish_fetch(address, frame); });
+    });
 }
 
 void tier_cache::finish_fetch(const frame_address& address, const fetched_frame& frame) {
@@ -114,17 +141,20 @@ void tier_cache::finish_fetch(const frame_address& address, const fetched_frame&
   const auto waiting = std::move(fetches_.at(address));
   fetches_.erase(address);
   fetch_queued();
-  if (!frame) {
-    ++state_.failures;
-    for (const auto id : waiting)
-      give_up(id, sentence(frame.error()));
-    return;
+  if (frame) {
+    state_.read_bytes += address.bytes;
+    state_.health().read_succeeded(address);
+    insert({address, *frame, (*frame)->memory_bytes(), waiting.empty()});
+  } else {
+    note_failed_read(state_, address, frame.error());
   }
-  state_.read_bytes += address.bytes;
-  insert({address, *frame, (*frame)->memory_bytes(), waiting.empty()});
   for (const auto id : waiting) {
+    requests_.at(id).has_progress = true;
     auto& access = requests_.at(id).access;
-    access.held_.emplace(address, *frame);
+    if (frame)
+      access.held_.emplace(address, *frame);
+    else
+      access.failed_.emplace(address, frame.error());
     access.missing_.erase(address);
     if (!access.is_waiting()) attempt(id, requests_.extract(id).mapped());
   }

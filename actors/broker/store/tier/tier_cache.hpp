@@ -14,19 +14,30 @@ namespace cafmq {
 /// Runs a function in the thread of the owner, or never if that has ended. Any thread may call it.
 using task_poster = std::function<void(std::function<void()>)>;
 
+using fetched_frame = caf::expected<std::shared_ptr<const tier_frame>>;
+/// Errors: that of `bytes`; store_corrupt.
+fetched_frame frame_in(const frame_address& address, const caf::expected<byte_block>& bytes);
+/// Counts and reports it, unless the object is lost and given up.
+void note_failed_read(tier_state& state, const frame_address& address, const caf::error& why);
+
 class tier_cache;
 
 /// One request's view of the cache. A request that lacks a frame returns any result, and is run
-/// again when the frame has come. It holds what it has used, so it ends with a cache of any size.
+/// again when the frame has come or failed. It holds what it has used, so it ends with a cache of
+/// any size.
 class tier_access {
 public:
   explicit tier_access(tier_cache& cache) : cache_(cache) {}
 
-  /// Null: it is being fetched.
+  /// Null: it is being fetched, or cannot be read.
   const tier_frame* need(const frame_address& address);
   /// The same, but the request does not wait, and the cache may decline.
   const tier_frame* prefetch(const frame_address& address);
   bool is_waiting() const { return !missing_.empty(); }
+  /// Whether the right location has said that the frame is missing or corrupt.
+  bool is_lost(const frame_address& address) const;
+  /// Why `need` has last returned null without waiting: service_not_available, or no error.
+  const caf::error& failure() const { return failure_; }
   /// The frames so far are not needed any more.
   void release() { held_.clear(); }
 
@@ -37,6 +48,7 @@ public:
     std::map<log_position, byte_block> found;
   };
   key_search search;
+  bool has_local_result = false; ///< which is better than a long wait
 
 private:
   friend class tier_cache;
@@ -44,6 +56,9 @@ private:
   tier_cache& cache_;
   std::map<frame_address, std::shared_ptr<const tier_frame>> held_;
   std::set<frame_address> missing_;
+  std::map<frame_address, caf::error> failed_;
+  caf::error failure_;
+  caf::error timeout_; ///< no further frame is fetched
 };
 
 /// Fetches frames, and keeps the most recently used ones. For one thread, which it never blocks.
@@ -57,20 +72,23 @@ public:
       : objects_(std::move(objects)), state_(state), bytes_max_(bytes_max), post_(std::move(post)) {
   }
 
-  /// Calls `done` with the result of the first attempt that lacks nothing, or with
-  /// service_not_available. Returns 0 if it has done so already.
+  /// Calls `done` with the result of the first attempt that waits for nothing. Returns 0 if
+  /// it has done so already.
   template <class T>
   request_id run(std::function<caf::expected<T>(tier_access&)> attempt,
                  const object_store::callback<T>& done) {
-    return start({tier_access{*this},
-                  [done, read = std::move(attempt)](tier_access& access) {
+    return start({tier_access{*this}, [done, read = std::move(attempt)](tier_access& access) {
                     auto result = read(access);
                     if (!access.is_waiting()) done(std::move(result));
-                  },
-                  [done](caf::error why) { done(std::move(why)); }});
+                  }});
   }
-  /// Fails a request if it still waits.
-  void give_up(request_id id, const std::string& reason);
+  enum class impatience : std::uint8_t {
+    optional,       ///< the caller can do without the tier
+    if_no_progress, ///< only a request with a local result, for which nothing has come
+    failure,
+  };
+  /// If the request still waits, it runs once more with the frames that it has.
+  void give_up(request_id id, impatience why);
 
 private:
   friend class tier_access;
@@ -78,7 +96,7 @@ private:
   struct request {
     tier_access access;
     std::function<void(tier_access&)> attempt;
-    std::function<void(caf::error)> fail;
+    bool has_progress = false;
   };
   struct entry {
     frame_address address;
@@ -86,7 +104,6 @@ private:
     std::int64_t bytes = 0;
     bool is_unused = false; ///< since it was read ahead
   };
-  using fetched_frame = caf::expected<std::shared_ptr<const tier_frame>>;
 
   request_id start(request fresh);
   bool attempt(request_id id, request& one);

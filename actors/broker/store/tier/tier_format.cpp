@@ -38,6 +38,34 @@ void fields(auto& io, is<tier_catalog> auto& x) {
   io(x.sequence, x.writer, x.time, x.log_id, x.epoch.number, x.epoch.start, x.position, x.lineages,
      x.restored_at, x.uploaded_until, x.complete_until, x.queues, x.ranges);
 }
+void fields(auto& io, is<obsolete_mark> auto& x) { io(x.end, x.time); }
+void fields(auto& io, is<obsolete_name> auto& x) { io(x.name, x.time); }
+void fields(auto& io, is<deleted_queue> auto& x) { io(x.queue, x.since, x.last, x.time); }
+
+/// Of a queue with expired messages that wait.
+struct shown_part {
+  std::int64_t number = 0; ///< in the catalog
+  tier_start start{};
+  std::vector<obsolete_mark> expired{};
+};
+struct index_replacement {
+  std::int64_t number = 0; ///< of the range
+  std::string name{};
+};
+void fields(auto& io, is<shown_part> auto& x) {
+  io(x.number, x.start.first, x.start.since, x.start.first_time, x.expired);
+}
+void fields(auto& io, is<index_replacement> auto& x) { io(x.number, x.name); }
+void later_fields(auto& io, is<tier_catalog> auto& x, auto& shown, auto& indexes) {
+  io(x.established, x.superseded, x.deleted, x.replaced, x.granted, x.given_up, shown, indexes);
+}
+
+void begin_at(tier_queue& queue, const tier_start start) {
+  queue.first = start.first;
+  queue.since = start.since;
+  queue.first_time = start.first_time;
+}
+
 void fields(auto& io, is<tier_block> auto& x) {
   io(x.first, x.object, x.at, x.bytes, x.oldest, x.newest);
 }
@@ -140,6 +168,11 @@ bool is_path_part(std::string_view name) {
          && name.find('\0') == std::string_view::npos;
 }
 
+bool is_object_name(std::string_view name) {
+  const auto slash = name.find('/');
+  return is_path_part(name.substr(0, slash)) && is_path_part(name.substr(slash + 1));
+}
+
 bool is_consistent(const range_table& table) {
   return std::ranges::is_sorted(table.sections, {}, &range_table::section::queue)
          && std::ranges::all_of(table.blocks, is_frame_size, &tier_block::bytes)
@@ -152,11 +185,10 @@ bool is_consistent(const range_table& table) {
 bool is_consistent(const tier_catalog& catalog) {
   log_position end;
   for (const auto& one : catalog.ranges) {
-    const auto slash = one.name.find('/');
     if (one.begin < end || one.end <= one.begin || !is_frame_size(one.table_bytes) || one.pages < 1
         || std::max(one.pages, one.index_bytes) > UINT32_MAX
         || std::ranges::any_of(one.object_bytes, [](auto bytes) { return bytes > UINT32_MAX; })
-        || !is_path_part(one.name.substr(0, slash)) || !is_path_part(one.name.substr(slash + 1)))
+        || !is_object_name(one.name))
       return false;
     end = one.end;
   }
@@ -166,6 +198,43 @@ bool is_consistent(const tier_catalog& catalog) {
          && std::ranges::all_of(catalog.queues, [](const auto& one) {
               return one.first < one.end && is_path_part(one.queue.topic.value);
             });
+}
+
+bool decode_later_fields(decoder& from, tier_catalog& catalog) {
+  std::vector<shown_part> shown;
+  std::vector<index_replacement> indexes;
+  later_fields(from, catalog, shown, indexes);
+  for (auto& [number, start, expired] : shown) {
+    if (number >= std::ssize(catalog.queues)) return false;
+    auto& queue = catalog.queues[static_cast<std::size_t>(number)];
+    if (!queue.expired.empty() || expired.empty() || expired.back().end != start.since.value
+        || !std::ranges::is_sorted(expired, {}, &obsolete_mark::end) || start.first < queue.first
+        || start.first > queue.end)
+      return false;
+    queue.expired_from = queue.start();
+    queue.expired = std::move(expired);
+    begin_at(queue, start);
+  }
+  for (auto& [number, name] : indexes) {
+    if (number >= std::ssize(catalog.ranges) || !is_object_name(name)) return false;
+    catalog.ranges[static_cast<std::size_t>(number)].new_index = std::move(name);
+  }
+  return from.is_valid && std::ranges::is_sorted(catalog.given_up);
+}
+
+/// Where a block may begin: a record or an LZ4 frame follows the header. The last is the end.
+std::vector<std::size_t> possible_block_starts(std::span<const std::uint8_t> object) {
+  constexpr std::int32_t lz4_magic = 0x04224D18;
+  std::vector<std::size_t> starts{0};
+  for (std::size_t at = frame_header_bytes; at + 13 <= object.size(); ++at) {
+    const auto method = object[at + 4];
+    if (method > static_cast<std::uint8_t>(compression::lz4)) continue;
+    const auto magic = load_big_endian<std::int32_t>(&object[at + (method == 0 ? 9 : 5)]);
+    if (method == 0 ? magic == record_magic_v1 || magic == record_magic_v2 : magic == lz4_magic)
+      starts.push_back(at);
+  }
+  starts.push_back(object.size());
+  return starts;
 }
 
 std::optional<std::int64_t> number_before_dash(std::string_view text) {
@@ -259,6 +328,69 @@ std::optional<tier_frame> decode_frame(const frame_address& address, std::string
   return frame;
 }
 
+std::optional<frame_address>
+for_each_block(const std::string& name, std::string_view object,
+               const std::function<void(const frame_address&, const tier_frame&)>& visit) {
+  // Only one large record makes a block longer, and it has few such places, unless by malice.
+  constexpr std::size_t usual_bytes_max = std::size_t{2} * 1024 * 1024;
+  const auto raw = tier_coding::bytes_of(object);
+  const auto starts = tier_coding::possible_block_starts(raw);
+  const auto address_of = [&](std::size_t first, std::size_t last) {
+    return frame_address{name, static_cast<std::int64_t>(starts[first]),
+                         static_cast<std::int64_t>(starts[last] - starts[first]),
+                         frame_kind::block};
+  };
+  const auto end_of_block = [&](std::size_t first) -> std::optional<std::size_t> {
+    const auto at = starts[first];
+    if (raw.size() - at < 13) return std::nullopt;
+    const auto stated = static_cast<std::size_t>(std::max(record_size(raw.subspan(at + 5)), 0));
+    const auto limit = raw[at + 4] == 0 ? at + usual_bytes_max + stated : raw.size();
+    auto crc = tier_coding::frame_crc(name, static_cast<std::int64_t>(at), raw.subspan(at, 4));
+    auto done = at + 4;
+    for (auto last = first + 1; last < starts.size() && starts[last] <= limit; ++last) {
+      if (starts[last] <= done) continue;
+      crc = crc32(raw.subspan(done, starts[last] - done), crc);
+      done = starts[last];
+      if (crc != load_big_endian<std::uint32_t>(&raw[at])) continue;
+      const auto address = address_of(first, last);
+      if (const auto frame = decode_frame(address, object.substr(at, done - at))) {
+        visit(address, *frame);
+        return last;
+      }
+    }
+    return std::nullopt;
+  };
+  std::optional<frame_address> fault;
+  for (std::size_t first = 0; first + 1 < starts.size();) {
+    const auto end = end_of_block(first);
+    if (const auto skipped = address_of(first, first + 1); !end && !fault)
+      fault = skipped;
+    else if (!end && fault->at + fault->bytes == skipped.at)
+      fault->bytes += skipped.bytes;
+    first = end.value_or(first + 1);
+  }
+  return fault;
+}
+
+void measure_index(tier_range& range, std::string_view object) {
+  const auto raw = tier_coding::bytes_of(object);
+  if (std::ssize(raw) < frame_header_bytes) return;
+  auto found = range;
+  found.index_bytes = std::ssize(raw);
+  auto crc = tier_coding::frame_crc(range.index_name(), 0, raw.first(4));
+  for (std::size_t end = 5; end <= raw.size(); ++end) {
+    crc = crc32(raw.subspan(end - 1, 1), crc);
+    if (crc != load_big_endian<std::uint32_t>(raw.data())) continue;
+    found.table_bytes = static_cast<std::int64_t>(end);
+    const auto slot = decode_frame(slot_address(found, 0), object.substr(end, page_slot_bytes));
+    const auto page = slot ? page_address(found, slot->contents) : std::nullopt;
+    if (!page || page->at < slot_address(found, 1).at) continue;
+    range.table_bytes = found.table_bytes;
+    range.pages = (page->at - found.table_bytes) / page_slot_bytes;
+    return;
+  }
+}
+
 std::string encode_table(const range_table& table) {
   tier_coding::encoder to;
   to(tier_coding::format, table.sections, table.blocks);
@@ -266,8 +398,20 @@ std::string encode_table(const range_table& table) {
 }
 
 byte_block encode_catalog(const saved_catalog& saved) {
+  auto catalog = saved.catalog;
+  std::vector<tier_coding::shown_part> shown;
+  std::vector<tier_coding::index_replacement> indexes;
+  for (auto& queue : catalog.queues) {
+    if (queue.expired.empty()) continue;
+    shown.push_back({&queue - catalog.queues.data(), queue.start(), queue.expired});
+    tier_coding::begin_at(queue, queue.kept());
+  }
+  for (const auto& range : catalog.ranges)
+    if (!range.new_index.empty())
+      indexes.push_back({&range - catalog.ranges.data(), range.new_index});
   tier_coding::encoder to;
-  to(tier_coding::format, saved.catalog, saved.metadata);
+  to(tier_coding::format, catalog, saved.metadata);
+  tier_coding::later_fields(to, catalog, shown, indexes);
   byte_block::bytes object;
   append_frame(object, saved.name, to.text, frame_kind::table);
   return byte_block{std::move(object)};
@@ -276,8 +420,12 @@ byte_block encode_catalog(const saved_catalog& saved) {
 std::optional<saved_catalog> decode_catalog(const std::string& name, std::string_view bytes) {
   const auto frame = decode_frame({name, 0, std::ssize(bytes)}, bytes);
   saved_catalog saved{name};
-  if (!frame || !tier_coding::decode(frame->contents, saved.catalog, saved.metadata)
-      || !tier_coding::is_consistent(saved.catalog))
+  if (!frame) return std::nullopt;
+  tier_coding::decoder from{frame->contents};
+  if (from.number() != tier_coding::format) return std::nullopt;
+  from(saved.catalog, saved.metadata);
+  if (!from.is_valid || !tier_coding::is_consistent(saved.catalog)
+      || (!from.rest.empty() && !tier_coding::decode_later_fields(from, saved.catalog)))
     return std::nullopt;
   return saved;
 }
@@ -298,10 +446,11 @@ std::string name_of(const tier_catalog& catalog) {
 }
 
 std::optional<catalog_name> parse_catalog_name(std::string_view name) {
+  if (name.substr(0, name.find('/')) != catalog_folder) return std::nullopt;
   name.remove_prefix(name.find('/') + 1);
   const auto dash = name.find('-');
   const auto sequence = tier_coding::number_before_dash(name.substr(dash + 1));
-  if (!sequence) return std::nullopt;
+  if (!sequence || *sequence > tier_coding::number_max) return std::nullopt;
   return catalog_name{std::string{name.substr(0, dash)}, *sequence,
                       std::string{name.substr(name.rfind('-') + 1)}};
 }

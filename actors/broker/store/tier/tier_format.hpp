@@ -1,6 +1,7 @@
 #pragma once
 
 #include <compare>
+#include <functional>
 #include <optional>
 #include <string_view>
 
@@ -17,7 +18,8 @@ namespace cafmq {
 //   index object  the table (`range_table`), one slot per page, the pages
 //   slot          where a page is: place 8, bytes 8
 //   page          hash of a key or of a log position 4, block number 4; repeated
-//   catalog       one frame: `tier_catalog`, and in the bucket the metadata
+//   catalog       one frame: `tier_catalog`, and in the bucket the metadata. What release 1.2 lacks
+//                 comes last, where it does not look; for it a queue includes what waits
 //
 // Tables and catalogs begin with a format number. Their numbers are LEB128; the others are
 // big-endian.
@@ -72,6 +74,11 @@ inline frame_address table_address(const tier_range& range) {
 inline frame_address block_address(const tier_range& range, const tier_block& block) {
   return {range.object_name(block.object), block.at, block.bytes, frame_kind::block};
 }
+/// False once the catalog has ceased to list the block's object.
+inline bool has_object(const tier_range& range, const tier_block& block) {
+  return block.object < std::ssize(range.object_bytes)
+         && range.object_bytes[static_cast<std::size_t>(block.object)] > 0;
+}
 inline frame_address slot_address(const tier_range& range, std::int64_t page) {
   return {range.index_name(), range.table_bytes + page * page_slot_bytes, page_slot_bytes};
 }
@@ -93,6 +100,14 @@ void append_frame(byte_block::bytes& object, std::string_view name, std::string_
                   frame_kind kind);
 /// Trusts nothing in `bytes`. nullopt: they are corrupt, or of a later format. So for all decoders.
 std::optional<tier_frame> decode_frame(const frame_address& address, std::string_view bytes);
+
+/// Visits the intact blocks of a data object without its index: a frame ends where its CRC fits.
+/// Returns the first part that is no such block.
+std::optional<frame_address>
+for_each_block(const std::string& name, std::string_view object,
+               const std::function<void(const frame_address&, const tier_frame&)>& visit);
+/// Sets `table_bytes` and `pages` by the index object of the range, unless that is corrupt.
+void measure_index(tier_range& range, std::string_view object);
 
 std::string encode_table(const range_table& table);
 /// In the log, name and metadata are empty.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/tier/tier_location.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -12,12 +13,7 @@ namespace {
 
 constexpr int read_ahead_frames = 24;
 constexpr std::size_t ranges_searched_together = 16;
-
-caf::error not_readable() {
-  return make_error(
-    errc::service_not_available,
-    "the message is in tiered storage, but was not found there; run cafmq store verify");
-}
+constexpr int lost_tables_max = 8;
 
 bool matches_query(const record_view& record, const query_messages& query) {
   if (record.topic != query.topic.value || record.store_timestamp < query.begin
@@ -47,8 +43,19 @@ const tier_frame* tier_reader::need(const frame_address& address) {
   return access_ == nullptr ? nullptr : access_->need(address);
 }
 
+bool tier_reader::is_skipped(const frame_address& address) const {
+  return access_ != nullptr && access_->is_lost(address) && is_given_up(catalog_, address.object);
+}
+
+caf::error tier_reader::not_readable() const {
+  if (access_ != nullptr && access_->failure()) return access_->failure();
+  return make_error(
+    errc::service_not_available,
+    "the message is in tiered storage, but was not found there; run cafmq store verify");
+}
+
 /// Interpolation needs one or two tables if the traffic was even. Each third step bisects, which
-/// bounds the other cases.
+/// bounds the other cases. A neighbour stands in for a table that is lost, or lacks the queue.
 std::optional<tier_reader::place> tier_reader::locate(const tier_queue& queue,
                                                       queue_offset offset) {
   auto ranges = catalog_.ranges_of(queue.since, queue.last);
@@ -58,44 +65,63 @@ std::optional<tier_reader::place> tier_reader::locate(const tier_queue& queue,
       step % 3 == 0 ? 0.5 : static_cast<double>(offset - first) / static_cast<double>(end - first);
     const auto guess = std::min(
       ranges.size() - 1, static_cast<std::size_t>(share * static_cast<double>(ranges.size())));
-    const auto* frame = need(table_address(ranges[guess]));
-    const auto* section = frame == nullptr ? nullptr : frame->table.find(queue.queue);
-    if (section == nullptr) break;
+    const tier_frame* frame = nullptr;
+    const range_table::section* section = nullptr;
+    auto at = guess;
+    int lost = 0;
+    for (std::size_t tried = 0; section == nullptr; ++tried) {
+      if (tried == ranges.size())
+        return lost > 0 ? std::nullopt : std::optional{place{nullptr, {}, end}};
+      at = (guess + tried) % ranges.size();
+      const auto address = table_address(ranges[at]);
+      if ((frame = need(address)) != nullptr)
+        section = frame->table.find(queue.queue);
+      else if (!is_skipped(address)
+               && (access_ == nullptr || !access_->is_lost(address) || ++lost > lost_tables_max))
+        return std::nullopt;
+    }
     if (offset < section->first) {
-      ranges = ranges.first(guess);
-      end = section->first;
+      ranges = ranges.first(at);
+      end = std::min(end, section->first);
     } else if (offset >= section->end) {
-      ranges = ranges.subspan(guess + 1);
-      first = section->end;
+      ranges = ranges.subspan(at + 1);
+      first = std::max(first, section->end);
     } else {
       const auto blocks = frame->table.blocks_of(*section);
       const auto behind = std::ranges::upper_bound(blocks, offset, {}, &tier_block::first);
-      if (behind == blocks.begin()) break;
-      return place{&ranges[guess], {behind - 1, blocks.end()}};
+      place found{&ranges[at], {}, behind == blocks.end() ? section->end : behind->first};
+      if (behind != blocks.begin() && has_object(ranges[at], *(behind - 1)))
+        found.blocks = {behind - 1, blocks.end()};
+      return found;
     }
   }
-  return std::nullopt;
+  return place{nullptr, {}, end};
 }
 
-caf::expected<void> tier_reader::read(const tier_queue& queue, queue_offset from,
-                                      const record_visitor& visit) {
+caf::expected<queue_offset> tier_reader::read(const tier_queue& queue, queue_offset from,
+                                              const record_visitor& visit) {
   const auto found = locate(queue, from);
   if (!found) return not_readable();
-  const auto* block = need(block_address(*found->range, found->blocks.front()));
+  if (found->blocks.empty()) return found->end;
+  const auto address = block_address(*found->range, found->blocks.front());
+  const auto* block = need(address);
+  if (block == nullptr && !is_skipped(address)) return not_readable();
   auto number = static_cast<std::size_t>(from - found->blocks.front().first);
-  if (block == nullptr || number >= block->records.size()) return not_readable();
-  while (number < block->records.size() && visit(from, block->record(number++)))
-    from = from + 1;
-  return caf::unit;
+  if (block == nullptr || number >= block->records.size()) return found->end;
+  auto next = from;
+  while (number < block->records.size() && visit(next, block->record(number++)))
+    next = next + 1;
+  return from;
 }
 
 void tier_reader::read_ahead(const tier_queue& queue, queue_offset from) {
   const auto found = locate(queue, from);
-  if (!found) return;
+  if (!found || found->blocks.empty()) return;
   int left = read_ahead_frames;
   const auto prefetch = [&](const tier_range& range, std::span<const tier_block> blocks) {
     for (auto block = blocks.begin(); block != blocks.end() && left > 0; ++block, --left)
-      access_->prefetch(block_address(range, *block));
+      if (has_object(range, *block) && !is_given_up(catalog_, range.object_name(block->object)))
+        access_->prefetch(block_address(range, *block));
   };
   prefetch(*found->range, found->blocks.subspan(1));
   for (const auto& range : catalog_.ranges_of(found->range->end, queue.last)) {
@@ -108,7 +134,7 @@ void tier_reader::read_ahead(const tier_queue& queue, queue_offset from) {
 
 caf::expected<wall_time_ms> tier_reader::rough_time(const tier_queue& queue, queue_offset offset) {
   const auto found = locate(queue, offset);
-  if (!found) return not_readable();
+  if (!found || found->blocks.empty()) return not_readable();
   return found->blocks.front().oldest;
 }
 
@@ -116,15 +142,22 @@ caf::expected<queue_offset>
 tier_reader::search(const tier_queue& queue, const std::function<bool(wall_time_ms)>& is_before) {
   if (!is_before(queue.first_time)) return queue.first;
   const auto ranges = catalog_.ranges_of(queue.since, queue.last);
-  const auto range = std::ranges::find_if_not(ranges, is_before, &tier_range::newest);
-  if (is_before(queue.last_time) || range == ranges.end()) return queue.end;
-  const auto* frame = need(table_address(*range));
-  const auto* section = frame == nullptr ? nullptr : frame->table.find(queue.queue);
-  if (section == nullptr) return not_readable();
+  auto range = std::ranges::find_if_not(ranges, is_before, &tier_range::newest);
+  if (is_before(queue.last_time)) return queue.end;
+  const tier_frame* frame = nullptr;
+  const range_table::section* section = nullptr;
+  for (;; ++range) {
+    if (range == ranges.end()) return queue.end;
+    frame = need(table_address(*range));
+    if (frame == nullptr && !is_skipped(table_address(*range))) return not_readable();
+    if (frame != nullptr && (section = frame->table.find(queue.queue)) != nullptr) break;
+  }
   const auto blocks = frame->table.blocks_of(*section);
   const auto block = std::ranges::find_if_not(blocks, is_before, &tier_block::newest);
   if (block == blocks.end()) return section->end;
+  if (!has_object(*range, *block)) return block->first;
   const auto* records = need(block_address(*range, *block));
+  if (is_skipped(block_address(*range, *block))) return block->first;
   if (records == nullptr) return not_readable();
   std::size_t older = 0;
   while (older < records->records.size()
@@ -139,8 +172,10 @@ std::optional<std::vector<std::uint32_t>> tier_reader::look_up(const tier_range&
   const auto* slot = need(slot_address(range, hash % range.pages));
   const auto address = slot == nullptr ? std::nullopt : page_address(range, slot->contents);
   const auto* page = address ? need(*address) : nullptr;
-  if (page == nullptr) return std::nullopt;
   std::vector<std::uint32_t> blocks;
+  if (page == nullptr && is_skipped(address.value_or(slot_address(range, hash % range.pages))))
+    return blocks;
+  if (page == nullptr) return std::nullopt;
   const auto* entries = reinterpret_cast<const std::uint8_t*>(page->contents.data());
   for (std::size_t i = 0; i + page_entry_bytes <= page->contents.size(); i += page_entry_bytes)
     if (load_big_endian<std::uint32_t>(entries + i) == hash)
@@ -157,16 +192,15 @@ bool tier_reader::visit_candidates(
   auto numbers = look_up(range, hash);
   if (!numbers || numbers->empty()) return numbers.has_value();
   const auto* frame = need(table_address(range));
-  if (frame == nullptr || std::ranges::max(*numbers) >= frame->table.blocks.size()) return false;
+  if (frame == nullptr) return is_skipped(table_address(range));
+  if (std::ranges::max(*numbers) >= frame->table.blocks.size()) return false;
   const auto& blocks = frame->table.blocks;
   std::ranges::reverse(*numbers);
   std::ranges::stable_sort(*numbers, std::greater{}, [&](auto one) { return blocks[one].newest; });
   for (const auto number : *numbers) {
-    const auto object = static_cast<std::size_t>(blocks[number].object);
-    if (object >= range.object_bytes.size() || range.object_bytes[object] == 0
-        || !is_wanted(blocks[number]))
-      continue;
+    if (!has_object(range, blocks[number]) || !is_wanted(blocks[number])) continue;
     const auto* block = need(block_address(range, blocks[number]));
+    if (block == nullptr && is_skipped(block_address(range, blocks[number]))) continue;
     if (block == nullptr || block->records.empty()) return false;
     const auto first = check_record(block->record(0)).record;
     const auto* queue = catalog_.find({{std::string{first.topic}}, first.queue});

@@ -13,7 +13,8 @@ bool is_search_complete(const std::map<log_position, byte_block>& found,
                         const query_messages& query);
 
 /// Finds messages in the tier. Each function has the error service_not_available while `access`
-/// waits for a frame, if it is null, or if the objects contradict the catalog.
+/// waits for a frame, if it is null, or if a frame cannot be read. They pass over what was given
+/// up.
 class tier_reader {
 public:
   /// A search by key costs two requests for each range.
@@ -24,8 +25,9 @@ public:
 
   using record_visitor = std::function<bool(queue_offset, std::span<const std::uint8_t>)>;
   /// Calls `visit` from `from` to the end of its block, until it returns false. Pre: `queue` has
-  /// that offset, as for the next two.
-  caf::expected<void> read(const tier_queue& queue, queue_offset from, const record_visitor& visit);
+  /// that offset, as for the next two. Returns `from`, or else where its lost messages end.
+  caf::expected<queue_offset> read(const tier_queue& queue, queue_offset from,
+                                   const record_visitor& visit);
   void read_ahead(const tier_queue& queue, queue_offset from);
   /// The store time of the first message in the block, which is not fetched.
   caf::expected<wall_time_ms> rough_time(const tier_queue& queue, queue_offset offset);
@@ -43,9 +45,12 @@ public:
 private:
   struct place {
     const tier_range* range = nullptr;
-    std::span<const tier_block> blocks; ///< from the one with the offset on
+    std::span<const tier_block> blocks; ///< from the one with the offset on; none: it is lost
+    queue_offset end;                   ///< the next block begins here
   };
   const tier_frame* need(const frame_address& address);
+  bool is_skipped(const frame_address& address) const;
+  caf::error not_readable() const;
   std::optional<place> locate(const tier_queue& queue, queue_offset offset);
   std::optional<std::vector<std::uint32_t>> look_up(const tier_range& range, std::uint32_t hash);
   using block_filter = std::function<bool(const tier_block&)>;

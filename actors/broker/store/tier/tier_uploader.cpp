@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/tier/tier_health.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/digest.hpp"
@@ -16,59 +17,22 @@ constexpr std::int64_t uploader_cache_bytes = std::int64_t{4} * 1024 * 1024;
 constexpr std::size_t read_back_bytes = 4'096;
 /// Other replicas get this long to repair a corrupt record before it is left out.
 constexpr std::chrono::seconds upload_repair_patience{60};
-/// Without a change, only a late write can have left an orphan.
-constexpr std::chrono::hours idle_sweep_interval{6};
-
-/// Uploads wait meanwhile.
-constexpr int removals_per_sweep_max = 1'000;
-
-bool has_dropped(const tier_range& range, const std::string& object) {
-  for (std::int64_t number = 0; const auto bytes : range.object_bytes) {
-    if (bytes == 0 && range.object_name(number) == object) return true;
-    ++number;
-  }
-  return false;
-}
 
 std::string short_id(const std::string& seed) { return sha256_hex(seed).substr(0, 12); }
 
-} // namespace
+/// At 1 MiB/s.
+std::chrono::seconds transfer_time(std::int64_t bytes) { return std::chrono::seconds{bytes >> 20}; }
 
-std::vector<object_store::listed_object>
-newest_catalogs(const std::vector<object_store::listed_object>& listed) {
-  std::map<std::pair<std::int64_t, std::string>, std::pair<std::string, std::int64_t>,
-           std::greater<>>
-    sorted;
-  for (const auto& one : listed)
-    if (const auto name = parse_catalog_name(one.name); name && one.bytes > 0)
-      sorted[{name->sequence, one.name}] = {name->lineage, one.bytes};
-  std::set<std::string> lineages;
-  std::vector<object_store::listed_object> result;
-  for (const auto& [key, value] : sorted)
-    if (lineages.insert(value.first).second) result.push_back({key.second, value.second});
-  return result;
-}
+} // namespace
 
 tier_uploader::tier_uploader(tier_uploader_parts parts)
     : parts_(std::move(parts)), state_(parts_.contents->sealed.tier),
-      tables_(parts_.objects, state_, uploader_cache_bytes, parts_.post) {}
-
-/// Goes on in this thread, unless the request has failed or this broker is no longer that master.
-template <class T, class Then>
-object_store::callback<T> tier_uploader::then(Then next) {
-  return [this, next = std::move(next), post = parts_.post,
-          writer = session_.writer](const caf::expected<T>& result) {
-    post([this, next, writer, result] {
-      if (writer != session_.writer) return;
-      if (parts_.contents->is_copy) return session_.builder.reset();
-      if (!result) return end_step(result.error());
-      if constexpr (std::is_void_v<T>)
-        next();
-      else
-        next(*result);
-    });
-  };
-}
+      tables_(parts_.objects, state_, uploader_cache_bytes, parts_.post),
+      monitor_(parts_.contents, parts_.objects, parts_.post, [this] {
+        if (round_.policy && !parts_.contents->is_copy
+            && round_.epoch.number == parts_.contents->epochs.newest())
+          run_next();
+      }) {}
 
 void tier_uploader::advance(tier_round round) {
   if (round.epoch != round_.epoch || session_.writer.empty()) {
@@ -76,62 +40,95 @@ void tier_uploader::advance(tier_round round) {
     session_.writer = short_id(former + parts_.store_id + " " + std::to_string(round.epoch.number)
                                + " " + std::to_string(round.policy->now));
   }
-  if (round.policy != round_.policy) session_.postponed.clear();
+  const bool has_new_policy = round.policy != round_.policy;
+  const bool has_new_catalog = round.catalog != round_.catalog;
+  if (has_new_policy) session_.postponed.clear();
   round_ = std::move(round);
+  monitor_.set_time(round_.time);
+  if (const auto& config = round_.policy->config; has_new_policy || has_new_catalog)
+    monitor_.advance({round_.policy->log_id, give_up_in(config), config.clean_resource_interval,
+                      true, round_.time});
+  if (const auto waited = round_.time - session_.requested_at;
+      session_.running && waited >= tier_response_limit + session_.patience) {
+    session_.problems[*session_.running] = no_response_text(waited);
+    report_problems();
+  }
   run_next();
+}
+
+bool tier_uploader::begins(step next) {
+  if (session_.postponed.contains(next)) return false;
+  session_.running = next;
+  return true;
 }
 
 void tier_uploader::run_next() {
   if (session_.running || catalog().sequence < session_.awaited) return;
-  const auto begins = [this](step next) {
-    if (!session_.postponed.contains(next)) session_.running = next;
-    return session_.running.has_value();
-  };
   if (session_.claimed == 0) {
-    if (begins(step::claim)) claim();
+    session_.must_fork |=
+      round_.is_restored || round_.policy->config.restored_at_ms > catalog().restored_at;
+    // Without the bucket, because the next start would not know that the store is a copy.
+    const bool forks_at_once = session_.must_fork && !state_.is_incomplete;
+    if ((forks_at_once || monitor_.is_located()) && begins(step::claim))
+      forks_at_once ? finish_claim(catalog(), true) : claim();
     return;
   }
-  const bool is_published = session_.published == catalog().sequence;
-  if (!is_published && begins(step::publish)) return publish();
+  if (!monitor_.is_located()) return;
+  if (session_.published != catalog().sequence && begins(step::publish)) return publish();
   // These take turns, because each can have work for longer than a policy lasts.
-  for (int tried = 0; tried < 3; ++tried) {
-    const auto turn = session_.turns++ % 3;
-    if (turn == 0 && begins(step::expire)) return expire();
-    if (turn == 1 && is_published && is_sweep_due() && begins(step::sweep)) return sweep();
-    if (turn != 2) continue;
-    if (const auto end = upload_end();
-        end > catalog().uploaded_until && !awaits_repair(end) && begins(step::upload))
-      return begin_upload(end);
-  }
+  for (int tried = 0; tried < 4; ++tried)
+    if (take_turn(session_.turns++ % 4)) return;
 }
 
-void tier_uploader::begin_upload(log_position end) {
-  session_.builder = std::make_unique<range_builder>(
-    *parts_.contents, *round_.policy, catalog(), end,
-    catalog().lineages.back() + "/" + std::to_string(catalog().sequence + 1) + "-" + session_.writer
-      + "-" + std::to_string(++session_.uploads),
-    parts_.sizes);
-  upload(end);
+/// Returns whether a step has begun.
+bool tier_uploader::take_turn(std::int64_t turn) {
+  if (turn == 0) {
+    if (!begins(step::expire)) return false;
+    expire();
+  } else if (turn == 1) {
+    if (session_.published != catalog().sequence || !is_survey_due() || !begins(step::survey))
+      return false;
+    survey();
+  } else if (turn == 2) {
+    const auto* range = range_to_repair();
+    if (range == nullptr && session_.problems.erase(step::repair) > 0) report_problems();
+    if (range == nullptr || !monitor_.confirm() || !begins(step::repair)) return false;
+    repair(*range);
+  } else {
+    const auto end = upload_end();
+    if (end <= catalog().uploaded_until || catalog().established == 0 || awaits_repair(end)
+        || !monitor_.confirm() || !begins(step::upload))
+      return false;
+    session_.builder = std::make_unique<range_builder>(*parts_.contents, *round_.policy, catalog(),
+                                                       end, next_name(), parts_.sizes);
+    upload(end);
+  }
+  return true;
+}
+
+std::string tier_uploader::next_name() {
+  return catalog().lineages.back() + "/" + std::to_string(catalog().sequence + 1) + "-"
+         + session_.writer + "-" + std::to_string(++session_.uploads);
 }
 
 void tier_uploader::end_step(const caf::error& why) {
   const auto ended = std::exchange(session_.running, {}).value_or(step::claim);
-  auto& problems = session_.problems;
   session_.builder.reset();
-  if (why || ended == step::expire || ended == step::sweep) session_.postponed.insert(ended);
+  session_.scan.reset();
+  if (why || ended == step::expire || ended == step::survey) session_.postponed.insert(ended);
   if (why) {
-    if (ended != step::expire) ++state_.failures; // the cache counts its own
-    if (problems.empty()) log::warn("tier-failed", "tiered storage is failing: ", sentence(why));
-    problems[ended] = sentence(why);
-  } else if (problems.erase(ended) > 0 && problems.empty()) {
-    log::info("tier-recovered", "tiered storage works again");
+    ++state_.failures;
+    session_.problems[ended] = sentence(why);
+  } else {
+    session_.problems.erase(ended);
   }
-  state_.health().set_problem(
-    problems.empty()
-      ? ""
-      : "tiered storage is failing, and segments stay on the disk until they are uploaded: "
-          + problems.begin()->second);
+  report_problems();
   run_next();
+}
+
+void tier_uploader::report_problems() {
+  const auto& all = session_.problems;
+  state_.health().set_failure(tier_health::subject::upload, all.empty() ? "" : all.begin()->second);
 }
 
 void tier_uploader::commit(tier_catalog next) {
@@ -143,6 +140,10 @@ void tier_uploader::commit(tier_catalog next) {
   next.log_id = round_.policy->log_id;
   next.epoch = round_.epoch;
   next.position = {parts_.contents->copy_end};
+  if (const auto elapsed = count_elapsed(next.superseded, *round_.policy); elapsed > 1)
+    next.superseded.erase(next.superseded.begin(),
+                          next.superseded.begin() + static_cast<std::ptrdiff_t>(elapsed - 1));
+  add_mark(next.superseded, sequence, *round_.policy);
   const auto encoded = encode_catalog({{}, std::move(next)});
   session_.catalog_bytes = std::ssize(encoded);
   parts_.commit({round_.epoch, catalog().sequence, encoded}, then<void>([this, sequence] {
@@ -157,34 +158,45 @@ void tier_uploader::put(const std::string& name, const byte_block& contents,
   const auto size = std::ssize(contents);
   const std::string tail{
     contents.view().substr(contents.size() - std::min(contents.size(), read_back_bytes))};
-  const auto compare = [=, this](const byte_block& stored) {
+  const auto check = [=, this](const byte_block& stored) {
     if (stored.view() == tail) return next();
     end_step(make_error(errc::io_error, "object " + name + " differs from what was written"));
   };
+  const auto read_back = [=, this] {
+    state_.written_bytes += size;
+    ++state_.reads;
+    parts_.objects->get(name, size - std::ssize(tail), std::ssize(tail), then<byte_block>(check));
+  };
   ++state_.writes;
-  parts_.objects->put(name, contents, then<void>([=, this] {
-                        state_.written_bytes += size;
-                        ++state_.reads;
-                        parts_.objects->get(name, size - std::ssize(tail), std::ssize(tail),
-                                            then<byte_block>(compare));
-                      }));
+  parts_.objects->put(name, contents, then<void>(read_back, transfer_time(size)));
+}
+
+void tier_uploader::get(const std::string& name, std::int64_t bytes,
+                        const std::function<void(const caf::expected<byte_block>&)>& next) {
+  const auto finish = [this, next](const caf::expected<byte_block>& found) {
+    if (!found && !is_object_lost(found.error())) return end_step(found.error());
+    state_.read_bytes += found ? std::ssize(*found) : 0;
+    next(found);
+  };
+  ++state_.reads;
+  parts_.objects->get(name, 0, bytes, on_response<byte_block>(finish, transfer_time(bytes)));
 }
 
 // -- claim ----------------------------------------------------------------------------------------
 
 void tier_uploader::claim() {
-  session_.must_fork |=
-    round_.is_restored || round_.policy->config.restored_at_ms > catalog().restored_at;
-  // Without the bucket, because the next start would not know that the store is a copy.
-  if (session_.must_fork && !state_.is_incomplete) return finish_claim(catalog(), true);
-  parts_.objects->list(catalog_folder, then<listing>([this](const listing& all) {
-                         adopt(newest_catalogs(all), has_rival(all, catalog().sequence));
-                       }));
+  parts_.objects->list(
+    catalog_folder, on_response<object_listing>([this](const caf::expected<object_listing>& all) {
+      if (all) return adopt(newest_catalogs(*all, 2), has_rival(*all, catalog().sequence), {});
+      if (!monitor_.is_unused() || code_of(all.error()) != errc::message_not_found)
+        return end_step(all.error());
+      finish_claim(catalog(), false);
+    }));
 }
 
 /// Whether another master has continued this lineage in a way that this log does not know. Only
 /// confirmed catalogs are published, so a failover without loss leaves no such copy.
-bool tier_uploader::has_rival(const listing& catalogs, std::int64_t known) const {
+bool tier_uploader::has_rival(const object_listing& catalogs, std::int64_t known) const {
   return !catalog().lineages.empty() && std::ranges::any_of(catalogs, [&](const auto& one) {
     const auto name = parse_catalog_name(one.name);
     return name && name->lineage == catalog().lineages.back()
@@ -201,34 +213,44 @@ bool tier_uploader::was_in_log(const tier_catalog& other) const {
          && other.position < std::next(same)->start;
 }
 
-void tier_uploader::adopt(listing candidates, bool is_contested) {
+/// An earlier catalog replaces an unreadable one if the log still has all that it lacks.
+void tier_uploader::adopt(object_listing candidates, bool is_contested,
+                          const std::string& unreadable) {
+  const auto finish = [=, this](tier_catalog next, bool forks) {
+    if (unreadable.empty() || next.complete_until >= parts_.contents->log.read_begin())
+      return finish_claim(std::move(next), forks || !unreadable.empty());
+    end_step(make_error(errc::store_corrupt,
+                        "the log lacks its newest catalog, and object " + unreadable
+                          + " is corrupt, or of a later release; put it back, or use cafmq store "
+                            "rebuild"));
+  };
   const auto name = candidates.empty() ? std::nullopt : parse_catalog_name(candidates.front().name);
-  if (!name || name->sequence <= catalog().sequence) return finish_claim(catalog(), is_contested);
+  if (!name || name->sequence <= catalog().sequence) return finish(catalog(), is_contested);
   const auto best = candidates.front();
   candidates.erase(candidates.begin());
-  ++state_.reads;
-  parts_.objects->get(
-    best.name, 0, best.bytes, then<byte_block>([=, this](const byte_block& bytes) {
-      auto saved = decode_catalog(best.name, bytes.view());
-      if (!saved)
-        return end_step(make_error(errc::store_corrupt,
-                                   "object " + best.name + " is corrupt, or of a later release"));
-      if (!was_in_log(saved->catalog)) return adopt(candidates, is_contested);
-      log::warn("tier-catalog-restored",
-                "the log lacks its newest tier catalog; it is restored from ", best.name);
-      finish_claim(std::move(saved->catalog), false);
-    }));
+  get(best.name, best.bytes, [=, this](const caf::expected<byte_block>& bytes) {
+    auto saved = bytes ? decode_catalog(best.name, bytes->view()) : std::nullopt;
+    const bool may_be_own =
+      catalog().lineages.empty() || name->lineage == catalog().lineages.back();
+    if (!saved || !was_in_log(saved->catalog))
+      return adopt(candidates, is_contested, !saved && may_be_own ? best.name : unreadable);
+    log::warn("tier-catalog-restored",
+              "the log lacks its newest tier catalog; it is restored from ", best.name);
+    finish(std::move(saved->catalog), false);
+  });
 }
 
 void tier_uploader::finish_claim(tier_catalog next, bool forks) {
   const auto begin = parts_.contents->log.read_begin();
   if (forks || session_.must_fork || next.lineages.empty() || next.complete_until < begin) {
-    if (!next.ranges.empty())
+    begin_lineage(next, short_id(session_.writer + std::to_string(next.sequence)));
+    next.restored_at = round_.policy->config.restored_at_ms;
+    if (next.lineages.size() > 1)
       log::warn("tier-inherited",
                 "this store is a copy, or lacks changes to its tier. It reads the existing "
-                "objects, but deletes none of them unless store.tieredStoreDeleteInherited is set");
-    next.lineages.push_back(short_id(session_.writer + std::to_string(next.sequence)));
-    next.restored_at = round_.policy->config.restored_at_ms;
+                "objects, but deletes none of them. When the other stores are gone for good, run "
+                "cafmq config set tieredStoreDeleteGrant=",
+                delete_grant_text(next.lineages), " --broker BROKER");
   }
   next.complete_until = std::max(next.complete_until, begin);
   commit(std::move(next));
@@ -237,24 +259,35 @@ void tier_uploader::finish_claim(tier_catalog next, bool forks) {
 // -- publish, expire, upload ----------------------------------------------------------------------
 
 void tier_uploader::publish() {
+  const auto write = [this] {
+    put_catalog(catalog(), [this, policy = round_.policy, sequence = catalog().sequence] {
+      session_.published = sequence;
+      session_.published_retentions = policy->consumers.retentions();
+      if (catalog().established > 0) return end_step();
+      // From now on the log accepts no other location.
+      auto next = catalog();
+      next.established = sequence;
+      commit(std::move(next));
+    });
+  };
+  if (!monitor_.is_unused()) return write();
+  parts_.objects->prepare(then<void>(write));
+}
+
+/// A late write of an earlier attempt may replace it, with the same catalog and older metadata.
+void tier_uploader::put_catalog(const tier_catalog& copy, const std::function<void()>& next) {
   auto metadata = parts_.metadata();
   if (!metadata)
     return end_step(
       make_error(errc::service_not_available, "the log has no snapshot of the metadata yet"));
-  // A late write of an earlier attempt may replace it, with the same catalog and older metadata.
-  const auto name = name_of(catalog());
-  put(name, encode_catalog({name, catalog(), std::move(*metadata)}),
-      [this, policy = round_.policy, sequence = catalog().sequence] {
-        session_.published = sequence;
-        session_.published_retentions = policy->consumers.retentions();
-        end_step();
-      });
+  const auto name = name_of(copy);
+  put(name, encode_catalog({name, copy, std::move(*metadata)}), next);
 }
 
 void tier_uploader::expire() {
   tables_.run<tier_catalog>(
     [this](tier_access& access) {
-      return expire_tier(catalog(), *parts_.contents, *round_.policy, access);
+      return expire_tier(catalog(), *parts_.contents, *round_.policy, access, session_.gone);
     },
     then<tier_catalog>([this](const tier_catalog& next) {
       // A rebuilt broker must not go by a shorter retention.
@@ -278,13 +311,33 @@ log_position tier_uploader::upload_end() const {
     return log_begin;
   }
   const auto segment = contents.log.segment_bytes();
-  const auto limit = std::min({round_.stable_end, round_.policy->log_end,
-                               begin + std::max(segment, parts_.sizes.range_bytes)});
+  const auto stable = std::min(round_.stable_end, round_.policy->log_end);
+  const auto limit = std::min(stable, begin + std::max(segment, parts_.sizes.range_bytes));
   const log_position end{limit.value / segment * segment};
+  if (end <= begin && is_upload_overdue()) return stable;
   // Else catalogs could fill segments that need further catalogs.
   const bool is_worth_a_catalog =
     contents.messages_end > begin.value || round_.stable_end - begin >= 4 * session_.catalog_bytes;
   return is_worth_a_catalog ? end : begin;
+}
+
+/// No message that waits is older than the first record behind the last upload.
+bool tier_uploader::is_upload_overdue() const {
+  const auto& contents = *parts_.contents;
+  const auto& policy = *round_.policy;
+  const auto begin = catalog().uploaded_until;
+  const auto limit = policy.config.tiered_store_upload_interval;
+  if (limit.count() == 0 || contents.messages_end <= begin.value) return false;
+  // One check for the log to be synced, and one to notice that.
+  const auto margin = std::min(2 * policy.config.clean_resource_interval, limit);
+  if (const auto first = read_record(contents, begin))
+    if (std::abs(policy.now - first->record.store_timestamp) < (limit - margin).count())
+      return false;
+  return std::ranges::any_of(contents.queues.all(), [&](const auto& queue) {
+    if (!policy.consumers.is_tiered(queue->name.topic)) return false;
+    const auto waiting = queue->units.first_at_or_behind(begin);
+    return waiting && *waiting < queue->units.shown_max();
+  });
 }
 
 bool tier_uploader::awaits_repair(log_position end) {
@@ -305,80 +358,6 @@ void tier_uploader::upload(log_position end) {
     return put(made->name, made->contents, [this, end] { upload(end); });
   session_.damage_since.reset();
   commit(session_.builder->finish());
-}
-
-// -- sweep ----------------------------------------------------------------------------------------
-
-bool tier_uploader::is_sweep_due() const {
-  if (!session_.swept_at) return true;
-  const auto& config = round_.policy->config;
-  const auto waited = round_.time - *session_.swept_at;
-  const bool has_work =
-    !session_.garbage.empty()
-    || session_.swept_with != std::pair{catalog().sequence, config.tiered_store_delete_inherited};
-  return waited >= idle_sweep_interval || (has_work && waited >= config.tiered_store_delete_delay);
-}
-
-void tier_uploader::sweep() {
-  session_.swept_at.reset();
-  parts_.objects->list(
-    catalog_folder, then<listing>([this](const listing& all) {
-      if (has_rival(all, session_.claimed)) {
-        session_.must_fork = true;
-        session_.claimed = 0;
-        return end_step();
-      }
-      const bool owns_all = round_.policy->config.tiered_store_delete_inherited;
-      session_.swept_with = {catalog().sequence, owns_all};
-      const auto owned = owns_all ? catalog().lineages : std::vector{catalog().lineages.back()};
-      std::set<std::string> garbage;
-      for (const auto& one : all)
-        if (const auto name = parse_catalog_name(one.name);
-            name && one.name != name_of(catalog()) && std::ranges::count(owned, name->lineage) > 0)
-          garbage.insert(one.name);
-      find_garbage(owned, std::move(garbage));
-    }));
-}
-
-/// An object that was written for a later catalog may be a successor's, and stays.
-void tier_uploader::find_garbage(std::vector<std::string> lineages, std::set<std::string> garbage) {
-  if (!lineages.empty()) {
-    const auto folder = lineages.back();
-    lineages.pop_back();
-    return parts_.objects->list(
-      folder, then<listing>([=, this](const listing& all) {
-        std::map<std::string_view, const tier_range*> ranges;
-        for (const auto& range : catalog().ranges)
-          ranges.emplace(range.name, &range);
-        auto more = garbage;
-        for (const auto& one : all) {
-          const auto sequence = sequence_of_object(one.name);
-          if (!sequence || (*sequence > catalog().sequence && folder == catalog().lineages.back()))
-            continue;
-          const auto range = ranges.find(std::string_view{one.name}.substr(0, one.name.rfind('-')));
-          if (range == ranges.end() || has_dropped(*range->second, one.name)) more.insert(one.name);
-        }
-        find_garbage(lineages, std::move(more));
-      }));
-  }
-  std::erase_if(session_.garbage, [&](const auto& one) { return !garbage.contains(one.first); });
-  for (const auto& name : garbage)
-    session_.garbage.try_emplace(name, round_.time);
-  remove_garbage({}, removals_per_sweep_max);
-}
-
-void tier_uploader::remove_garbage(const std::string& after, int count_max) {
-  auto& garbage = session_.garbage;
-  const auto due = std::find_if(garbage.upper_bound(after), garbage.end(), [this](const auto& one) {
-    return round_.time - one.second >= round_.policy->config.tiered_store_delete_delay;
-  });
-  if (due == garbage.end()) session_.swept_at = round_.time;
-  if (due == garbage.end() || count_max == 0 || !parts_.has_lease()) return end_step();
-  parts_.objects->remove(due->first, then<void>([this, count_max, name = due->first] {
-                           ++state_.removals;
-                           session_.garbage.erase(name);
-                           remove_garbage(name, count_max - 1);
-                         }));
 }
 
 } // namespace cafmq

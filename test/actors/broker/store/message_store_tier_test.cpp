@@ -6,6 +6,7 @@
 #include "actors/broker/store/tier/range_builder.hpp"
 #include "actors/broker/store/tier/tier_catalog.hpp"
 #include "actors/broker/store/tier/tier_expiry.hpp"
+#include "actors/broker/store/tier/tier_rebuild.hpp"
 #include "actors/broker/store/tier/tier_tools.hpp"
 #include "actors/broker/store/tier/tier_uploader.hpp"
 #include "support/tier_stage.hpp"
@@ -128,7 +129,7 @@ TEST_CASE_FIXTURE(tier_stage, "tier: messages expire with their objects, but not
   now += 200 * day_ms;
   settle();
   CHECK(replay().empty());
-  CHECK(bucket->objects.size() == 1);
+  CHECK(bucket->objects.size() == 2); // the last catalogs
 }
 
 TEST_CASE_FIXTURE(tier_stage,
@@ -156,9 +157,10 @@ TEST_CASE_FIXTURE(tier_stage,
   now += 4 * day_ms;
   settle();
   CHECK(has_all_of(*bucket, former));
-  has_lease = config.tiered_store_delete_inherited = true;
+  has_lease = true;
+  grant_predecessors();
   settle();
-  CHECK(bucket->objects.size() == 1);
+  CHECK(bucket->objects.size() == 2);
 }
 
 TEST_CASE_FIXTURE(tier_stage, "tier: corrupt catalogs are restored from the bucket") {
@@ -239,9 +241,13 @@ TEST_CASE_FIXTURE(
   upload();
   directory.now.used_percent = 99;
   open();
+  connect();
+  watch();
   delete_segments();
   CHECK(store->begin().value == 0);
   store->confirm(store->end());
+  delete_segments();
+  watch();
   delete_segments();
   CHECK(store->begin().value > 0);
 }
@@ -251,7 +257,7 @@ TEST_CASE_FIXTURE(tier_stage, "tier: a store is rebuilt from the bucket") {
   put_numbered(0, 100);
   age_out();
   CHECK(*stored_catalog(directory, config) == catalog());
-  const auto saved = list_catalogs(*bucket)->at(0);
+  const auto saved = list_catalogs(*bucket)->intact.at(0);
   CHECK_FALSE(rebuild_store(directory, config, saved, now));
   for (const auto& [path, file] : directory.copy_files())
     directory.erase(path);
@@ -304,7 +310,7 @@ TEST_CASE("tier: outages, power failures and deleted topics lose nothing, and le
     stage.age_out();
     stage.settle();
     compare();
-    CHECK(std::ssize(stage.bucket->objects) == stage.catalog().objects() + 1);
+    CHECK(std::ssize(stage.bucket->objects) == stage.catalog().objects() + 2);
     CHECK(verify_tier(*stage.bucket, stage.catalog())->problems == texts{});
   }
 }

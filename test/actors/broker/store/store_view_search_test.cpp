@@ -60,7 +60,9 @@ TEST_CASE_FIXTURE(tier_stage,
       [&](auto& tier) { return store->view()->query(query, &tier); });
   };
   bucket->fails = [] { return true; };
-  CHECK(code_of(find({{"orders"}, "same"}).error()) == errc::service_not_available);
+  CHECK(code_of(find({{"orders"}, "id-body 0"}).error()) == errc::service_not_available);
+  CHECK(bodies_of(find({{"orders"}, "same"})) == numbered(40, 41));
+  CHECK(reports("cannot be read"));
   CHECK(bodies_of(find({{"orders"}, "id-body 40"})) == numbered(40, 41));
   bucket->fails = [] { return false; };
   CHECK(bodies_of(find({{"orders"}, "same", 20})) == numbered(21, 41));
@@ -95,7 +97,7 @@ TEST_CASE_FIXTURE(tier_stage, "tier: the cache stays within its size, and a read
   const auto id = cache->run<found_messages>(
     [this](auto& tier) { return store->view()->view_message({0}, &tier); },
     [&](const auto& found) { results.push_back(found ? errc::none : code_of(found.error())); });
-  cache->give_up(id, "too slow");
+  cache->give_up(id, tier_cache::impatience::failure);
   CHECK(replay() == numbered(0, 400));
   CHECK(results == std::vector{errc::service_not_available});
   CHECK(store->tier().cache_bytes > 0);

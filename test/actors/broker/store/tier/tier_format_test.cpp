@@ -22,11 +22,17 @@ TEST_CASE_FIXTURE(tier_stage, "tier_format: a changed, truncated or misplaced fr
     CHECK_FALSE(decode_catalog("name", changed));
   }
   const auto plain = decode_frame({"name", 0, std::ssize(bytes)}, bytes).value().contents;
+  int earlier_formats = 0;
   for (std::size_t size = 0; size < plain.size(); ++size) {
     byte_block::bytes cut;
     append_frame(cut, "name", plain.substr(0, size), frame_kind::plain);
-    CHECK_FALSE(decode_catalog("name", byte_block{cut}.view()));
+    if (const auto saved = decode_catalog("name", byte_block{cut}.view())) {
+      ++earlier_formats;
+      CHECK(saved->catalog.ranges == catalog().ranges);
+      CHECK(saved->metadata == "[]");
+    }
   }
+  CHECK(earlier_formats == 1); // where a catalog of release 1.2 ends
   for (const auto& name : texts{"../x", "a/../../x", "/x"}) {
     auto hostile = catalog();
     hostile.ranges.at(0).name = name;
