@@ -110,13 +110,12 @@ unread_plan plan_unread(const broker_config& config, const topic_configs& topics
     }
   }
   for (const auto& topic : topics.topics) {
-    const bool keeps_keys = is_compacted(topic); // they are needed after they were consumed
-    if (const auto known = absent.find(topic.topic); known != absent.end() && !keeps_keys) {
+    if (const auto known = absent.find(topic.topic); known != absent.end()) {
       for (const auto& group : known->second)
         plan.whole.push_back({topic.topic, group});
-    } else if (keeps_keys
-               || (!is_system_topic(topic.topic, config)
-                   && !readers.broadcast.contains(topic.topic))) {
+    } else if (!is_compacted(topic) // its keys are copied
+               && !is_system_topic(topic.topic, config)
+               && !readers.broadcast.contains(topic.topic)) {
       plan.whole.push_back({topic.topic, {}});
     }
   }

@@ -176,6 +176,17 @@ result<done> admin::send_again(const send_batch& message, const broker_name& bro
   return result_of([&] { return administration::send_again(*cluster_, message, broker); });
 }
 
+result<done> admin::send_again(const send_batch& message, const broker_name& broker,
+                               wall_time_ms time, log_position position) {
+  return result_of([&] {
+    return administration::send_again(
+      *cluster_, administration::as_key_copy(*cluster_, message, time, position), broker);
+  });
+}
+result<std::map<broker_name, topic_config>> admin::topic_settings(const topic_name& topic) {
+  return result_of([&] { return administration::topic_settings(*cluster_, topic); });
+}
+
 result<changed_topic> admin::create_topic(const topic_config& topic, const broker_choice& where) {
   return result_of([&] { return administration::create_topic(*cluster_, topic, where); });
 }

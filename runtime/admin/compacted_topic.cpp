@@ -1,8 +1,8 @@
 #include "runtime/admin/compacted_topic.hpp"
 
-#include "messages/codec/record.hpp"
 #include "messages/compaction.hpp"
 #include "runtime/admin/cluster_questions.hpp"
+#include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 #include "runtime/client/outbox.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -31,21 +31,10 @@ void refuse_if_incomplete(const cluster_questions& cluster, const topic_name& to
                                          + topic.value + " is missing");
 }
 
-std::optional<received_message> newest_of_key(const cluster_questions& cluster,
-                                              const topic_name& topic, const std::string& key) {
-  std::optional<received_message> newest;
-  bool is_deleted = false;
-  for (const auto& broker : masters_with(cluster, topic)) {
-    const auto found = cluster.ask_broker<found_messages>(broker, query_messages{topic, key, 1});
-    const auto first = check_record(found.records.span());
-    if (first.kind != record_kind::valid) continue;
-    received_message one{found.records, 0, std::make_shared<const std::string>(broker.name.value)};
-    if (one.keys() != key || one.topic() != topic.value) continue;
-    if (newest && newest->store_timestamp() > one.store_timestamp()) continue;
-    newest = std::move(one);
-    is_deleted = is_tombstone(first.record.body, first.record.properties);
-  }
-  return is_deleted ? std::nullopt : newest;
+std::optional<received_message> value_of_key(const cluster_questions& cluster,
+                                             const topic_name& topic, const std::string& key) {
+  auto newest = administration::newest_of_key(cluster, topic, key);
+  return newest && !newest->is_tombstone ? std::optional{std::move(newest->message)} : std::nullopt;
 }
 
 template <class Operation>
@@ -94,7 +83,7 @@ result<std::optional<received_message>> compacted_topic::get(const std::string& 
   if (const auto checked = check(key); !checked) return checked.error();
   return with_cluster(core_, [&](const cluster_questions& cluster) {
     refuse_if_incomplete(cluster, topic_);
-    return newest_of_key(cluster, topic_, key);
+    return value_of_key(cluster, topic_, key);
   });
 }
 

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <map>
 #include <memory>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/admin/group_questions.hpp"
+#include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 
 namespace cafmq::administration {
@@ -87,6 +90,22 @@ queue_offset read(const cluster_questions& cluster, const letter_box& box, queue
   return question.from;
 }
 
+/// The group gets or has got the newer value of the key, which this one would replace.
+bool is_superseded(const cluster_questions& cluster, const record_view& letter,
+                   std::map<topic_name, bool>& is_topic_compacted) {
+  const topic_name topic{std::string{find_property(letter.properties, property::retry_topic)}};
+  const std::string key{find_property(letter.properties, property::keys)};
+  if (topic.value.empty() || key.empty()) return false;
+  if (!is_topic_compacted.contains(topic))
+    is_topic_compacted[topic] = is_compacted_anywhere(cluster, topic);
+  const auto newest = is_topic_compacted[topic] ? newest_of_key(cluster, topic, key) : std::nullopt;
+  // Without any, the key was deleted, and its tombstone has expired.
+  return is_topic_compacted[topic]
+         && (!newest
+             || newest->message.property(property::unique_key)
+                  != find_property(letter.properties, property::unique_key));
+}
+
 } // namespace
 
 dead_letter_overview dead_letter_counts(const cluster_questions& cluster) {
@@ -130,12 +149,14 @@ std::int64_t resend_dead_letters(const cluster_questions& cluster, const group_n
   constexpr std::int64_t noted_each = 100;
   constexpr std::int32_t shortest_delay = 1;
   std::int64_t sent = 0;
+  std::map<topic_name, bool> is_topic_compacted;
   for (const auto& box : boxes_of(cluster, group)) {
     auto from = std::max(box.resent, box.bounds.min);
     while (sent < count_max && from < box.bounds.max) {
       const auto next =
         read(cluster, box, from, std::min(count_max - sent, noted_each),
              [&](const byte_block& records, std::uint32_t at, const record_view& record) {
+               if (is_superseded(cluster, record, is_topic_compacted)) return;
                const auto bytes = records.span().subspan(at, static_cast<std::size_t>(record.size));
                cluster.ask_broker<send_receipt>(
                  box.broker, return_messages{group, byte_block{{bytes.begin(), bytes.end()}}, 0,

@@ -9,9 +9,11 @@
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/compaction.hpp"
 #include "messages/names.hpp"
 #include "runtime/client/outbox.hpp"
 #include "runtime/system/host_address.hpp"
@@ -99,6 +101,25 @@ std::optional<received_message> at_offset_id(const cluster_questions& cluster,
   return std::nullopt;
 }
 
+/// A search that one tier cannot serve still returns what the disks have.
+class tier_outage {
+public:
+  bool accepts(const broker_info& broker, const caf::expected<found_messages>& answer) {
+    if (answer) return true;
+    if (code_of(answer.error()) != errc::service_not_available
+        || sentence(answer.error()).find("tiered storage") == std::string::npos)
+      refuse(broker, answer.error());
+    first_ = first_.value_or(std::pair{broker, answer.error()});
+    return false;
+  }
+  void refuse_if_any() const {
+    if (first_) refuse(first_->first, first_->second);
+  }
+
+private:
+  std::optional<std::pair<broker_info, caf::error>> first_;
+};
+
 /// Messages with this unique key, the oldest first, in the first of these topics that has any.
 std::vector<received_message> first_with_key(const cluster_questions& cluster,
                                              const std::vector<broker_info>& masters,
@@ -109,17 +130,21 @@ std::vector<received_message> first_with_key(const cluster_questions& cluster,
   for (const auto& topic : topics)
     questions.push_back({topic, key, count_max});
   std::vector<std::vector<received_message>> found(topics.size());
+  tier_outage outage;
   for (const auto& broker : masters) {
     const auto answers = cluster.ask_many<found_messages>(broker, questions);
     for (std::size_t i = 0; i < answers.size(); ++i) {
       if (!answers[i] && code_of(answers[i].error()) == errc::topic_not_exist) continue;
-      if (!answers[i]) refuse(broker, answers[i].error());
+      if (!outage.accepts(broker, answers[i])) continue;
       for (auto& message : unpack(answers[i]->records, broker.name))
         if (has_key(message, key)) found[i].push_back(std::move(message)); // it holds hashes
     }
   }
   const auto first = std::ranges::find_if(found, [](const auto& some) { return !some.empty(); });
-  if (first == found.end()) return {};
+  if (first == found.end()) {
+    outage.refuse_if_any();
+    return {};
+  }
   std::ranges::stable_sort(*first, {}, &received_message::store_timestamp);
   return std::move(*first);
 }
@@ -189,15 +214,39 @@ std::vector<received_message> query_messages(const cluster_questions& cluster,
                                              int count_max, wall_time_ms begin, wall_time_ms end) {
   std::vector<received_message> found;
   const auto shown = cluster.route(topic);
+  tier_outage outage;
   for (const auto& part : shown.queues) {
-    const auto answer =
-      cluster.ask_broker<found_messages>(master_or_refuse(shown, part.broker),
-                                         cafmq::query_messages{topic, key, count_max, begin, end});
-    for (auto& message : unpack(answer.records, part.broker))
+    const auto broker = master_or_refuse(shown, part.broker);
+    const auto answer = cluster.try_broker<found_messages>(
+      broker, cafmq::query_messages{topic, key, count_max, begin, end});
+    if (!outage.accepts(broker, answer)) continue;
+    for (auto& message : unpack(answer->records, part.broker))
       if (has_key(message, key)) found.push_back(std::move(message)); // the index holds hashes
   }
+  if (found.empty()) outage.refuse_if_any();
   std::ranges::stable_sort(found, {}, &received_message::store_timestamp);
   return found;
+}
+
+std::optional<keyed_message> newest_of_key(const cluster_questions& cluster,
+                                           const topic_name& topic, const std::string& key) {
+  std::optional<keyed_message> newest;
+  key_origin origin;
+  const auto shown = cluster.route(topic);
+  for (const auto& part : shown.queues) {
+    const auto found = cluster.ask_broker<found_messages>(master_or_refuse(shown, part.broker),
+                                                          cafmq::query_messages{topic, key, 1});
+    const auto first = check_record(found.records.span());
+    const auto& record = first.record;
+    if (first.kind != record_kind::valid || record.topic != topic.value
+        || find_property(record.properties, property::keys) != key
+        || (newest && origin > origin_of(record)))
+      continue;
+    origin = origin_of(record);
+    newest = keyed_message{unpack(found.records, part.broker).front(),
+                           is_tombstone(record.body, record.properties)};
+  }
+  return newest;
 }
 
 std::vector<received_message> messages_between(const cluster_questions& cluster,

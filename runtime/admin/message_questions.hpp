@@ -28,4 +28,12 @@ std::vector<received_message> messages_at(const cluster_questions& cluster,
                                           const message_queue& queue, std::int64_t offset,
                                           int count_max);
 
+struct keyed_message {
+  received_message message;
+  bool is_tombstone = false;
+};
+/// The newest message whose whole KEYS property is `key`, on all brokers of a compacted topic.
+std::optional<keyed_message> newest_of_key(const cluster_questions& cluster,
+                                           const topic_name& topic, const std::string& key);
+
 } // namespace cafmq::administration

@@ -9,6 +9,7 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "config/cluster_changes.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/topic_retention.hpp"
@@ -195,13 +196,71 @@ void change_on(const cluster_questions& cluster, const broker_info& broker,
   changed.brokers[broker.name] = first == known ? known : set_on(cluster, broker, first);
 }
 
+/// A compacted topic stays on its brokers, since its keys would change their queues. Returns
+/// whether the topic exists, and is or shall be compacted.
+bool keep_to_its_brokers(const cluster_questions& cluster, const topic_name& topic, bool compacts,
+                         std::vector<broker_info>& masters) {
+  const auto existing = topic_settings(cluster, topic);
+  const auto is_one = [](const auto& one) { return is_compacted(one.second); };
+  if (existing.empty() || (!compacts && std::ranges::none_of(existing, is_one))) return false;
+  std::erase_if(masters, [&](const auto& one) { return !existing.contains(one.name); });
+  if (masters.empty())
+    refuse(errc::topic_exist_already, "topic " + topic.value + " is on broker "
+                                        + existing.begin()->first.value
+                                        + ", and a compacted topic cannot be on a further one");
+  return true;
+}
+
 } // namespace
+
+std::map<broker_name, topic_config> topic_settings(const cluster_questions& cluster,
+                                                   const topic_name& topic) {
+  std::map<broker_name, topic_config> found;
+  const auto route = cluster.try_name_server<topic_route>(get_topic_route{topic});
+  if (!route && code_of(route.error()) == errc::topic_not_exist) return found;
+  if (!route) refuse(route.error());
+  for (const auto& part : route->queues)
+    if (const auto master = master_of(*route, part.broker))
+      if (const auto known = cluster.try_broker<topic_configs>(*master, get_topic_configs{topic});
+          known && !known->topics.empty())
+        found[part.broker] = known->topics.front();
+  return found;
+}
+
+bool is_compacted_anywhere(const cluster_questions& cluster, const topic_name& topic) {
+  return std::ranges::any_of(topic_settings(cluster, topic),
+                             [](const auto& one) { return is_compacted(one.second); });
+}
+
+send_batch as_key_copy(const cluster_questions& cluster, send_batch message, wall_time_ms time,
+                       log_position position) {
+  const auto route = cluster.route(message.topic);
+  const auto is_compacted_on = [&](const queue_route& part) {
+    const auto master = master_of(route, part.broker);
+    const auto known = master ? config_on(cluster, *master, message.topic) : std::nullopt;
+    return known && is_compacted(*known);
+  };
+  auto record = check_record(message.drafts.span()).record;
+  if (find_property(record.properties, property::keys).empty()
+      || std::ranges::none_of(route.queues, is_compacted_on))
+    return message;
+  record.store_timestamp = time;
+  record.position = position;
+  byte_block::bytes draft;
+  if (const auto made = append_key_copy(draft, record, origin_of(record)); !made)
+    refuse(made.error());
+  message.drafts = byte_block{std::move(draft)};
+  message.producer_group.value = key_copy_group;
+  return message;
+}
 
 changed_topic create_topic(const cluster_questions& cluster, topic_config topic,
                            const broker_choice& where) {
   changed_topic changed;
   mark_for(where, topic);
-  for (const auto& broker : cluster.masters(where))
+  auto masters = cluster.masters(where);
+  keep_to_its_brokers(cluster, topic.topic, is_compacted(topic), masters);
+  for (const auto& broker : masters)
     changed.brokers[broker.name] =
       cluster.ask_broker<topic_changed>(broker, cafmq::update_topic{topic, true}).config;
   changed.routed = await_change(cluster, topic.topic, changed.brokers);
@@ -212,13 +271,17 @@ ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& t
                            const topic_alteration& wanted, const broker_choice& where,
                            cleanup_policy cleanup) {
   if (const auto named = check_name(topic); !named) refuse(named.error());
-  if (cleanup == cleanup_policy::compaction
-      && cluster.masters(where).size() + absent_masters_in(cluster.info(), where).size() > 1)
+  const bool compacts = cleanup == cleanup_policy::compaction;
+  auto masters = cluster.masters(where);
+  auto absent = absent_masters_in(cluster.info(), where);
+  if (keep_to_its_brokers(cluster, topic, compacts, masters))
+    absent.clear();
+  else if (compacts && masters.size() + absent.size() > 1)
     refuse(errc::invalid_parameter, "choose one broker for a compacted topic (--broker): on "
                                     "several, its keys change their queues whenever one is away");
   ensured_topic ensured;
   std::map<broker_name, topic_config> there;
-  for (const auto& broker : cluster.masters(where)) {
+  for (const auto& broker : masters) {
     auto& part = ensured.brokers[broker.name];
     try {
       part = ensure_on(cluster, broker, topic, wanted, where, cleanup);
@@ -227,7 +290,7 @@ ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& t
       part.problem = end.why.sentence;
     }
   }
-  for (const auto& one : absent_masters_in(cluster.info(), where))
+  for (const auto& one : absent)
     ensured.brokers[one.broker] = {topic_outcome::failed,
                                    {},
                                    one.missing_ms ? "the broker has been missing for "

@@ -26,4 +26,13 @@ std::vector<topic_summary> topic_summaries(const cluster_questions& cluster,
                                            const std::string& pattern, bool with_system_topics);
 topic_description describe_topic(const cluster_questions& cluster, const topic_name& topic);
 
+/// On the masters that have it and respond.
+std::map<broker_name, topic_config> topic_settings(const cluster_questions& cluster,
+                                                   const topic_name& topic);
+bool is_compacted_anywhere(const cluster_questions& cluster, const topic_name& topic);
+
+/// If its topic is compacted, the message becomes a copy that replaces no newer value.
+send_batch as_key_copy(const cluster_questions& cluster, send_batch message, wall_time_ms time,
+                       log_position position);
+
 } // namespace cafmq::administration

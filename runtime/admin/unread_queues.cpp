@@ -74,7 +74,8 @@ std::vector<unread_messages> find_unread(const cluster_questions& cluster,
                                          const unread_query& query) {
   std::vector<unread_messages> found;
   for (const auto& broker : cluster.masters(query.where)) {
-    const auto groups = groups_on(cluster, broker);
+    const auto groups =
+      query.includes_read ? std::vector<group_description>{} : groups_on(cluster, broker);
     const auto limit = time_limit_of(cluster, broker, query);
     for (const auto& topic : topics_for(cluster, broker, query)) {
       const auto stored = cluster.try_broker<topic_stats>(broker, get_topic_stats{topic});

@@ -7,6 +7,7 @@
 #include "messages/admin.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/compaction.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/json_values.hpp"
@@ -78,6 +79,9 @@ std::map<std::int64_t, queue_range> read_ranges(server_calls& calls, const topic
                                                        remoting::number_at(value, "maxOffset")};
       last_write = std::max(last_write, remoting::number_at(value, "lastUpdateTimestamp"));
     });
+  auto& written = broker.owed.written[topic] = 0;
+  for (const auto& [id, range] : result)
+    written += range.max;
   return result;
 }
 
@@ -185,7 +189,9 @@ void add_consumed_topic(server_calls& calls, const master_facts& facts, const to
   for (const auto& [group, committed] : readers)
     if (is_application_group(group)) add(group, committed);
   if (!is_read && is_retry) add(topic.value.substr(retry_topic_of({}).value.size()), {});
-  if (!is_read) owed.unread += lag_of(ranges, {});
+  const bool is_copied =
+    broker.topics.contains(topic) && cafmq::is_compacted(broker.topics.at(topic));
+  if (!is_read && !is_copied) owed.unread += lag_of(ranges, {});
 }
 
 } // namespace

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/remoting/json_values.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
@@ -108,6 +109,16 @@ void live_cluster::read_name_servers(cluster_state& cluster) {
     auto progress = read_namespace(calls_, address, progress_namespace);
     cluster.last_change = std::max<wall_time_ms>(
       cluster.last_change, std::strtoll(progress[options_.cluster].c_str(), nullptr, 10));
+    for (auto& source : cluster.sources)
+      for (const auto& [topic, config] : source.topics) {
+        if (!cafmq::is_compacted(config)) continue;
+        if (const auto copied = key_copy_progress::parse(progress[key_of_keys(topic, source.name)]);
+            copied.messages > 0)
+          source.copied_keys[topic] = copied;
+        if (const auto perm = std::strtol(progress[key_of_keys(topic)].c_str(), nullptr, 10);
+            perm > 0)
+          cluster.paused[topic] = static_cast<std::int32_t>(perm);
+      }
     for (const auto& [topic, value] : read_namespace(calls_, address, order_topic_namespace))
       cluster.ordered.insert({topic});
   }
@@ -123,11 +134,12 @@ void live_cluster::read_name_servers(cluster_state& cluster) {
 
 cluster_state live_cluster::read() {
   cluster_state result;
+  result.is_reverse = options_.is_reverse;
   for (const auto& route : read_brokers()) {
     bool is_apache = false;
     auto one = read_master(route, is_apache);
     for (const auto& [name, topic] : one.topics)
-      if (is_fifo(topic)) result.ordered.insert(name);
+      if (is_fifo(topic) || cafmq::is_compacted(topic)) result.ordered.insert(name);
     (is_apache != options_.is_reverse ? result.sources : result.targets).push_back(std::move(one));
   }
   read_name_servers(result);

@@ -44,6 +44,10 @@ public:
   /// Where the time of `cluster_state::last_change` is kept, in each name server's key-value
   /// configuration. The key is the cluster's name.
   static constexpr const char* progress_namespace = "CAFMQ_MIGRATION";
+  /// Likewise of `master::copied_keys`, and without a broker of `cluster_state::paused`.
+  std::string key_of_keys(const topic_name& topic, const broker_name& source = {}) const {
+    return options_.cluster + "/" + topic.value + "/" + source.value;
+  }
 
 private:
   std::vector<broker_route> read_brokers();

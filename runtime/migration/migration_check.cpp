@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/gateway/attribute_check.hpp"
+#include "messages/compaction.hpp"
 #include "messages/remoting/json_values.hpp"
 
 namespace cafmq::migration {
@@ -21,8 +22,35 @@ bool has_flag(const live_cluster& cluster, const master& broker, const std::stri
   return setting_of(cluster, broker, key) == "true";
 }
 
-void check_topics(const cluster_state& state, const consumer_modes& consumers,
-                  std::int64_t settle_ms, differences& to) {
+void check_compacted(const live_cluster& cluster, const cluster_state& state,
+                     const topic_name& topic, differences& to) {
+  const auto subject = "topic " + topic.value;
+  const auto wanted = final_config(state, topic);
+  int count = 0;
+  for (const auto& target : state.targets) {
+    const auto known = target.topics.find(topic);
+    // The key came with the release that lets no copy replace a newer value.
+    if (!state.is_reverse && !cluster.settings_of(target).contains("tieredStoreGiveUp"))
+      to.push_back({true, subject, "is compacted; upgrade broker " + target.name.value + " first"});
+    else if (known != target.topics.end()
+             && (++count > 1 || !cafmq::is_compacted(known->second)
+                 || (known->second.write_queues != wanted.write_queues
+                     && known->second.write_queues != 1)))
+      to.push_back({true, subject,
+                    "is compacted, so it must go to one broker, with that policy and its number of "
+                    "queues; delete it on broker "
+                      + target.name.value});
+  }
+  to.push_back({false, subject,
+                "is compacted: the newest message of each key is copied to one broker, with "
+                  + std::to_string(wanted.write_queues) + " queues. "
+                  + (state.is_reverse ? "Its producers fail until they have the new route"
+                                      : "Its groups get these messages again")});
+}
+
+void check_topics(const live_cluster& cluster, const cluster_state& state,
+                  const consumer_modes& consumers, differences& to) {
+  const auto settle_ms = cluster.options().settle_ms;
   std::set<topic_name> topics;
   for (const auto& source : state.sources)
     for (const auto& [name, config] : source.topics)
@@ -32,6 +60,7 @@ void check_topics(const cluster_state& state, const consumer_modes& consumers,
     const auto attributes = final_config(state, name).attributes;
     if (const auto problem = gateway::check_attributes({attributes.begin(), attributes.end()}))
       to.push_back({true, subject, sentence(problem)});
+    if (is_compacted(state, name)) check_compacted(cluster, state, name, to);
     if (!state.ordered.contains(name)) continue;
     if (consumers.broadcast.contains(name))
       to.push_back({true, subject,
@@ -119,7 +148,7 @@ std::map<std::string, bool> users_of(live_cluster& cluster, const master& broker
 std::vector<difference> check_cluster(live_cluster& cluster, const cluster_state& state,
                                       const consumer_modes& consumers) {
   differences result;
-  check_topics(state, consumers, cluster.options().settle_ms, result);
+  check_topics(cluster, state, consumers, result);
   for (const auto& source : state.sources) {
     check_source(cluster, source, result);
     for (const auto& target : state.targets) {

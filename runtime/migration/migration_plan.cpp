@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "messages/compaction.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::migration {
@@ -51,8 +52,9 @@ std::set<topic_name> source_topics(const cluster_state& cluster) {
 }
 
 bool is_missing(const cluster_state& cluster, const topic_name& topic) {
-  return std::ranges::any_of(cluster.targets,
-                             [&](const master& one) { return !one.topics.contains(topic); });
+  const auto lacks = [&](const master& one) { return !one.topics.contains(topic); };
+  return is_compacted(cluster, topic) ? std::ranges::all_of(cluster.targets, lacks)
+                                      : std::ranges::any_of(cluster.targets, lacks);
 }
 
 std::optional<step_kind> next_step(const cluster_state& cluster, const topic_name& topic,
@@ -61,6 +63,11 @@ std::optional<step_kind> next_step(const cluster_state& cluster, const topic_nam
   if (cluster.last_change > quiet_since) return std::nullopt;
   const auto old = any_permission(cluster.sources, topic);
   const auto now = any_permission(cluster.targets, topic);
+  const bool lacks_keys = std::ranges::any_of(
+    cluster.sources, [&](const master& one) { return has_uncopied_keys(one, topic); });
+  if (cluster.is_reverse && is_compacted(cluster, topic)
+      && (lacks_keys || cluster.paused.contains(topic) || (old & permission::write) != 0))
+    return step_kind::copy_keys;
   if (holds_back(cluster.sources, topic, now) && (now & permission::write) == 0)
     return is_drained(cluster.targets, topic, quiet_since)
              ? std::optional{step_kind::release_source}
@@ -70,6 +77,7 @@ std::optional<step_kind> next_step(const cluster_state& cluster, const topic_nam
     return is_open && cluster.unrouted.contains(topic) ? step_kind::close
                                                        : step_kind::switch_writes;
   }
+  if (lacks_keys) return step_kind::copy_keys;
   if ((old & permission::read) != 0 && any_lacks(cluster.targets, topic, permission::read)
       && is_drained(cluster.sources, topic, quiet_since))
     return step_kind::release;
@@ -111,6 +119,8 @@ std::string why_needed(const cluster_state& cluster, const master& source, wall_
   for (const auto& [name, config] : source.topics) {
     if (is_missing(cluster, name)) return "topic " + name.value + " is not copied";
     if (config.writable()) return "topic " + name.value + " is open for writing";
+    if (has_uncopied_keys(source, name) || cluster.paused.contains(name))
+      return "the keys of the compacted topic " + name.value + " are not copied";
   }
   if (!source.owed.is_empty()) return "it has unfinished messages";
   if (const auto held = held_topics(cluster); !held.empty())
@@ -134,9 +144,42 @@ topic_config final_config(const cluster_state& cluster, const topic_name& topic)
       result.order |= one.order;
       result.attributes.insert(one.attributes.begin(), one.attributes.end());
     }
+  // Keys from several brokers change their queue numbers, and each must stay in one queue.
+  if (cafmq::is_compacted(result) && std::ranges::count_if(cluster.sources, [&](const master& one) {
+                                       return one.topics.contains(topic);
+                                     }) > 1)
+    result.read_queues = result.write_queues = 1;
   std::erase_if(result.attributes, [](const auto& one) { return one.first.starts_with("cafmq."); });
   result.perm = any_permission(cluster.sources, topic) | any_permission(cluster.targets, topic);
   return result;
+}
+
+bool is_compacted(const cluster_state& cluster, const topic_name& topic) {
+  return std::ranges::any_of(cluster.sources, [&](const master& one) {
+    return one.topics.contains(topic) && cafmq::is_compacted(one.topics.at(topic));
+  });
+}
+
+cluster_state with_target_of(const cluster_state& cluster, const topic_name& topic) {
+  auto result = cluster;
+  std::stable_partition(result.targets.begin(), result.targets.end(),
+                        [&](const master& one) { return one.topics.contains(topic); });
+  if (result.targets.size() > 1)
+    result.targets.erase(result.targets.begin() + 1, result.targets.end());
+  return result;
+}
+
+key_copy_progress keys_of(const master& source, const topic_name& topic) {
+  const auto& owed = source.owed;
+  return {owed.last_write.contains(topic) ? owed.last_write.at(topic) : 0,
+          owed.written.contains(topic) ? owed.written.at(topic) : 0};
+}
+
+bool has_uncopied_keys(const master& source, const topic_name& topic) {
+  const auto& copied = source.copied_keys;
+  return source.topics.contains(topic) && cafmq::is_compacted(source.topics.at(topic))
+         && !(copied.contains(topic) ? copied.at(topic) : key_copy_progress{})
+               .covers(keys_of(source, topic));
 }
 
 std::set<topic_name> held_topics(const cluster_state& cluster) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/codec/key_copies.hpp"
 #include "messages/topic.hpp"
 
 // The decisions of a rolling migration. A topic's progress is read from its permissions on the old
@@ -19,6 +20,10 @@
 //   switch    R       RW             R       W       producers move
 //   release                          R       RW      consumers follow, once the old queues are
 //   empty
+//
+// A compacted topic counts as ordered and goes to one broker. Its keys are copied after the switch.
+// Apache's brokers would let a copy replace a newer value, so on the way back the topic is closed,
+// copied and switched in one step.
 //
 // Each step waits until clients have seen the previous one.
 
@@ -37,6 +42,7 @@ struct backlog {
   std::set<std::string> lagging_groups{};
   std::vector<std::string> uncounted{}; ///< what this broker keeps where no request shows it
   std::map<topic_name, wall_time_ms> last_write{};
+  std::map<topic_name, std::int64_t> written{}; ///< the sum of its queues' ends
 
   std::int64_t total_lag() const;
   bool is_empty() const;
@@ -49,6 +55,7 @@ struct master {
   /// The groups that have offsets, by topic.
   std::map<topic_name, std::set<std::string>> groups{};
   backlog owed{};
+  std::map<topic_name, key_copy_progress> copied_keys{};
 };
 
 struct cluster_state {
@@ -58,12 +65,16 @@ struct cluster_state {
   /// Writable on a source, but no longer in the routes. Only sources that refuse such sends.
   std::set<topic_name> unrouted{};
   wall_time_ms last_change = 0; ///< of any route, by this migration
+  bool is_reverse = false;
+  /// Compacted topics that are closed on both sides for the way back, with their permissions.
+  std::map<topic_name, std::int32_t> paused{};
 };
 
 enum class step_kind : std::uint8_t {
   copy,           ///< create the topic on the targets that lack it
   switch_writes,  ///< open the targets for writing, and close the sources
   close,          ///< close the sources, which have left the routes already
+  copy_keys,      ///< of a compacted topic
   release,        ///< let consumers read the targets
   release_source, ///< the same for an interrupted migration in the other direction
 };
@@ -85,6 +96,13 @@ std::string why_needed(const cluster_state& cluster, const master& source, wall_
 
 /// The topic as the targets are to have it in the end. Pre: a source has it.
 topic_config final_config(const cluster_state& cluster, const topic_name& topic);
+
+bool is_compacted(const cluster_state& cluster, const topic_name& topic);
+/// The cluster with one target for a compacted topic: the one that has it, or else the first.
+cluster_state with_target_of(const cluster_state& cluster, const topic_name& topic);
+/// What a copy of the source's keys must cover.
+key_copy_progress keys_of(const master& source, const topic_name& topic);
+bool has_uncopied_keys(const master& source, const topic_name& topic);
 
 /// Ordered topics whose consumers wait for the old queues to drain.
 std::set<topic_name> held_topics(const cluster_state& cluster);

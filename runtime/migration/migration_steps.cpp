@@ -6,6 +6,7 @@
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/json_values.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
+#include "runtime/migration/key_migration.hpp"
 #include "runtime/migration/migration_check.hpp"
 
 namespace cafmq::migration {
@@ -144,6 +145,66 @@ bool switch_writes(live_cluster& cluster, const cluster_state& state, const topi
   return true;
 }
 
+void note_keys(live_cluster& cluster, const std::string& key, const std::string& value) {
+  for (const auto& address : cluster.options().name_servers)
+    put_kv(cluster, address, live_cluster::progress_namespace, key, value);
+}
+
+void set_permission(live_cluster& cluster, master& broker, const topic_name& topic,
+                    std::int32_t perm) {
+  set_topic(cluster, broker, broker.topics.at(topic), perm);
+  broker.topics.at(topic).perm = perm;
+}
+
+/// Returns how many it has sent.
+std::int64_t copy_keys_of_sources(live_cluster& cluster, const cluster_state& state,
+                                  const topic_name& topic) {
+  std::int64_t sent = 0;
+  for (const auto& source : state.sources) {
+    if (!source.topics.contains(topic)) continue;
+    const auto now = keys_of(source, topic);
+    auto done =
+      source.copied_keys.contains(topic) ? source.copied_keys.at(topic) : key_copy_progress{};
+    if (done.messages > now.messages) done = {}; // the topic was created again
+    sent += copy_keys(cluster, source, state.targets.front(), topic, done);
+    note_keys(cluster, cluster.key_of_keys(topic, source.name),
+              key_copy_progress{std::max(now.time, done.time), now.messages}.text());
+  }
+  return sent;
+}
+
+std::int64_t move_keys(live_cluster& cluster, cluster_state state, const topic_name& topic) {
+  auto& target = state.targets.front();
+  const auto before = target.topics.at(topic).perm;
+  // A topic that nobody may write to takes no copies either.
+  set_permission(cluster, target, topic, before | permission::write);
+  const auto sent = copy_keys_of_sources(cluster, state, topic);
+  set_permission(cluster, target, topic, before);
+  return sent;
+}
+
+/// Apache's broker takes the copies although the topic is closed.
+std::int64_t move_keys_back(live_cluster& cluster, const cluster_state& state,
+                            topic_config wanted) {
+  const auto& topic = wanted.topic;
+  if (state.paused.contains(topic)) wanted.perm |= state.paused.at(topic);
+  note_keys(cluster, cluster.key_of_keys(topic), std::to_string(wanted.perm));
+  auto before = state;
+  set_permission(cluster, before.targets.front(), topic, permission::read);
+  close_sources(cluster, before, wanted);
+  auto closed = with_target_of(cluster.read(), topic);
+  closed.ordered = state.ordered;
+  auto& target = closed.targets.front();
+  const auto sent = copy_keys_of_sources(cluster, closed, topic);
+  start_groups(cluster, closed, target, target.topics.at(topic));
+  set_permission(cluster, target, topic,
+                 wanted.writable() ? opened_permission(closed, target.topics.at(topic), wanted)
+                                   : wanted.perm);
+  move_order_config(cluster, closed, topic);
+  note_keys(cluster, cluster.key_of_keys(topic), "0");
+  return sent;
+}
+
 void copy_user(live_cluster& cluster, const master& source, const master& target,
                const std::string& name, const change_listener& report) {
   auto& calls = cluster.calls();
@@ -228,13 +289,23 @@ void copy_groups(live_cluster& cluster, const cluster_state& state, const change
   }
 }
 
-void carry_out(live_cluster& cluster, const cluster_state& state, const step& what,
+void carry_out(live_cluster& cluster, const cluster_state& whole, const step& what,
                const change_listener& report) {
+  const bool has_keys = is_compacted(whole, what.topic);
+  const auto narrowed = has_keys ? with_target_of(whole, what.topic) : cluster_state{};
+  const auto& state = has_keys ? narrowed : whole;
   const auto wanted = final_config(state, what.topic);
   const auto say = [&](const std::string& text) { report("topic", what.topic.value, text); };
   const bool is_ordered = state.ordered.contains(what.topic);
   switch (what.kind) {
+    case step_kind::copy_keys:
+      return say(std::to_string(state.is_reverse ? move_keys_back(cluster, state, wanted)
+                                                 : move_keys(cluster, state, what.topic))
+                 + " keys copied to " + state.targets.front().name.value);
     case step_kind::copy:
+      for (const auto& source : state.sources)
+        if (source.copied_keys.contains(what.topic)) // to a topic that is gone
+          note_keys(cluster, cluster.key_of_keys(what.topic, source.name), "0");
       for (const auto& target : state.targets)
         if (!target.topics.contains(what.topic)) {
           const auto withheld = is_ordered ? permission::read_write : permission::write;

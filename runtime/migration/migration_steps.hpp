@@ -20,7 +20,7 @@ void copy_users(live_cluster& cluster, const cluster_state& state, const change_
 /// Gives the targets the settings of all groups, and their request modes.
 void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report);
 
-void carry_out(live_cluster& cluster, const cluster_state& state, const step& what,
+void carry_out(live_cluster& cluster, const cluster_state& whole, const step& what,
                const change_listener& report);
 
 /// Records at the name servers that routes change at this time.

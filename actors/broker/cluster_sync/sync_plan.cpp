@@ -8,6 +8,7 @@
 #include "config/cluster_changes.hpp"
 #include "config/settings_overlay.hpp"
 #include "messages/codec/group_json.hpp"
+#include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 
 namespace cafmq {
@@ -36,6 +37,14 @@ void plan_topic(const topic_config& own, const topic_by_broker& others, sync_pla
     apply_missed_changes(wanted, changes_in(*topic));
   const auto subject = "topic " + own.topic.value;
   if (wanted != own) plan.missed.emplace(subject, update_topic{wanted});
+  for (const auto& [broker, topic] : others)
+    if (is_compacted(own) && !is_compacted(*topic))
+      plan.disagreements.insert(std::string{subject}
+                                  .append(" is compacted here, but not on broker ")
+                                  .append(broker)
+                                  .append(", where its keys expire; write those again with cafmq "
+                                          "key put after cafmq topic delete --broker ")
+                                  .append(broker));
   const auto other = std::ranges::find_if(
     others, [&](const auto& one) { return type_of(*one.second) != type_of(wanted); });
   if (other != others.end())

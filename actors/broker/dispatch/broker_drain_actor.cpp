@@ -15,6 +15,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/compaction.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::front_door {
@@ -137,11 +138,15 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
     return make_error(errc::service_not_available,
                       "broker " + broker.config.broker_name + " is also being drained");
   const bool is_timer = topic.value == timer_topic;
+  const auto* known = open_topic(broker, topic);
+  due.batch.is_key_copy = known != nullptr && is_compacted(*known);
   if (due.batch.queue.value < 0
-      || (!is_timer && !is_retry_topic(topic) && !is_dead_letter_topic(topic)))
-    return make_error(errc::no_permission, "only timers, retries and dead letters can be moved");
+      || (!is_timer && !due.batch.is_key_copy && !is_retry_topic(topic)
+          && !is_dead_letter_topic(topic)))
+    return make_error(errc::no_permission,
+                      "only timers, retries, dead letters and compacted topics can be moved");
   if (is_timer) tell_used(self, timer_level);
-  if (open_topic(broker, topic) != nullptr) return take_due(self, due);
+  if (known != nullptr) return take_due(self, due);
   auto promise = self->make_response_promise<send_receipt>();
   auto store = [=](const caf::expected<topic_config>& made) mutable {
     if (made)

@@ -21,6 +21,8 @@
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/codec/key_copies.hpp"
+#include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "messages/send_user.hpp"
@@ -75,6 +77,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   auto& broker = self->state;
   if (auto refused = check_send_topic(broker.config, topic, batch)) return refused;
   if (auto refused = check_type(topic, batch)) return refused;
+  batch.is_key_copy = batch.producer_group.value == key_copy_group && is_compacted(topic);
   auto& quotas = broker.queues->quotas;
   quotas.configure(broker.config);
   const auto now = self->clock().now();

@@ -18,18 +18,6 @@ struct group_queue_to_move {
   local_queue queue;
 };
 
-pull_messages pull_of(const local_queue& queue, queue_offset from) {
-  constexpr std::int32_t count_max = 256;
-  pull_messages pull;
-  pull.group.value = tools_group;
-  pull.client.value = "drain";
-  pull.topic = queue.topic;
-  pull.queue = queue.id;
-  pull.from = from;
-  pull.count_max = count_max;
-  return pull;
-}
-
 /// Each goes alone, so that the target finds it again if the round is repeated.
 void send_records(pointer self, const pulled_messages& found, const step& then) {
   const countdown open{static_cast<std::size_t>(found.count), [=](const caf::error& why) {
@@ -149,6 +137,18 @@ void settle(pointer self, const store_status& before, const step& then) {
 
 } // namespace
 
+pull_messages pull_of(const local_queue& queue, queue_offset from) {
+  constexpr std::int32_t count_max = 256;
+  pull_messages pull;
+  pull.group.value = tools_group;
+  pull.client.value = "drain";
+  pull.topic = queue.topic;
+  pull.queue = queue.id;
+  pull.from = from;
+  pull.count_max = count_max;
+  return pull;
+}
+
 void work_off_backlog(pointer self, const step& then) {
   const auto& host = self->state.host;
   ask(self, host, get_broker_status{}, [=](const broker_status& before) {
@@ -161,7 +161,7 @@ void work_off_backlog(pointer self, const step& then) {
         in_turn(
           queues_to_move(all, groups),
           [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-          count);
+          [=] { copy_keys(self, all, count); });
       });
     });
   });

@@ -6,6 +6,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/group_json.hpp"
+#include "messages/compaction.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::draining {
@@ -102,7 +103,13 @@ void copy_topics(pointer self, const topic_configs& own, const topic_configs& th
       continue;
     const auto* there = topic_among(theirs.topics, topic.topic);
     if (there == nullptr)
-      lacking.push_back(topic);
+      std::erase_if(lacking.emplace_back(topic).attributes,
+                    [](const auto& one) { return one.first.starts_with(copied_keys_prefix); });
+    else if (is_compacted(topic)
+             && (!is_compacted(*there) || there->write_queues != topic.write_queues))
+      return end_round(self, "the compacted topic " + topic.topic.value
+                               + " has another policy or other queues on broker "
+                               + self->state.target_name + "; delete it there");
     else if ((topic.writable() && !there->writable()) || (topic.readable() && !there->readable()))
       return end_round(self, "topic " + topic.topic.value + " has fewer permissions on broker "
                                + self->state.target_name + "; change them with cafmq topic update");

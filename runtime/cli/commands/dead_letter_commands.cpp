@@ -134,7 +134,8 @@ void add_dead_letter_commands(CLI::App& app, action& chosen) {
   add_count(all);
   auto* resend = add("resend", "Resend dead letters to their group only", resend_letters);
   add_count(resend);
-  resend->footer("They are delivered within seconds, with a fresh retry count. A dead letter is "
+  resend->footer("One of a compacted topic is passed over if its key has a newer value.\n"
+                 "They are delivered within seconds, with a fresh retry count. A dead letter is "
                  "resent only once.");
 }
 

@@ -133,6 +133,19 @@ void warn_of_missing(admin& cluster, const message_options& options) {
                    queues.broker.value.c_str(), topic.topic.value.c_str());
 }
 
+/// A broker then returns what its disk has.
+void warn_of_failing_tiers(admin& cluster) {
+  for (const auto& broker : value_or_fail(cluster.brokers())) {
+    if (broker.id != 0) continue;
+    if (const auto found = cluster.findings(broker);
+        found && std::ranges::count(*found, store_finding::type::tier, &store_finding::kind) > 0)
+      std::fprintf(stderr,
+                   "cafmq: the tier of broker %s has a problem, so older messages may be missing; "
+                   "run cafmq doctor\n",
+                   broker.name.value.c_str());
+  }
+}
+
 /// A message that is delivered between the two searches is found by both, and shown once.
 exit_code find_by_key(admin& cluster, const message_options& options, wall_time_ms begin,
                       wall_time_ms end) {
@@ -141,6 +154,7 @@ exit_code find_by_key(admin& cluster, const message_options& options, wall_time_
     {.topic = {options.topic}, .key = key, .count_max = static_cast<std::size_t>(options.count)});
   const auto stored =
     value_or_fail(cluster.query_messages({options.topic}, key, options.count, begin, end));
+  warn_of_failing_tiers(cluster);
   if (!listed)
     std::fprintf(stderr, "cafmq: scheduled messages are not searched: %s\n",
                  listed.sentence().c_str());

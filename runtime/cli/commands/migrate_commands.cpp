@@ -152,7 +152,9 @@ private:
       return std::ranges::find(steps, kind, &migration::step::kind) != steps.end();
     };
     // Not later than the switch: afterwards the new brokers have the newer users and groups.
-    if (has(migration::step_kind::switch_writes) || (is_first && has(migration::step_kind::copy))) {
+    if (has(migration::step_kind::switch_writes)
+        || (state_.is_reverse && has(migration::step_kind::copy_keys))
+        || (is_first && has(migration::step_kind::copy))) {
       migration::copy_users(cluster_, state_, listener);
       migration::copy_groups(cluster_, state_, listener);
     }
@@ -262,7 +264,8 @@ void add_rolling_migration(CLI::App& migrate, action& chosen) {
   add_client_options(migrate, options->client);
   add_live_migration_options(migrate, *options);
   migrate.add_flag("--no-wait", *is_once, "Run the steps that are due now, and exit");
-  migrate.footer("Copies users, groups and topics, moves the producers, and waits until the old "
+  migrate.footer("Copies users, groups and topics, moves the producers, copies the keys of "
+                 "compacted topics, and waits until the old "
                  "brokers can be stopped. It can be interrupted and repeated. Exit code 3: they "
                  "are still needed.");
   migrate.callback([&chosen, &migrate, options, is_once] {

@@ -40,7 +40,9 @@ exit_code resend_truncated(const truncated_options& options, store_directory& st
   progress_line progress{"sent", 0};
   std::int64_t count = 0;
   const auto files = read_truncated(store, [&](const truncated_message& one) {
-    if (const auto sent = cluster.send_again(one.again, {options.broker}); !sent)
+    if (const auto sent = cluster.send_again(one.again, {options.broker},
+                                             one.record.store_timestamp, one.record.position);
+        !sent)
       throw command_failed(exit_code::failed,
                            "after " + grouped(count) + " messages, one for topic "
                              + one.again.topic.value + " failed: " + sent.sentence()
@@ -78,7 +80,8 @@ void add_truncated_command(CLI::App& store, action& chosen) {
   add_client_options(*command, *options);
   command->footer(
     "A replica sets aside what its new master lacks. The messages keep their ids, delivery times "
-    "and open transactions. Consumers get them again if they had them before the truncation.\n"
+    "and open transactions. Consumers get them again if they had them before the truncation. In a "
+    "compacted topic, a key keeps its newer value.\n"
     "--json prints the lines of store dump, or with --resend one line: sent.");
   command->callback([&chosen, options] { chosen = [options] { return run_truncated(*options); }; });
 }

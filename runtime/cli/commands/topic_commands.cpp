@@ -2,6 +2,7 @@
 #include <cstdio>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "messages/compaction.hpp"
 #include "messages/topic_retention.hpp"
@@ -137,7 +138,9 @@ void confirm_update(admin& cluster, const topic_options& options) {
   if (change.perm && (*change.perm & permission::read) == 0) confirm(0, {}, "will be unreadable");
   if (change.read_queues && options.drop_unread)
     confirm(*change.read_queues, {}, "will be removed with their queues");
-  if (change.retention) confirm(0, change.retention, "will expire");
+  if (change.retention)
+    confirm_expiry(cluster, {{options.topic}, chosen_brokers(options), 0, change.retention},
+                   "will expire", options.yes);
 }
 
 // -- create --------------------------------------------------------------------------------------
@@ -337,7 +340,12 @@ void add_unreachable(const topic_options& options, const unreachable_queues& par
 exit_code show_topic(const topic_options& options) {
   text_table table{
     {"broker", "queue", "min offset", "max offset", "messages", "last stored", "state"}};
-  const auto topic = value_or_fail(open_admin(options).describe_topic({options.topic}));
+  auto cluster = open_admin(options);
+  const auto topic = value_or_fail(cluster.describe_topic({options.topic}));
+  std::set<broker_name> compacted;
+  if (const auto settings = cluster.topic_settings({options.topic}))
+    for (const auto& [broker, config] : *settings)
+      if (is_compacted(config)) compacted.insert(broker);
   for (const auto& [queue, bounds, perm] : topic.queues) {
     if (options.json)
       print(json_line{}
@@ -349,11 +357,15 @@ exit_code show_topic(const topic_options& options) {
               .number("minTimestamp", bounds.min_timestamp)
               .number("maxTimestamp", bounds.max_timestamp)
               .text("perm", permission_text(perm))
+              .flag("compacted", compacted.contains(queue.broker))
               .str()
             + "\n");
-    table.add({queue.broker.value, std::to_string(queue.id.value), grouped(bounds.min.value),
-               grouped(bounds.max.value), grouped(bounds.max - bounds.min),
-               readable_time(bounds.max_timestamp), "serving"});
+    table.add(
+      {queue.broker.value, std::to_string(queue.id.value), grouped(bounds.min.value),
+       grouped(bounds.max.value),
+       (compacted.contains(queue.broker) ? "at most " : "") + grouped(bounds.max - bounds.min),
+       readable_time(bounds.max_timestamp),
+       compacted.contains(queue.broker) ? "serving, compacted" : "serving"});
   }
   for (const auto& part : topic.unreachable)
     add_unreachable(options, part, table);

@@ -125,8 +125,7 @@ TEST_CASE_FIXTURE(expiring_broker, "tier: a popped message is redelivered during
   await([&] { return !has_copies(); });
 }
 
-TEST_CASE_FIXTURE(expiring_broker,
-                  "key: the newest value outlives the retention, and holds up a drain") {
+TEST_CASE_FIXTURE(expiring_broker, "key: the newest value outlives the retention and a drain") {
   settings.insert(settings.end(),
                   {"aclEnable=true", "initAuthenticationUser=admin:first", "drainGracePeriod=0"});
   start_broker("broker-a", settings);
@@ -160,9 +159,10 @@ TEST_CASE_FIXTURE(expiring_broker,
   ask({"consume", "prices", "--group", "cache", "--from", "first", "--count", "2"});
   start_broker("broker-b");
   ask({"topic", "create", "stock", "--compacted"}, 1);
-  await([&] {
-    return says(command({"cluster", "drain", "broker-a", "--no-wait"}), "is compacted");
-  });
+  ask({"cluster", "drain", "broker-a"});
+  REQUIRE(stop("broker-a") == 0);
+  CHECK(command({"key", "get", "prices", "red chair"}).lines == words{"2"});
+  ask({"key", "get", "prices", "table"}, 3);
 }
 
 } // namespace tier_commands_test

@@ -71,6 +71,21 @@ TEST_CASE("migration_plan: each kind of unfinished work keeps a broker needed") 
   CHECK_FALSE(can_stop(cluster));
 }
 
+TEST_CASE("migration_plan: a compacted topic keeps a broker needed until its keys are copied") {
+  auto cluster = cluster_with(read, both);
+  auto& source = cluster.sources[0];
+  source.topics[orders].attributes["cleanup.policy"] = "COMPACTION";
+  source.owed.last_write[orders] = 5;
+  source.owed.written[orders] = 10;
+  for (int late_write = 0; late_write < 2; ++late_write, ++source.owed.written[orders]) {
+    CHECK(next(cluster) == step_kind::copy_keys);
+    CHECK_FALSE(can_stop(cluster));
+    source.copied_keys[orders] = keys_of(source, orders);
+    CHECK_FALSE(next(cluster));
+    CHECK(can_stop(cluster));
+  }
+}
+
 TEST_CASE("migration_plan: a broker's own topics stay") {
   for (const auto* name : {"TBW102", "rmq_sys_wheel_timer", "%RETRY%g", "%DLQ%g", "c_REPLY_TOPIC"})
     CHECK_FALSE(is_application_topic({name}, {"c"}));
