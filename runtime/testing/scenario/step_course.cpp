@@ -118,7 +118,7 @@ void step_course::follow_topic(const step& what, const std::string& path) {
       {"", path, what.topic + " already exists" + when + "; change it, or delete it first", ""});
   if (!what.point && !creates && now.is == state::dead)
     faults_.push_back({"", path, what.topic + " does not exist" + when + "; create it first", ""});
-  if (what.what == deed::change_topic) return;
+  if (!creates && what.what != deed::delete_topic) return;
   now = {what.point ? state::unsure : creates ? state::running : state::dead, &what};
 }
 

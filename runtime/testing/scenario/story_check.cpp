@@ -354,7 +354,22 @@ private:
     if (what.what == deed::lose_response && !std::ranges::all_of(what.who, has_sdk))
       fault(key, "is for clients with the key sdk");
     check_operator_step(path, what);
+    check_tier_step(path, what);
     has_wrong_steps_ |= faults_.size() > faults_before;
+  }
+
+  void check_tier_step(const std::string& path, const step& what) {
+    if (what.what < deed::misplace_tier || what.what > deed::mistype_retention) return;
+    const auto& form = form_of(what.what);
+    if (!has_tier(of_))
+      fault(path + std::string{form.key}, "needs the setting tieredStoreFilePath on all brokers");
+    if (what.point) fault(path + "at", "must be a time for the step " + std::string{form.key});
+    const auto known = form.amount == "location"
+                         ? name_list{"empty", "foreign", "none", "own", "stale"}
+                       : form.amount == "object" ? name_list{"catalog", "data", "index"}
+                                                 : name_list{what.file};
+    if (!std::ranges::binary_search(known, what.file))
+      miss(path + std::string{form.amount}, std::string{form.amount}, what.file, known);
   }
 
   void check_operator_step(const std::string& path, const step& what) {

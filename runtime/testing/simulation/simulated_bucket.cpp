@@ -23,14 +23,15 @@ public:
               if (found == all.end())
                 return make_error(errc::message_not_found, "the tier has no object " + key);
               if (at + bytes > std::ssize(found->second))
-                return make_error(errc::io_error, key + " is truncated");
+                return make_error(errc::store_corrupt, key + " is truncated");
               const auto* begin = found->second.data() + at;
               return byte_block{byte_block::bytes(begin, begin + bytes)};
             });
   }
 
   void list(std::string folder, callback<std::vector<listed_object>> done) override {
-    request(std::move(done), [start = prefix_ + folder + "/", own = prefix_.size()](auto& all) {
+    if (!folder.empty()) folder += '/';
+    request(std::move(done), [start = prefix_ + folder, own = prefix_.size()](auto& all) {
       std::vector<listed_object> found;
       for (auto one = all.lower_bound(start); one != all.end() && one->first.starts_with(start);
            ++one)

@@ -24,6 +24,8 @@ struct broker_machine {
   std::int64_t disks = 0; ///< that it has had
   broker_assembly parts{};
   bool uses_controllers = true;
+  bool is_isolated = false;
+  std::optional<std::string> tier_location{};
 };
 
 struct controller_machine {
@@ -114,6 +116,16 @@ void simulated_cluster::add_name_server(const std::string& name, const name_serv
 void simulated_cluster::add_broker(const std::string& name, broker_config config) {
   add(name).role = broker_machine{named(std::move(config), name), nullptr, nullptr};
   wipe(name);
+}
+
+void simulated_cluster::add_isolated_broker(const std::string& name, broker_config config) {
+  add(name).role = broker_machine{std::move(config), nullptr, nullptr, 0, {}, false, true};
+  wipe(name);
+}
+
+void simulated_cluster::set_tier_location(const std::string& broker,
+                                          std::optional<std::string> location) {
+  std::get<broker_machine>(at(broker).role).tier_location = std::move(location);
 }
 
 void simulated_cluster::add_controller(const std::string& name, const controller_config& config) {
@@ -292,7 +304,8 @@ void simulated_cluster::start_controller(machine& one) {
 caf::error simulated_cluster::start_broker(machine& one) {
   auto& role = std::get<broker_machine>(one.role);
   auto config = role.config;
-  config.namesrv_addr = name_servers();
+  if (!role.is_isolated) config.namesrv_addr = name_servers();
+  if (role.tier_location) config.store.tiered_store_file_path = *role.tier_location;
   if (role.uses_controllers) config.controller_addr = controllers();
   role.disk->now.is_deaf = role.metadata->is_deaf = false;
   const auto& tier = config.store.tiered_store_file_path;

@@ -72,6 +72,59 @@ void add_tier(story& to, dice random) {
     add_late_group(to, "archive", to.topics.front().name, random);
 }
 
+story_time time_between(const story& of, int from_percent, int to_percent, dice& random) {
+  return of.lasts * random.between(from_percent, to_percent) / 100;
+}
+
+/// A location is read at a start, so the mistake goes before one, and lasts for one life.
+void add_wrong_location(story& to, dice& random) {
+  std::vector<std::size_t> starts;
+  for (std::size_t i = 0; i < to.steps.size(); ++i)
+    if (const auto& one = to.steps[i];
+        one.what == deed::start && !one.point && !broker_name_of(to, one.who.front()).empty())
+      starts.push_back(i);
+  if (starts.empty()) return;
+  const auto place = to.steps.begin() + static_cast<std::ptrdiff_t>(random.one_of(starts));
+  step wrong{.at = place->at, .what = deed::misplace_tier, .who = {place->who.front()}};
+  auto right = wrong;
+  right.file = "own";
+  wrong.file = random.one_of({"none", "empty", "foreign", "stale"});
+  // A copy is no longer outdated once all that it lacks has expired.
+  if (wrong.file == "stale"
+      && (is_long_running(to) || has_step(to, {deed::delete_topic, deed::change_topic})))
+    wrong.file = "empty";
+  to.steps.insert(to.steps.insert(place, wrong) + 2, right);
+}
+
+/// No group reads the topic, because groups rightly pass over what has expired meanwhile.
+void add_mistyped_retention(story& to, dice& random) {
+  to.topics.push_back({.name = "audit", .queues = random.one_of({1, 2}), .brokers = {"broker-a"}});
+  sender_role does{.topic = "audit", .messages = 40, .body_bytes = 2'000};
+  does.every = to.lasts * random.one_of({30, 90}) / 100 / does.messages;
+  to.clients.push_back({"auditor", {"pollNameServerInterval=2000"}, does});
+  set_on_masters(to, "tieredStoreDeleteDelay", "3600000");
+  step change{.at = time_between(to, 20, 70, random), .what = deed::mistype_retention};
+  change.topic = "audit";
+  change.by = 1s;
+  to.steps.push_back(change);
+  change.at += time_between(to, 5, 50, random);
+  change.by = {};
+  if (change.at < to.lasts) to.steps.push_back(change);
+}
+
+void add_tier_mistakes(story& to, dice random) {
+  const auto add = [&](deed what, const std::string& object) {
+    const auto at = time_between(to, 20, 95, random);
+    to.steps.push_back({.at = at, .what = what, .who = {"broker-a"}, .file = object});
+  };
+  if (random.chance(30)) set_on_masters(to, "tieredStoreUploadInterval", "2000");
+  if (random.chance(50)) add_wrong_location(to, random);
+  if (random.chance(30)) add(deed::run_copy, {});
+  if (random.chance(40) && !is_long_running(to)) add_mistyped_retention(to, random);
+  for (const auto* object : {"data", "data", "index", "catalog"})
+    if (random.chance(25)) add(random.one_of({deed::lose_object, deed::corrupt_object}), object);
+}
+
 void add_compacted_topic(story& to, dice random) {
   to.topics.push_back({.name = "prices",
                        .queues = random.one_of({1, 2}),
@@ -94,6 +147,7 @@ story with_storage(story of, std::uint64_t seed) {
   if (kind >= 6) return of;
   if (kind < 4) add_tier(of, dice{seed * 43});
   if (kind >= 2 && is_long_running(of)) add_compacted_topic(of, dice{seed * 47});
+  if (kind < 4) add_tier_mistakes(of, dice{seed * 53});
   std::ranges::stable_sort(of.steps, {}, &step::at);
   return of;
 }

@@ -43,6 +43,7 @@ public:
       return one->what == audit_entry::kind::resent_truncated;
     };
     add(allowance::resent_copy, std::ranges::count_if(message.audit, is_resent));
+    add(allowance::key_copy, key_copies(message));
     if (is_grpc)
       add(allowance::grpc_resend, message.attempts - 1);
     else if (uses_remoting(client_of(message)))
@@ -61,6 +62,14 @@ public:
 private:
   const client_role& client_of(const message_fate& message) const {
     return seen_.of.clients[static_cast<std::size_t>(message.sender)];
+  }
+
+  std::int64_t key_copies(const message_fate& message) const {
+    if (!is_compacted(seen_.of, std::get<sender_role>(client_of(message).does).topic)
+        || !has_step(seen_.of, {deed::drain}))
+      return 0;
+    const auto on_first = std::ranges::count(message.stored_on, message.stored_on.front());
+    return std::min<std::int64_t>(on_first, std::ssize(message.stored_on) - on_first);
   }
 
   /// The broker names that have received it. A drain has moved a copy that was still waiting.

@@ -115,6 +115,16 @@ private:
     });
   }
 
+  /// Another broker name had confirmed it before `newest` was sent. Copies go by store times.
+  bool is_outdated_copy(const std::string& message, const event& newest) const {
+    const auto sent_at = sent_.at(newest.message)->at - std::chrono::milliseconds{1};
+    return !has_step(story_, {deed::move_clock})
+           && std::ranges::any_of(confirmed_, [&](const event* one) {
+                return one->message == message && one->place.broker != newest.place.broker
+                       && one->at < sent_at;
+              });
+  }
+
   void compare(const std::map<queue_key, const event*>& model, const compacted_replica& replica,
                finding& wrong) const {
     const auto report = [&](const std::string& what) {
@@ -135,7 +145,8 @@ private:
       if (const auto found = table.find(key); found != table.end()) {
         // What lies behind it was stored without a confirmation.
         const auto& [place, message] = found->second;
-        if (place < newest->place || (place == newest->place && message != newest->message))
+        if (place < newest->place || (place == newest->place && message != newest->message)
+            || is_outdated_copy(message, *newest))
           report("has " + message + " instead of " + newest->message);
         continue;
       }
@@ -156,6 +167,15 @@ private:
   std::set<std::string> perhaps_deleted_; ///< keys with an unconfirmed tombstone
 };
 
+verdict check_bucket(const chronicle& run) {
+  finding wrong;
+  wrong.examine(run.end.tier_objects);
+  for (const auto& problem : run.end.tier_problems)
+    wrong.add(run.healed, {}, [&] { return problem; });
+  return wrong.as("the bucket holds what the catalogs list, and nothing else",
+                  std::to_string(run.end.tier_objects) + " objects");
+}
+
 } // namespace
 
 std::vector<verdict> storage_verdicts(const story& of, const chronicle& run) {
@@ -165,6 +185,8 @@ std::vector<verdict> storage_verdicts(const story& of, const chronicle& run) {
   if (is_long_running(of)) verdicts.push_back(storage_checker{of, run}.check_retention());
   if (of.is_strict && !run.end.compacted.empty() && !has_step(of, {deed::delete_topic}))
     verdicts.push_back(storage_checker{of, run}.check_compaction());
+  if (run.end.tier_objects > 0 || !run.end.tier_problems.empty())
+    verdicts.push_back(check_bucket(run));
   return verdicts;
 }
 

@@ -272,6 +272,7 @@ caf::error virtual_performance::heal() {
     }
     if (auto problem = start(name)) return problem;
   }
+  correct_tier_mistakes();
   return {};
 }
 
@@ -386,6 +387,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
         static_cast<void>(start(name));
     }
   };
+  correct_retentions();
   await_quiet();
   // A quiet cluster may have set messages aside, or have a slave that does not follow.
   while (is_long && may_have_set_aside() && now() < deadline) {
@@ -408,6 +410,8 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   records_.look();
   result.audit = records_.take();
   result.has_read_disks = true;
+  for (const auto& broker : broker_names(story_))
+    look_at_tier(broker, result);
   return result;
 }
 

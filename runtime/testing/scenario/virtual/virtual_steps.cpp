@@ -64,6 +64,8 @@ caf::error virtual_performance::carry_out(const step& what) {
     for (const auto& broker : broker_names(story_))
       records_.note_progress(master_of(broker));
   if (what.what >= deed::skip) return operate(what);
+  if (what.what >= deed::misplace_tier && what.what <= deed::mistype_retention)
+    return make_tier_mistake(what);
   switch (what.what) {
     case deed::power_cut:
       for (const auto& name : what.who)
