@@ -289,7 +289,8 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
                                                 tier_access* tier) const {
   if (query.wants_latest)
     if (auto latest =
-          find_latest(*contents_, query, [this](log_position at) { return view_indexed(*this, *contents_, at); });
+          find_latest(*contents_, query,
+                      [this](log_position at) { return view_indexed(*this, *contents_, at); });
         !latest || latest->count > 0)
       return latest;
   const auto hash = key_hash(query.topic, query.key);

@@ -41,7 +41,8 @@ caf::error virtual_performance::act(const step& what) {
     for (const auto& broker : broker_names(story_))
       if (uses_controllers(broker)) records_.note_replicated_offsets(broker);
   step_ = index;
-  auto problem = carry_out(what);
+  const bool is_mistake = what.what >= deed::misplace_tier && what.what <= deed::mistype_retention;
+  auto problem = is_mistake ? make_tier_mistake(what) : carry_out(what);
   step_ = -1;
   return problem;
 }
@@ -64,8 +65,6 @@ caf::error virtual_performance::carry_out(const step& what) {
     for (const auto& broker : broker_names(story_))
       records_.note_progress(master_of(broker));
   if (what.what >= deed::skip) return operate(what);
-  if (what.what >= deed::misplace_tier && what.what <= deed::mistype_retention)
-    return make_tier_mistake(what);
   switch (what.what) {
     case deed::power_cut:
       for (const auto& name : what.who)
