@@ -31,7 +31,7 @@ enum class bug : std::uint8_t {
   keep_closed_lane,        ///< the handover of a closed lane never begins
   refuse_stored_send,      ///< a producer reports a send as refused although its outcome is unknown
   store_repeated_send,     ///< a broker stores a repeated send again
-  skip_offset,             ///< a queue leaves out an offset
+  skip_offset,             ///< a queue reports an offset at which it has no message
   reorder_sends,           ///< a producer changes the order of the messages in a batch
   pass_failed_orderly,     ///< an orderly consumer goes on before the retry of a failed message
   keep_deleted_route,      ///< a name server keeps a topic that its broker no longer has
@@ -51,6 +51,8 @@ enum class bug : std::uint8_t {
   skip_reclaim,            ///< a message that was lost with a proxy waits for its invisible time
   expire_tier_early,       ///< the tier keeps messages only as long as the local disk
   compact_newest,          ///< compaction drops the newest message of a key
+  drop_truncated,          ///< a replica keeps no copy of the records that it truncates
+  drain_static_topic,      ///< the drain of a broker with a static topic is accepted
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

@@ -421,6 +421,7 @@ void route_table::change_topics(const register_replica& replica, std::vector<top
   auto& named = brokers_.at(replica.replica.broker);
   for (const auto& topic : replica.replica.topics)
     put_topic(named, topic, changed);
+  if (planted(bug::keep_deleted_route)) return;
   for (const auto& topic : replica.removed) {
     named.layouts.erase(topic);
     named.cluster_topics.erase(topic);

@@ -12,6 +12,7 @@
 #include "actors/support/request_actor.hpp"
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
+#include "config/planted_bug.hpp"
 #include "config/settings_overlay.hpp"
 
 namespace cafmq::front_door {
@@ -92,7 +93,7 @@ caf::result<settings_changed> take_settings(pointer self, const change_settings&
     return (one.starts_with("drainTo=") || one.starts_with("broker.drainTo="))
            && !one.ends_with('=');
   };
-  if (std::ranges::any_of(wanted.assignments, begins_drain))
+  if (std::ranges::any_of(wanted.assignments, begins_drain) && !planted(bug::drain_static_topic))
     if (auto fault = drain_source_fault(topics_of(self->state).all()); !fault.empty())
       return make_error(errc::invalid_parameter, std::move(fault));
   if (!wanted.only_checks)

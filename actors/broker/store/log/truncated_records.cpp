@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "actors/broker/store/store_contents.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/big_endian.hpp"
 
 namespace cafmq {
@@ -48,6 +49,7 @@ caf::expected<void> set_aside_segments(store_contents& contents, log_position be
 caf::expected<void> set_aside_records(store_contents& contents, log_position first,
                                       std::span<const std::uint8_t> records,
                                       bool was_acknowledged) {
+  if (planted(bug::drop_truncated)) return caf::unit;
   auto file = contents.directory.create(truncated_path(records, first, was_acknowledged),
                                         std::ssize(records));
   if (!file) return file.error();
