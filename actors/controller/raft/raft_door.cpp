@@ -283,8 +283,7 @@ void raft_door::wire_disk() {
   io_.snapshot_get = &raft_door::get_image;
   io_.time = [](raft_io* io) { return of(io).library_time(); };
   io_.random = [](raft_io* io, int min, int max) {
-    const auto count = static_cast<std::uint64_t>(max - min) + 1;
-    return min + static_cast<int>(of(io).ports_.random() % count);
+    return election_delay(of(io).settings_, min, max, of(io).ports_.random());
   };
   io_.close = [](raft_io* io, raft_io_close_cb then) {
     of(io).later_.push_back([=] { then(io); });

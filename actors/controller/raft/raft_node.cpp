@@ -7,6 +7,17 @@
 
 namespace cafmq {
 
+int election_delay(const raft_settings& settings, int min, int max, std::uint64_t random) {
+  const auto range = static_cast<std::uint64_t>(max - min);
+  const auto tick =
+    static_cast<std::uint64_t>(std::max<std::int64_t>(settings.heartbeat.count(), 1));
+  const auto ticks = range / tick;
+  if (ticks < settings.members) return min + static_cast<int>(random % (range + 1));
+  const auto own_ticks = (ticks - settings.id) / settings.members + 1;
+  const auto chosen = settings.id - 1 + random % own_ticks * settings.members;
+  return min + static_cast<int>(chosen * tick + tick / 2);
+}
+
 raft_node::raft_node(const raft_settings& settings, raft_disk& disk, raft_ports ports)
     : settings_(settings), disk_(disk), ports_(std::move(ports)) {}
 

@@ -32,6 +32,10 @@ struct raft_settings {
   std::chrono::milliseconds heartbeat{100}; ///< also how often `tick` comes
 };
 
+/// An election timeout from `min` to `max` milliseconds. Timeouts end at ticks, and each controller
+/// has ticks of its own, so that two which have lost their leader together do not split the vote.
+int election_delay(const raft_settings& settings, int min, int max, std::uint64_t random);
+
 /// What a controller needs of the world, and the table that its commands change. None of these
 /// functions may call the node.
 struct raft_ports {

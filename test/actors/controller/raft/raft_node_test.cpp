@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <doctest/doctest.h>
+#include <map>
 
 #include "raft_stage.hpp"
 
@@ -143,6 +144,20 @@ TEST_CASE("raft_node: whatever fails, no agreement is lost, and after it they go
       CHECK((how == agreement::unknown || count == (how == agreement::reached ? 1 : 0)));
     }
   }
+}
+
+TEST_CASE("raft_node: the election timeouts of two controllers never end at the same tick") {
+  for (const std::uint64_t members : {1U, 3U, 5U}) {
+    std::map<int, std::uint64_t> owners; // by tick
+    for (std::uint64_t id = 1; id <= members; ++id)
+      for (std::uint64_t random = 0; random < 20; ++random) {
+        const int delay = election_delay({.id = id, .members = members}, 500, 1'000, random);
+        CHECK((delay >= 500 && delay <= 1'000));
+        CHECK(owners.try_emplace(delay / 100, id).first->second == id);
+      }
+    CHECK(owners.size() == 5);
+  }
+  CHECK(election_delay({.id = 7, .members = 7}, 500, 1'000, 123) == 623); // too few ticks
 }
 
 } // namespace raft_node_test
