@@ -64,7 +64,9 @@ std::optional<change_replica_set> sync_members::next_change(time_point now, cons
   const bool drops_running =
     std::ranges::any_of(dropped, [&](std::int64_t member) { return !gone_.contains(member); });
   missing_.clear();
-  if (drops_running && now < patience_) return std::nullopt;
+  // A new master waits for slaves that have not connected yet, unless others can take their place.
+  if (drops_running && now < patience_ && members.size() < agreed_.in_sync.size())
+    return std::nullopt;
   if (members.size() < wanted.members_min && (drops_running || !wanted.drops_stopped)) {
     missing_ = std::move(dropped);
     if (!missing_.empty()) return std::nullopt;

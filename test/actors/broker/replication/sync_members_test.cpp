@@ -159,4 +159,13 @@ TEST_CASE("D31 sync_members: slaves stay electable while the master acknowledges
   CHECK(propose(members, start + 2s, with_due_timers)->change.in_sync == ids{1});
 }
 
+TEST_CASE("D31 sync_members: a new master does not wait for a slave that another can replace") {
+  auto members = led({1, 2});
+  CHECK_FALSE(propose(members, start, two_of_three));
+  members.see({{3}, {"disk 3"}});
+  const auto wish = propose(members, start, two_of_three);
+  REQUIRE(wish);
+  CHECK(wish->change.in_sync == ids{1, 3});
+}
+
 } // namespace sync_members_test
