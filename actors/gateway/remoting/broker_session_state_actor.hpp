@@ -119,7 +119,7 @@ struct broker_session_state {
     std::map<topic_name, message_filter> filters; ///< as the last heartbeat has it
     bool has_retry_topic = false;                 ///< it was asked for
     join_consumer_group joining{};
-    bool may_rejoin = false; ///< once between two heartbeats
+    bool may_rejoin = false; ///< once between two heartbeats, at a broker that serves groups
     remoting::consume_style style{};
     principal user{};            ///< of the last heartbeat that named the group
     bool is_unconfirmed = false; ///< another connection may hold its client id
@@ -268,8 +268,10 @@ caf::error count_memberships(session_pointer self, const client_id& client,
                              const std::vector<join_consumer_group>& consumers);
 void take_heartbeat(session_pointer self, const command& request, const request_context& to);
 void take_farewell(session_pointer self, const command& request, const request_context& to);
-/// The group has lost this member, for example by being deleted.
-void rejoin(session_pointer self, const group_name& group);
+/// The group has lost this member, for example by being deleted, or its heartbeat reached a slave.
+/// `then` when the group has answered, or at once if no join is due.
+void rejoin(
+  session_pointer self, const group_name& group, const std::function<void()>& then = [] {});
 /// The group may take another connection for this client's.
 void doubt_membership(session_pointer self, const group_name& group, std::chrono::seconds pause);
 /// The client has just sent a request, so this connection is its live one.

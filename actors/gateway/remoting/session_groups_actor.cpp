@@ -171,12 +171,23 @@ void confirm_memberships(session_pointer self) {
   }
 }
 
-void rejoin(session_pointer self, const group_name& group) {
+void rejoin(session_pointer self, const group_name& group, const std::function<void()>& then) {
   auto& session = self->state;
   const auto member = session.consumers.find(group);
-  if (member == session.consumers.end() || !std::exchange(member->second.may_rejoin, false)) return;
-  tell_group(self, renew(session, member->second.user), {1, [](const caf::error&) {}},
-             member->second.joining);
+  if (member == session.consumers.end() || !member->second.may_rejoin) return then();
+  const auto finish = [=](bool is_settled) {
+    const auto known = self->state.consumers.find(group);
+    if (is_settled && known != self->state.consumers.end()) known->second.may_rejoin = false;
+    then();
+  };
+  session.broker.request(
+    renew(session, member->second.user), member->second.joining,
+    [=](const group_joined&) { finish(true); },
+    [=](const caf::error& why) {
+      if (cafmq::code_of(why) == errc::already_member)
+        doubt_membership(self, group, confirmation_pause);
+      finish(cafmq::code_of(why) != errc::is_slave);
+    });
 }
 
 void take_farewell(session_pointer self, const command& request, const request_context& to) {

@@ -123,6 +123,20 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
       });
 }
 
+/// The client's last heartbeat may have reached a slave. The group can move a member that joins,
+/// which ends this pull before it has repeated or skipped anything.
+void join_and_pull(session_pointer self, const pull_messages& letter, bool claims,
+                   client_queues::origin origin, const request_context& to) {
+  rejoin(self, letter.group, [=] {
+    const auto& session = self->state;
+    if (!session.pulls.contains(to.opaque)) return;
+    const auto group = session.groups.find(letter.group);
+    if (claims && group != session.groups.end())
+      return claim_and_pull(self, group->second, letter, origin, to);
+    start_pull(self, letter, to);
+  });
+}
+
 } // namespace
 
 void take_pull(session_pointer self, const command& request, const request_context& to) {
@@ -165,10 +179,9 @@ void take_pull(session_pointer self, const command& request, const request_conte
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
   const auto group = session.groups.find(letter.group);
-  // Its last heartbeat may have come while this broker was a slave.
-  if (group == session.groups.end()) rejoin(self, letter.group);
-  if (!is_member || (broadcasts && !is_push) || group == session.groups.end())
-    return start_pull(self, letter, to);
+  const bool claims = is_member && (!broadcasts || is_push);
+  if (group == session.groups.end()) return join_and_pull(self, letter, claims, origin, to);
+  if (!claims) return start_pull(self, letter, to);
   if (origin != client_queues::origin::carried
       && !(broadcasts && origin == client_queues::origin::start)
       && session.queues.pull(letter.group, queue, self->clock().now(),
