@@ -184,7 +184,8 @@ auto delay_maker(const broker_config& config, const std::shared_ptr<const store_
                        [view](std::int32_t level) {
                          return view->max({{std::string{schedule_topic}}, {level}});
                        },
-                       bytes_max, [=] { return counters->moves_timers.load(); }});
+                       bytes_max, [=] { return counters->moves_timers.load(); },
+                       [view] { return view->extent().begin; }});
     owned->push_back(made.address());
     return made;
   };

@@ -84,7 +84,7 @@ void pull(pointer self, std::size_t level) {
       [=](const pulled_messages& found) {
         auto& now = self->state.levels[level];
         now.history = found.history;
-        now.messages.take(found);
+        now.messages.take(found, self->state.parts.log_begin());
         if (now.messages.is_empty()) return look_later(self, level, retry_interval);
         go_on(self, level);
       },

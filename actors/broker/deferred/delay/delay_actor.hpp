@@ -24,6 +24,7 @@ struct delay_parts {
   std::size_t batch_bytes_max = 0;                     ///< what the log surely takes at once
   /// As `broker_counters::moves_timers`.
   std::function<bool()> moves = [] { return false; };
+  std::function<log_position()> log_begin = [] { return log_position{}; };
 };
 
 /// Starts the actor that brings delayed messages to their queues when they are due. It lives while

@@ -11,7 +11,8 @@ waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next,
     : delay_(delay), known_(next),
       began_(now), next_{std::max<std::int64_t>(0, next.value - looked_back_at)}, taken_(next) {}
 
-void waiting_level::take(const pulled_messages& found) {
+void waiting_level::take(const pulled_messages& found, log_position log_begin) {
+  log_begin_ = log_begin;
   if (found.next < next_) known_ = taken_ = found.next; // the log has lost its end
   next_ = found.next;
   end_ = std::max(found.max, found.next);
@@ -45,7 +46,9 @@ std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {
 bool waiting_level::was_delivered(const record_view& record, wall_time_ms due) const {
   // Unless the clock was set back, only a drain passes a message that is far from due.
   const bool was_moved = record.store_timestamp <= began_ && due > began_ + looked_back_for;
-  return record.offset < known_ && (due < began_ - looked_back_for || was_moved);
+  // The delivery of a retained record may have left the log, too, and could not be found again.
+  return record.offset < known_
+         && (due < began_ - looked_back_for || was_moved || record.position < log_begin_);
 }
 
 std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t bytes_max,

@@ -24,7 +24,8 @@ public:
   /// Nothing is here: pull from `next`.
   bool is_empty() const { return rest_.empty(); }
   queue_offset next() const { return next_; }
-  void take(const pulled_messages& found);
+  /// `log_begin`: records before it are retained ones, whose segments were deleted.
+  void take(const pulled_messages& found, log_position log_begin = {});
 
   /// How long the first message has to wait; 0: it is due. Pre: not empty.
   std::chrono::milliseconds wait(wall_time_ms now);
@@ -44,6 +45,7 @@ private:
   wall_time_ms began_;
   queue_offset next_;
   queue_offset taken_;
+  log_position log_begin_;
   byte_block block_;
   std::span<const std::uint8_t> rest_; ///< of `block_`
   queue_offset end_;                   ///< of the queue, at the last pull

@@ -149,4 +149,13 @@ TEST_CASE(
   CHECK(batches.back().not_before == log_position{2'900});
 }
 
+TEST_CASE("T2: a delivered message whose segment is gone is not looked for again") {
+  waiting_level level{5s, {2}, start + 6'000};
+  level.take(level_queue{}.add(start).add(start).add(start).pulled(), log_position{100});
+  CHECK(bodies(level.take_due(start + 6'000, 1'000'000, {})) == words{"orders0: 1", "orders0: 2"});
+  waiting_level undelivered{5s, {0}, start + 6'000};
+  undelivered.take(level_queue{}.add(start).pulled(), log_position{100});
+  CHECK(bodies(undelivered.take_due(start + 6'000, 1'000'000, {})) == words{"orders0: 0"});
+}
+
 } // namespace waiting_level_test
