@@ -222,7 +222,8 @@ void ask_due(pointer self) {
   const auto due = state.table.take_due(now, looked_at_once);
   if (due.size() == looked_at_once) look_later(self, short_rest);
   for (const auto& half : due) {
-    if (half.checks >= state.config.transaction_check_max || now - half.since >= longest.count()) {
+    if (half.checks >= state.config.transaction_check_max
+        || now - state.table.opened_at(half) >= longest.count()) {
       park(self, half);
       continue;
     }

@@ -124,6 +124,8 @@ void transaction_table::learn(const record_view& half) {
   mine.facts.position = half.position;
   mine.facts.since = half.born_timestamp;
   mine.facts.checks = facts.checks;
+  if (is_new)
+    mine.opened_at = half.offset == facts.first ? half.store_timestamp : half.born_timestamp;
   mine.at = half.offset;
   mine.moved_at = half.store_timestamp;
   mine.put_off_at = 0;
@@ -222,6 +224,11 @@ void transaction_table::move(const open_transaction& held, queue_offset to, log_
 wall_time_ms transaction_table::moved_at(const open_transaction& held) const {
   const auto known = known_.find(held.half);
   return known == known_.end() ? 0 : known->second.moved_at;
+}
+
+wall_time_ms transaction_table::opened_at(const open_transaction& held) const {
+  const auto known = known_.find(held.half);
+  return known == known_.end() ? held.since : known->second.opened_at;
 }
 
 std::vector<open_transaction> transaction_table::known(std::size_t count_max) const {

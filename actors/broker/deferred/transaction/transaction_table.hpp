@@ -74,6 +74,9 @@ public:
   void move(const open_transaction& held, queue_offset to, log_position position, wall_time_ms now);
   /// Since when it lies at its place.
   wall_time_ms moved_at(const open_transaction& held) const;
+  /// By the broker's clock, unless only a copy of the half message was read: then by the
+  /// producer's.
+  wall_time_ms opened_at(const open_transaction& held) const;
 
   /// Without those that are damaged: nobody can decide about them.
   std::int64_t open_count() const { return open_ - std::ssize(damaged_); }
@@ -100,6 +103,7 @@ private:
   struct known_half {
     open_transaction facts;
     queue_offset at;
+    wall_time_ms opened_at = 0;
     wall_time_ms moved_at = 0;
     wall_time_ms put_off_at = 0; ///< since it was moved; 0: never
   };

@@ -268,4 +268,14 @@ TEST_CASE("transaction_table: a damaged first record ends with its copy") {
   CHECK(table.open_count() == 0);
 }
 
+TEST_CASE("transaction_table: a producer's wrong clock does not make its transaction old") {
+  const wall_time_ms stored = start + 1'000'000'000;
+  const auto first = stamped(half("a", 0).bytes, 0, stored);
+  transaction_table table;
+  table.grow({2});
+  table.learn(first.record());
+  table.learn(again(first, 1, 1, stored + 5'000).record());
+  CHECK(table.opened_at(table.known(1).at(0)) == stored);
+}
+
 } // namespace transaction_table_test
