@@ -222,11 +222,14 @@ private:
   /// back the commit, and ends an orderly batch.
   bool has_waited_for_failure(std::int32_t number, const audience::delivery& delivery) const {
     const auto queue = first_delivery(number).queue;
-    return std::ranges::any_of(deliveries_, [&](const seen_event* one) {
-      const auto done_at = group_.deliveries[static_cast<std::size_t>(one->message)].done_at;
-      return one->what == happening::failed && one->queue == queue
-             && one->at <= delivery.repeated_at && (done_at < 0s || done_at >= delivery.begun_at);
-    });
+    std::set<std::int32_t> unfinished; // after a reset, a finished message can fail again
+    for (const auto* one : deliveries_) {
+      if (one->at > delivery.repeated_at) break;
+      if (one->what == happening::failed && one->queue == queue) unfinished.insert(one->message);
+      if (one->what == happening::consumed && one->at < delivery.begun_at)
+        unfinished.erase(one->message);
+    }
+    return !unfinished.empty();
   }
 
   const evidence& seen_;
