@@ -117,7 +117,8 @@ private:
 
   /// A machine that is degraded often dies later.
   void add_fault() {
-    const auto kind = random_.between(0, 11);
+    const auto kind = random_.between(0, 12);
+    if (kind == 12) return fail_with_lagging_peer();
     if (kind < 2) return interrupt(random_.one_of({deed::kill, deed::power_cut, deed::freeze}));
     if (kind == 2) return set_clock();
     if (kind == 3) isolate();
@@ -126,6 +127,14 @@ private:
     if (!random_.chance(20)) return;
     now_ += milliseconds{random_.between(1, 5'000)};
     interrupt(deed::kill);
+  }
+
+  /// If it is the master, the slaves' logs differ at the election, and both are still in sync.
+  void fail_with_lagging_peer() {
+    const auto peer = (machine_ + random_.one_of<std::size_t>({1, 2})) % liveness_machines;
+    cut({replica(machine_)}, {replica(peer)});
+    now_ += milliseconds{random_.between(300, 1'500)};
+    interrupt(random_.one_of({deed::kill, deed::power_cut, deed::freeze}));
   }
 
   void add(step fault, deed repair) {
