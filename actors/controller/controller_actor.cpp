@@ -160,6 +160,8 @@ caf::result<Response> hear(controller_pointer self, const report_member& report,
   look_after(self);
   tell_generation(self, report);
   state.tally.hear(report.broker, report.member, self->clock().now());
+  if constexpr (takes_directives)
+    if (!whole.gets_responses) state.tally.forget(report.broker, report.member);
   if (state.led_term == 0) return not_leading(state);
   if (!has_room(state, report))
     return make_error(errc::invalid_parameter,

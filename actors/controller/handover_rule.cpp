@@ -24,7 +24,16 @@ bool reaches_quorum(std::int64_t id, const std::map<std::int64_t, replica_condit
 } // namespace
 
 int severity_of(replica_fault fault) {
-  return fault == replica_fault::none ? 0 : fault == replica_fault::slow_disk ? 1 : 2;
+  switch (fault) {
+    case replica_fault::none: return 0;
+    case replica_fault::slow_disk: return 1;
+    case replica_fault::unreachable: return 2;
+    default: return 3;
+  }
+}
+
+bool is_outreached(const replica_condition& one, const replica_condition& other) {
+  return other.name_servers > one.name_servers && other.name_servers >= 2 * one.name_servers;
 }
 
 std::vector<std::int64_t> better_masters(std::int64_t master,
@@ -38,7 +47,8 @@ std::vector<std::int64_t> better_masters(std::int64_t master,
   if (planted(bug::keep_faulty_master)) return {};
   std::vector<std::int64_t> result;
   for (const auto& [id, one] : running)
-    if (severity_of(one.fault) < severity_of(fault) && reaches_quorum(id, running))
+    if (severity_of(one.fault) < severity_of(fault) && reaches_quorum(id, running)
+        && (fault != replica_fault::unreachable || is_outreached(running.at(master), one)))
       result.push_back(id);
   return result;
 }

@@ -94,8 +94,9 @@ void reign_course::hear(const report_member& report, time_point now) {
 
 void reign_course::hear(member_state one, time_point now) {
   const auto report = one.report;
-  const auto condition = one.condition.value_or(replica_condition{});
   auto& name = names_.try_emplace(report.broker, name_state{{}, now, began_}).first->second;
+  compare_reach(one, name, now);
+  const auto condition = one.condition.value_or(replica_condition{});
   const auto known = name.members.find(report.member);
   if (known != name.members.end() && known->second.report.life == report.life)
     one.since = known->second.since;
@@ -175,7 +176,10 @@ const reign_course::member_state* reign_course::best(const registered_reign* in_
   for (const auto& [id, one] : name.members) {
     if (!lives(one, now)) continue;
     if (in_sync_of != nullptr && !is_in_sync_still(*in_sync_of, one.report)) continue;
-    if (result == nullptr || is_longer(one.report, result->report)) result = &one;
+    // Of equal logs, new controllers keep the master that is running.
+    if (result == nullptr || is_longer(one.report, result->report)
+        || (one.standing.is_master && !is_longer(result->report, one.report)))
+      result = &one;
   }
   return result;
 }

@@ -96,6 +96,7 @@ private:
     replica_standing standing;
     std::optional<replica_condition> condition; ///< nullopt: it runs an earlier release
     bool is_lost = false;
+    std::optional<time_point> outreached_since{}; ///< as in `is_outreached`
 
     /// Its report says how the log was after `moment`, however long it was on its way.
     bool has_said(time_point moment) const {
@@ -165,6 +166,8 @@ private:
   // reign_voting.cpp
   const member_state* running_master(const registered_reign& agreed, const name_state& name,
                                      time_point now) const;
+  /// Adds the fault `unreachable` to a report, if it has held since an earlier one.
+  void compare_reach(member_state& one, const name_state& name, time_point now) const;
   /// Those that could vote, with their logs as last reported.
   std::vector<vote> voters(const registered_reign& agreed, const name_state& name,
                            time_point now) const;

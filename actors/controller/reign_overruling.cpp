@@ -31,7 +31,10 @@ std::vector<std::string> reign_course::unheard_peers(const name_state& name, tim
     if (one.standing.is_master && lives(one, now)) return {};
     if (!lives(one, now) && candidate != nullptr && is_longer(one.report, candidate->report))
       peers.emplace(id, one.report.address);
-    for (const auto& peer : one.standing.peers) {
+    // Only new controllers have to rely on what the replicas' stores remember.
+    const auto recorded = agreed_.replicas_of(one.report.broker).addresses;
+    for (const auto& peer : recorded.empty() ? one.standing.peers : recorded) {
+      if (!recorded.empty() && peer.first == id && lives(one, now)) continue;
       // Ids change when a deployment gets controllers, and addresses when a replica moves.
       const bool is_here = std::ranges::any_of(name.members, [&, own = id](const auto& other) {
         return lives(other.second, now)

@@ -26,6 +26,21 @@ bool reign_course::misses_master(time_point now) const {
   });
 }
 
+/// Replicas report at different moments, so one report may only be newer than the others.
+void reign_course::compare_reach(member_state& one, const name_state& name, time_point now) const {
+  if (!one.condition || std::ranges::none_of(name.members, [&](const auto& other) {
+        return other.first != one.report.member && lives(other.second, now)
+               && other.second.condition && is_outreached(*one.condition, *other.second.condition);
+      }))
+    return;
+  const auto known = name.members.find(one.report.member);
+  one.outreached_since =
+    known == name.members.end() ? now : known->second.outreached_since.value_or(now);
+  if (now - *one.outreached_since >= rules_.lease / 5
+      && severity_of(one.condition->fault) < severity_of(replica_fault::unreachable))
+    one.condition->fault = replica_fault::unreachable;
+}
+
 /// The process that leads does not vote, because it could go on acknowledging.
 std::vector<vote> reign_course::voters(const registered_reign& agreed, const name_state& name,
                                        time_point now) const {

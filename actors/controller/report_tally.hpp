@@ -20,6 +20,8 @@ public:
   using time_point = std::chrono::steady_clock::time_point;
 
   void hear(const broker_name& broker, std::int64_t member, time_point now);
+  /// The replica does not get this controller's responses, so hearing it is of no use.
+  void forget(const broker_name& broker, std::int64_t member) { heard_.erase({broker, member}); }
   /// Replicas report four times in a lease. The leader counts over a longer time than the others,
   /// so that a replica which has stopped is never missed by the leader first.
   std::uint64_t count(bool as_leader, std::chrono::milliseconds lease, time_point now);

@@ -389,7 +389,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     },
     [=](round_due) { run_round(self); },
     [=](report_reach& report) { return take_report(self, std::move(report)); },
-    [=](const get_name_server_status&) { return status_of(self->state); },
+    [=](const get_name_server_status&) { return report_status(self); },
     [=](watch_readiness) { add_watcher(self); },
     [=](const register_broker& broker) { return take_registration(self, broker); },
     [=](const register_replica& replica) { return take_replica(self, replica); },

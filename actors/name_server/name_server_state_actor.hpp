@@ -59,8 +59,9 @@ struct readiness_state {
   reach_table reach;
   connector_handle connector; ///< null: it probes nobody, and is always ready
   std::map<std::string, peer_link> peers;
-  std::set<caf::actor_addr> watchers;
-  std::string obstacle; ///< as the watchers know it
+  std::set<caf::actor_addr> watchers; ///< sessions
+  std::set<caf::actor_addr> clients;  ///< subscribers to routes that have asked for the status
+  std::string obstacle;               ///< as the watchers know it
 };
 
 /// Who sent what the machines keep: registrants and subscribers, all monitored.
@@ -88,7 +89,8 @@ using pointer = inbox::stateful_pointer<name_server_state>;
 /// Probes the replicas, reports to the other name servers, and schedules the next round.
 void run_round(pointer self);
 reach_reported take_report(pointer self, report_reach report);
-name_server_status status_of(const name_server_state& state);
+/// A subscriber to routes that asks is also told when the name server ceases to be ready.
+name_server_status report_status(pointer self);
 void add_watcher(pointer self);
 void lose_peer(pointer self, const caf::actor_addr& who);
 

@@ -108,6 +108,11 @@ std::vector<std::string> reach_table::peers() const {
   return result;
 }
 
+bool reach_table::is_replica_silent(const std::string& address) const {
+  const auto known = replicas_.find(address);
+  return known != replicas_.end() && is_silent(known->second.rounds);
+}
+
 bool reach_table::is_peer_silent(const std::string& address) const {
   const auto known = peers_.find(address);
   return known != peers_.end() && is_silent(known->second.rounds.value_or(0));

@@ -51,6 +51,7 @@ public:
 
   /// The name servers that the replicas register with, this one included. Empty: it is alone.
   std::vector<std::string> peers() const;
+  bool is_replica_silent(const std::string& address) const;
   bool is_peer_silent(const std::string& address) const;
   report_reach report_for(const std::string& receiver) const;
   name_server_status status() const;

@@ -14,6 +14,16 @@ namespace {
 /// Each round asks again, so a slow link counts as working while its responses take less than this.
 constexpr std::chrono::seconds probe_limit{5};
 
+/// At its start, a name server holds its clients' calls until the brokers have registered.
+name_server_status status_of(const name_server_state& state) {
+  const auto& [reach, peers] = std::tie(state.readiness.reach, state.readiness.peers);
+  auto result = state.is_starting ? name_server_status{} : reach.status();
+  for (const auto& [address, link] : peers)
+    result.peers.push_back(
+      {address, !link.has_failed && !reach.is_peer_silent(address), link.obstacle});
+  return result;
+}
+
 void announce(pointer self) {
   auto& readiness = self->state.readiness;
   auto obstacle = status_of(self->state).obstacle;
@@ -26,6 +36,9 @@ void announce(pointer self) {
   for (const auto& address : readiness.watchers)
     if (const auto watcher = caf::actor_cast<readiness_watcher_handle>(address))
       self->send(watcher, readiness_changed{readiness.obstacle});
+  for (const auto& address : readiness.clients)
+    if (const auto client = caf::actor_cast<typed_handle<void(name_server_status)>>(address))
+      self->send(client, name_server_status{readiness.obstacle});
 }
 
 bool takes_probes(const name_server_state& state, const caf::actor_addr& registrant) {
@@ -47,7 +60,10 @@ std::vector<reach_table::registered_replica> registered_in(const name_server_sta
 }
 
 void probe(pointer self, const std::string& address, const replica_probe_handle& replica) {
-  make_request(self, replica, probe_limit, probe_replica{})
+  // While it starts, some replicas have registered and others not yet.
+  const bool counts =
+    !self->state.is_starting && !self->state.readiness.reach.is_replica_silent(address);
+  make_request(self, replica, probe_limit, probe_replica{counts})
     .then(
       [=](const replica_probed& response) {
         if (self->state.readiness.reach.take_probe(address, response)) announce(self);
@@ -64,7 +80,10 @@ void dial_peer(pointer self, const std::string& address) {
                      .takes_reports = link.capabilities.has(capability::reachability),
                      .has_failed = !link.handle};
     if (link.handle) self->monitor(link.handle);
-    if (!known->second.takes_reports) self->state.readiness.reach.peer_closed(address);
+    if (known->second.takes_reports)
+      self->state.readiness.reach.peer_responded(address);
+    else
+      self->state.readiness.reach.peer_closed(address);
   };
   self->state.readiness.reach.peer_dialed(address);
   make_request(self, self->state.readiness.connector, caf::infinite, connect_name_server{address})
@@ -93,6 +112,7 @@ void report_to(pointer self, const std::string& address) {
 void run_round(pointer self) {
   auto& state = self->state;
   auto& readiness = state.readiness;
+  std::erase_if(readiness.clients, [&](const auto& one) { return !state.tickets.contains(one); });
   readiness.reach.begin_round(registered_in(state));
   announce(self);
   for (const auto& [member, registrant] : state.registrants)
@@ -116,14 +136,10 @@ reach_reported take_report(pointer self, report_reach report) {
   return {self->state.readiness.obstacle};
 }
 
-/// At its start, a name server holds its clients' calls until the brokers have registered.
-name_server_status status_of(const name_server_state& state) {
-  const auto& [reach, peers] = std::tie(state.readiness.reach, state.readiness.peers);
-  auto result = state.is_starting ? name_server_status{} : reach.status();
-  for (const auto& [address, link] : peers)
-    result.peers.push_back(
-      {address, !link.has_failed && !reach.is_peer_silent(address), link.obstacle});
-  return result;
+name_server_status report_status(pointer self) {
+  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  if (self->state.tickets.contains(sender)) self->state.readiness.clients.insert(sender);
+  return status_of(self->state);
 }
 
 void add_watcher(pointer self) {

@@ -240,4 +240,27 @@ TEST_CASE("D32: a change without a quorum takes effect, and is not confirmed unt
   CHECK(outcomes() == std::vector(3, errc::none));
 }
 
+TEST_CASE("D30: the controllers list a stopped replica until an operator forgets it") {
+  three_replicas s;
+  const auto listed = [&] {
+    std::string result;
+    const auto listing = s.system.ask<replica_listing>(s.controller("controller"), list_replicas{});
+    for (const auto& one : listing->brokers.at(0).replicas)
+      result += std::to_string(one.id) + (one.is_running ? "+" : "-");
+    return result;
+  };
+  const auto forget = [&] {
+    return static_cast<bool>(s.system.ask<reign>(s.controller("controller"), forget_reign{{"a"}}));
+  };
+  CHECK_FALSE(forget());
+  s.kill("3");
+  s.kill("controller");
+  REQUIRE_FALSE(s.start("controller"));
+  s.system.advance(10s);
+  CHECK(listed() == "1+2+3-");
+  CHECK(forget());
+  CHECK(listed() == "1+2+");
+  CHECK(s.is_acknowledged());
+}
+
 } // namespace cafmq::quorum_test

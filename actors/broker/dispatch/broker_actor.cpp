@@ -258,7 +258,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
       request.batch.layout = request.layout;
       return take_send(self, request.batch);
     },
-    [=](const probe_replica&) { return answer_probe(self); },
+    [=](const probe_replica& probe) { return answer_probe(self, probe); },
     [=](const get_store_findings&) { return list_findings(self); },
     [=](const layout_reminder& due) { self->state.layouts->take_reminder(due); },
     [=](const describe_election&) { return own_election(self->state); },

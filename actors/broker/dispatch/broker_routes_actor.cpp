@@ -359,9 +359,17 @@ name_server_handle linked_name_server(const state& broker, std::size_t turn) {
   return std::next(all.begin(), static_cast<std::ptrdiff_t>(turn % all.size()))->second.handle;
 }
 
-replica_probed answer_probe(pointer self) {
+replica_probed answer_probe(pointer self, const probe_replica& probe) {
   const auto& broker = self->state;
-  const bool has_lapsed = broker.parts.lease && broker.parts.lease->has_lapsed(self->clock().now());
+  const auto now = self->clock().now();
+  const auto sender = to_string(caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  auto probed = broker.parts.counters->probed.last();
+  std::erase_if(probed, [&](const auto& one) {
+    return one.first == sender || now - one.second > std::chrono::seconds{5};
+  });
+  if (probe.gets_responses) probed[sender] = now;
+  broker.parts.counters->probed.post(std::move(probed));
+  const bool has_lapsed = broker.parts.lease && broker.parts.lease->has_lapsed(now);
   return {(is_master(broker) && !has_lapsed) || duty_of(broker) == broker_duty::acting,
           broker.config.namesrv_addr};
 }

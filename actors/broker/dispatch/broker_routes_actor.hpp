@@ -42,6 +42,6 @@ void take_route(pointer self, const topic_route& route);
 /// A topic was made, changed or dropped here.
 void topic_became(pointer self, const topic_name& topic);
 
-replica_probed answer_probe(pointer self);
+replica_probed answer_probe(pointer self, const probe_replica& probe);
 
 } // namespace cafmq::front_door

@@ -33,6 +33,7 @@ struct controlled_keeper_state {
     std::int64_t log_seen = 0; ///< the same, when `log` was asked for
     bool is_removed = false;   ///< it keeps its place, because responses name controllers by it
     std::optional<capability_set> capabilities{}; ///< of its last link
+    std::optional<time_point> unanswered_since{}; ///< the first report after its last response
 
     bool has(capability one) const { return capabilities && capabilities->has(one); }
   };

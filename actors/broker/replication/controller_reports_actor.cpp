@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <caf/sec.hpp>
 #include <utility>
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
@@ -50,6 +51,7 @@ void take_answer(pointer self, std::size_t from, const replica_directive& direct
   const auto& told = directive.told;
   state.leading = from;
   state.controllers[from].moment = told.moment;
+  state.controllers[from].unanswered_since.reset();
   state.answered = self->clock().now();
   if (told.lease.count() > 0) state.lease = told.lease;
   take_directive(self, directive);
@@ -64,19 +66,23 @@ void take_answer(pointer self, std::size_t from, const replica_directive& direct
 }
 
 void report_to(pointer self, std::size_t to) {
-  const auto& state = self->state;
-  const auto& controller = state.controllers[to];
+  auto& state = self->state;
+  auto& controller = state.controllers[to];
   if (controller.is_removed || !controller.handle || !state.log || !state.problem.empty()
       || hangs(self))
     return;
   auto report = make_report(state, to);
   const auto sent = self->clock().now();
-  const auto ignore = [](const caf::error&) {}; // it does not lead
+  if (!controller.unanswered_since) controller.unanswered_since = sent;
+  const auto refused = [=](const caf::error& why) { // it does not lead
+    if (why != caf::sec::request_timeout) self->state.controllers[to].unanswered_since.reset();
+  };
   if (controller.has(capability::quorums)) {
     make_request(self, caf::actor_cast<quorum_handle>(controller.handle), state.lease,
-                 report_replica{std::move(report), own_standing(state), condition_of(self)})
+                 report_replica{std::move(report), own_standing(state), condition_of(self),
+                                sent - *controller.unanswered_since < state.lease * 3 / 8})
       .then([=](const replica_directive& directive) { take_answer(self, to, directive, sent); },
-            ignore);
+            refused);
     return;
   }
   add_standing(report, own_standing(state));
@@ -85,7 +91,7 @@ void report_to(pointer self, std::size_t to) {
       [=](const member_told& told) {
         take_answer(self, to, as_directive(told, self->state.config.broker_id), sent);
       },
-      ignore);
+      refused);
 }
 
 void link(pointer self, std::size_t to) {

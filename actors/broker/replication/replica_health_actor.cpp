@@ -11,6 +11,15 @@ namespace cafmq::controlled_keeper {
 
 namespace {
 
+/// Name servers probe twice a second.
+constexpr std::chrono::milliseconds probe_lifetime{1'250};
+
+std::int32_t name_servers_reaching(const broker_counters& counters,
+                                   caf::actor_clock::time_point now) {
+  return static_cast<std::int32_t>(std::ranges::count_if(
+    counters.probed.last(), [&](const auto& one) { return now - one.second < probe_lifetime; }));
+}
+
 replica_fault fault_of(const controlled_keeper_state& state, caf::actor_clock::time_point now) {
   const auto disk = state.disk.fault(now, state.lease);
   // The controllers may still hear a master that does not hear them, and so has no lease.
@@ -57,6 +66,8 @@ replica_condition condition_of(pointer self) {
   result.replicas_min = replicas_needed(state.config);
   result.reachable.assign(state.probes.reachable.begin(), state.probes.reachable.end());
   result.fence = state.obeyed_fence;
+  if (state.parts.counters)
+    result.name_servers = name_servers_reaching(*state.parts.counters, self->clock().now());
   return result;
 }
 

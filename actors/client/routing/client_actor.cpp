@@ -25,8 +25,8 @@ namespace {
 /// How often deadlines and due dials are looked at.
 constexpr std::chrono::milliseconds tick_interval{100};
 
-using inbox =
-  extended_handle<client_handle, void(topic_route_changed), void(client_tick), void(poll_routes)>;
+using inbox = extended_handle<client_handle, void(topic_route_changed), void(client_tick),
+                              void(poll_routes), void(name_server_status)>;
 
 /// What waits for a name server: a tool's question, with its end.
 struct waiting_question {
@@ -392,6 +392,7 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
       self->state.learn(news.route);
       self->state.dial_returned(news.route);
     },
+    [=](const name_server_status& news) { self->state.names->take_status(news); },
     [=](const client_tick& reminder) {
       self->state.tick();
       self->delayed_send(self, tick_interval, reminder);

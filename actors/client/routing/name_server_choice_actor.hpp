@@ -10,6 +10,7 @@
 #include "actors/support/request_actor.hpp"
 #include "config/client_config.hpp"
 #include "messages/client.hpp"
+#include "messages/reachability.hpp"
 
 namespace cafmq {
 
@@ -34,6 +35,8 @@ public:
   void tick();
   /// False: it is not the current name server.
   bool take_down(const caf::actor_addr& who);
+  /// A name server has said that it has ceased, or begun, to be ready.
+  void take_status(const name_server_status& news);
 
   bool have_all_failed() const { return failures_ >= addresses_.size(); }
   /// True: `why` refuses this client, and is remembered until a name server serves it.

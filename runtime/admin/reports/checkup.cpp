@@ -152,23 +152,26 @@ private:
             "Check the network between them, and that broker.namesrvAddr lists this name server.");
   }
 
-  /// A replica that has handed over is a slave, whose store refuses no client.
-  void look_at_disk_fault(const broker_name& broker, const known_replica& one) {
+  /// A replica that has handed over is a slave, whose fault no client notices.
+  void look_at_fault(const broker_name& broker, const known_replica& one) {
+    const auto replica =
+      "replica " + std::to_string(one.id) + " of broker " + broker.value + " at " + one.address;
+    if (one.is_running && one.fault == replica_fault::unreachable)
+      add(state::too_few_replicas, weight::risk, "most name servers cannot reach " + replica,
+          "Check the network between them, and its broker.namesrvAddr.");
     const char* fault = one.fault == replica_fault::slow_disk      ? "is slow"
                         : one.fault == replica_fault::disk_refuses ? "is full or failing"
                         : one.fault == replica_fault::stalled_disk ? "is stalled"
                                                                    : nullptr;
     if (one.is_running && fault != nullptr)
-      add(state::too_few_replicas, weight::risk,
-          "the disk of replica " + std::to_string(one.id) + " of broker " + broker.value + " at "
-            + one.address + " " + fault,
+      add(state::too_few_replicas, weight::risk, "the disk of " + replica + " " + fault,
           "Check its free space, its load and the kernel log.");
   }
 
   void look_at_controllers() {
     for (const auto& [current, replicas] : cluster_.report.replicas)
       for (const auto& one : replicas)
-        look_at_disk_fault(current.broker, one);
+        look_at_fault(current.broker, one);
     for (const auto& [address, status] : cluster_.report.controllers) {
       if (!status)
         add(state::controller_down, weight::trouble,

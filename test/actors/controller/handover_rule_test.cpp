@@ -39,9 +39,10 @@ TEST_CASE("D31 handover_rule: no chain of handovers returns to a master") {
           for (std::int64_t other = 0; other < 3; ++other)
             if (other != id && ((links >> (3 - id - other)) & 1) != 0) {
               all[id].reachable.push_back(other);
-              has_slave |= id == master && severity_of(all[other].fault) < 2;
+              has_slave |= id == master && severity_of(all[other].fault) < severity_of(no_quorum);
             }
-        if (!has_slave && severity_of(all[master].fault) < 2) all[master].fault = no_quorum;
+        if (!has_slave && severity_of(all[master].fault) < severity_of(no_quorum))
+          all[master].fault = no_quorum;
         return all;
       };
       for (std::int64_t master = 0; master < 3; ++master)
@@ -59,6 +60,15 @@ TEST_CASE("D31 handover_rule: a master whose slaves are catching up stays") {
   CHECK(
     better_masters(1, {{1, with(no_quorum, {2})}, {2, with(none, {1, 3})}, {3, with(none, {2})}})
       .empty());
+}
+
+TEST_CASE("D31 handover_rule: an unreachable replica replaces only a master that stores nothing") {
+  const auto better_than = [](replica_fault fault) {
+    return better_masters(
+      1, {{1, with(fault, {2, 3})}, {2, with(unreachable, {3})}, {3, with(unreachable, {2})}});
+  };
+  CHECK(better_than(slow_disk).empty());
+  CHECK(better_than(disk_refuses) == ids{2, 3});
 }
 
 } // namespace handover_rule_test

@@ -1,3 +1,4 @@
+#include <array>
 #include <doctest/doctest.h>
 
 #include "support/course_stage.hpp"
@@ -104,6 +105,30 @@ TEST_CASE_FIXTURE(quorum_stage, "D31 voting: nothing happens while all disks are
     REQUIRE(settle() == 0);
     REQUIRE_FALSE(is_fenced());
   }
+}
+
+TEST_CASE_FIXTURE(quorum_stage, "D31 voting: a master that most name servers miss is replaced") {
+  std::array reaching{3, 3, 3};
+  std::int64_t successor = 0;
+  SUBCASE("all reach all") {}
+  SUBCASE("one is cut from the master") { reaching = {2, 3, 3}; }
+  SUBCASE("two have exited") { reaching = {1, 1, 1}; }
+  SUBCASE("they run an earlier release") { reaching = {0, 0, 0}; }
+  SUBCASE("two are cut from the master") {
+    reaching = {1, 2, 1};
+    successor = 2;
+  }
+  std::int64_t elected = 0;
+  for (int tick = 0; tick < 6 && elected == 0; ++tick, now += 500ms) {
+    for (const std::int64_t id : {1, 2, 3}) {
+      auto report = replica(id, 900);
+      report.condition.name_servers = reaching.at(static_cast<std::size_t>(id - 1));
+      report.condition.reachable = {id % 3 + 1};
+      vote(report);
+    }
+    elected = settle();
+  }
+  CHECK(elected == successor);
 }
 
 } // namespace reign_voting_test
