@@ -44,7 +44,7 @@ metadata:
   name: cafmq
   labels: {app.kubernetes.io/name: cafmq}
 data:
-  console-users: "" # no users, until the Secret cafmq-console has a file of this name
+  console-users: "" # no users, until the Secret "cafmq-console" has a file of this name
   name-server.json: |
     {
       "console": {
@@ -142,6 +142,7 @@ metadata:
   name: cafmq
   labels: {app.kubernetes.io/name: cafmq}
 spec:
+  type: ClusterIP
   selector: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: name-server}
   ports:
     - {name: name-server, port: 9876, targetPort: name-server}
@@ -194,12 +195,6 @@ spec:
     spec:
       automountServiceAccountToken: false # CafMQ does not use the Kubernetes API
       terminationGracePeriodSeconds: 30 # a node exits within 17
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app.kubernetes.io/instance: cafmq-broker-a}
       securityContext:
         runAsNonRoot: true
         runAsUser: 9876
@@ -207,11 +202,27 @@ spec:
         fsGroup: 9876
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/instance: cafmq-broker-a}
+      affinity:
+        podAntiAffinity: # a spread constraint for zones would turn off the one above on machines without a zone
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {"matchLabels":{"app.kubernetes.io/instance":"cafmq-broker-a"}}}
+            - weight: 100
+              podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {"matchLabels":{"app.kubernetes.io/instance":"cafmq-broker-a"}}}
       containers:
         - name: cafmq
           command: [bash, -ec]
-          args: # the password goes through standard input, because process lists show arguments
+          args: # the password goes through standard input, because process lists show arguments; the loop escapes it for JSON
             - text=`cat /etc/cafmq/broker.json`; password=`cat /etc/cafmq-admin/password`;
+              for code in 92 34 {1..31}; do
+                printf -v hex %04x $code; printf -v plain %b '\u'$hex; password=${password//"$plain"/'\u'$hex};
+              done;
               exec cafmq node --config -
               --set broker.brokerName=broker-a
               --set broker.brokerId=$((${POD_NAME##*-} + 1))
@@ -228,8 +239,12 @@ spec:
             httpGet: {path: /ready, port: console}
             periodSeconds: 2
             timeoutSeconds: 2
-          image: cafmq
+          image: "cafmq"
           imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           startupProbe: # recovering a long log after a crash takes time
             httpGet: {path: /health, port: console}
             periodSeconds: 2
@@ -238,10 +253,6 @@ spec:
             httpGet: {path: /health, port: console}
             periodSeconds: 10
             timeoutSeconds: 5
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           resources:
             limits:
               memory: 4Gi
@@ -255,9 +266,9 @@ spec:
             - {name: admin, mountPath: /etc/cafmq-admin, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: cafmq-tls, defaultMode: 288} # 0440
+          secret: {secretName: "cafmq-tls", defaultMode: 288} # 0440
         - name: admin
-          secret: {secretName: cafmq-admin, defaultMode: 288} # 0440
+          secret: {secretName: "cafmq-admin", defaultMode: 288} # 0440
         - name: configuration
           configMap: {name: cafmq}
   volumeClaimTemplates:
@@ -266,7 +277,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 50Gi}
+          requests: {storage: "50Gi"}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -287,12 +298,6 @@ spec:
     spec:
       automountServiceAccountToken: false # CafMQ does not use the Kubernetes API
       terminationGracePeriodSeconds: 30 # a node exits within 17
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app.kubernetes.io/instance: cafmq-name-server}
       securityContext:
         runAsNonRoot: true
         runAsUser: 9876
@@ -300,6 +305,19 @@ spec:
         fsGroup: 9876
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/instance: cafmq-name-server}
+      affinity:
+        podAntiAffinity: # a spread constraint for zones would turn off the one above on machines without a zone
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {"matchLabels":{"app.kubernetes.io/instance":"cafmq-name-server"}}}
+            - weight: 100
+              podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {"matchLabels":{"app.kubernetes.io/instance":"cafmq-name-server"}}}
       containers:
         - name: cafmq
           command: [sh, -c]
@@ -321,8 +339,12 @@ spec:
             initialDelaySeconds: 15
             periodSeconds: 2
             timeoutSeconds: 2
-          image: cafmq
+          image: "cafmq"
           imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           startupProbe: # recovering a long log after a crash takes time
             httpGet: {path: /health, port: console}
             periodSeconds: 2
@@ -331,10 +353,6 @@ spec:
             httpGet: {path: /health, port: console}
             periodSeconds: 10
             timeoutSeconds: 5
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           resources:
             limits:
               memory: 1Gi
@@ -347,16 +365,16 @@ spec:
             - {name: store, mountPath: /var/lib/cafmq}
       volumes:
         - name: tls
-          secret: {secretName: cafmq-tls, defaultMode: 288} # 0440
+          secret: {secretName: "cafmq-tls", defaultMode: 288} # 0440
         - name: configuration
           projected:
             sources:
               - configMap: {name: cafmq}
-              - secret: {name: cafmq-console, optional: true}
+              - secret: {name: "cafmq-console", optional: true}
   volumeClaimTemplates:
     - metadata:
         name: store
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 1Gi}
+          requests: {storage: "1Gi"}

@@ -1,4 +1,5 @@
-# The defaults give config/kubernetes/cafmq.yaml. docs/installing.md says how to create the Secrets.
+# The defaults give config/kubernetes/cafmq.yaml, and can acknowledge a single copy: add values-production.yaml.
+# docs/installing.md says how to create the Secrets.
 image:
   name: cafmq # with registry and tag, for example registry.example.org/cafmq:1.3.0
   pullPolicy: IfNotPresent
@@ -13,6 +14,12 @@ nameServers:
     limits: {memory: 1Gi}
   nodeSelector: {}
   tolerations: []
+  annotations: {} # of the pods
+  priorityClassName: ""
+  env: [] # as in a container, for example the credentials of a tier
+  envFrom: []
+  volumes: []
+  volumeMounts: []
   settings: {} # merged into the configuration file, for example {node: {logLevel: debug}}
 
 brokers:
@@ -24,7 +31,32 @@ brokers:
     limits: {memory: 4Gi}
   nodeSelector: {}
   tolerations: []
+  annotations: {} # of the pods
+  priorityClassName: ""
+  env: [] # as in a container, for example the credentials of a tier
+  envFrom: []
+  volumes: []
+  volumeMounts: []
   settings: {} # for example {store: {flushDiskType: SYNC_FLUSH}}
+
+# Replicas of one broker name, and name servers, prefer different machines and zones. With true, they never share a machine.
+requireSeparateMachines: false
+
+serviceAccount: # for example with the role that may use a bucket
+  name: "" # empty: the namespace's default
+  create: false
+  annotations: {}
+
+service: # named cafmq; clients dial it
+  type: ClusterIP
+  annotations: {}
+
+# A CronJob for each broker name. It copies the store of the first replica, with the brokers' variables and volumes.
+backup:
+  destination: "" # s3://BUCKET/PREFIX, or a path in brokers.volumeMounts; empty: no backups
+  schedule: 0 3 * * *
+  keep: 14
+  arguments: [] # further ones for cafmq backup create, such as [--region, eu-west-1]
 
 # The address at which clients reach the proxy port of the Service cafmq.
 proxyAdvertisedAddress: cafmq:8080
@@ -49,6 +81,9 @@ monitoring:
     enabled: false
     labels: {}
     interval: 15s
+  rules: # CafMQ's alerts as a PrometheusRule
+    enabled: false
+    labels: {}
   namespaces: [] # other namespaces that may reach the metrics port
 
 networkPolicy:

@@ -11,11 +11,55 @@ annotations:
   prometheus.io/port: "9880"
   prometheus.io/path: /metrics
 {{- end }}
+{{- range $key, $value := .role.annotations }}
+  {{ toJson $key }}: {{ toString $value | toJson }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a map. Kubernetes accepts only text as the value of a label or an annotation. */}}
+{{- define "cafmq.texts" -}}
+{{- $texts := dict }}
+{{- range $key, $value := . }}{{ $_ := set $texts $key (toString $value) }}{{ end }}
+{{- toJson $texts }}
+{{- end }}
+
+{{- define "cafmq.spread" -}}
+{{- $others := dict "matchLabels" (dict "app.kubernetes.io/instance" .name) | toJson -}}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: kubernetes.io/hostname
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels: {app.kubernetes.io/instance: {{ .name }}}
+affinity:
+  podAntiAffinity: # a spread constraint for zones would turn off the one above on machines without a zone
+    preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {{ $others }}}
+      - weight: 100
+        podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {{ $others }}}
+{{- if .values.requireSeparateMachines }}
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - {topologyKey: kubernetes.io/hostname, labelSelector: {{ $others }}}
+{{- end }}
+{{- end }}
+
+{{/* Continues a YAML list with the entries of another. */}}
+{{- define "cafmq.entries" -}}
+{{- range . }}
+- {{ toJson . }}
+{{- end }}
 {{- end }}
 
 {{- define "cafmq.podSettings" -}}
 automountServiceAccountToken: false # CafMQ does not use the Kubernetes API
 terminationGracePeriodSeconds: 30 # a node exits within 17
+{{- with .values.serviceAccount.name }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .role.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- with .values.image.pullSecrets }}
 imagePullSecrets:
 {{- range . }}
@@ -28,12 +72,6 @@ nodeSelector: {{ toJson . }}
 {{- with .role.tolerations }}
 tolerations: {{ toJson . }}
 {{- end }}
-topologySpreadConstraints:
-  - maxSkew: 1
-    topologyKey: kubernetes.io/hostname
-    whenUnsatisfiable: ScheduleAnyway
-    labelSelector:
-      matchLabels: {app.kubernetes.io/instance: {{ .name }}}
 securityContext:
   runAsNonRoot: true
   runAsUser: 9876
@@ -43,10 +81,21 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
+{{- define "cafmq.image" -}}
+image: {{ quote .values.image.name }}
+imagePullPolicy: {{ .values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- with .role.envFrom }}
+envFrom: {{ toJson . }}
+{{- end }}
+{{- end }}
+
 {{/* It ends with the list volumeMounts, which a caller may continue. */}}
 {{- define "cafmq.containerSettings" -}}
-image: {{ .values.image.name }}
-imagePullPolicy: {{ .values.image.pullPolicy }}
+{{ include "cafmq.image" . }}
 startupProbe: # recovering a long log after a crash takes time
   httpGet: {path: /health, port: console}
   periodSeconds: 2
@@ -55,10 +104,6 @@ livenessProbe:
   httpGet: {path: /health, port: console}
   periodSeconds: 10
   timeoutSeconds: 5
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
 resources:
   {{- toYaml .role.resources | nindent 2 }}
 volumeMounts:
@@ -67,6 +112,7 @@ volumeMounts:
   - {name: tls, mountPath: /etc/cafmq-tls, readOnly: true}
 {{- end }}
   - {name: store, mountPath: /var/lib/cafmq}
+  {{- include "cafmq.entries" .role.volumeMounts | indent 2 }}
 {{- end }}
 
 {{- define "cafmq.claims" -}}
@@ -79,7 +125,7 @@ volumeClaimTemplates:
       storageClassName: {{ quote . }}
 {{- end }}
       resources:
-        requests: {storage: {{ .role.storage.size }}}
+        requests: {storage: {{ quote .role.storage.size }}}
 {{- end }}
 
 {{- define "cafmq.disruptionBudget" -}}

@@ -1,3 +1,7 @@
+{{- $needed := dig "broker" "minInSyncReplicas" 1 .Values.brokers.settings | int }}
+{{- if gt $needed (int .Values.brokers.replicas) }}
+{{- fail (printf "brokers.replicas must be at least minInSyncReplicas, which is %d: the brokers would refuse all sends" $needed) }}
+{{- end }}
 {{- range $broker := .Values.brokers.names }}
 {{- $pods := dict "name" (print "cafmq-" $broker) "component" "broker" "values" $.Values "role" $.Values.brokers
       "configuration" (include "cafmq.brokerJson" $.Values) }}
@@ -19,12 +23,16 @@ spec:
       {{- include "cafmq.podMetadata" $pods | nindent 6 }}
     spec:
       {{- include "cafmq.podSettings" $pods | nindent 6 }}
+      {{- include "cafmq.spread" $pods | nindent 6 }}
       containers:
         - name: cafmq
           command: [bash, -ec]
           {{- if $.Values.authentication.enabled }}
-          args: # the password goes through standard input, because process lists show arguments
+          args: # the password goes through standard input, because process lists show arguments; the loop escapes it for JSON
             - text=`cat /etc/cafmq/broker.json`; password=`cat /etc/cafmq-admin/password`;
+              for code in 92 34 {1..31}; do
+                printf -v hex %04x $code; printf -v plain %b '\u'$hex; password=${password//"$plain"/'\u'$hex};
+              done;
               exec cafmq node --config -
           {{- else }}
           args:
@@ -40,6 +48,7 @@ spec:
             - {name: CAFMQ_CONFIG, value: /etc/cafmq/operator.json}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            {{- include "cafmq.entries" $pods.role.env | indent 12 }}
           ports:
             - {name: broker, containerPort: 10911}
             - {name: console, containerPort: 9880}
@@ -54,14 +63,15 @@ spec:
       volumes:
         {{- if $.Values.tls.enabled }}
         - name: tls
-          secret: {secretName: {{ $.Values.tls.secretName }}, defaultMode: 288} # 0440
+          secret: {secretName: {{ quote $.Values.tls.secretName }}, defaultMode: 288} # 0440
         {{- end }}
         {{- if $.Values.authentication.enabled }}
         - name: admin
-          secret: {secretName: {{ $.Values.authentication.secretName }}, defaultMode: 288} # 0440
+          secret: {secretName: {{ quote $.Values.authentication.secretName }}, defaultMode: 288} # 0440
         {{- end }}
         - name: configuration
           configMap: {name: cafmq}
+        {{- include "cafmq.entries" $pods.role.volumes | indent 8 }}
   {{- include "cafmq.claims" $pods | nindent 2 }}
 ---
 {{ include "cafmq.disruptionBudget" $pods }}

@@ -4,7 +4,7 @@ metadata:
   name: cafmq
   labels: {app.kubernetes.io/name: cafmq}
 data:
-  console-users: "" # no users, until the Secret {{ .Values.console.secretName }} has a file of this name
+  console-users: "" # no users, until the Secret {{ quote .Values.console.secretName }} has a file of this name
   name-server.json: |
     {{- include "cafmq.nameServerJson" .Values | nindent 4 }}
   broker.json: |

@@ -21,6 +21,7 @@ spec:
       {{- include "cafmq.podMetadata" $pods | nindent 6 }}
     spec:
       {{- include "cafmq.podSettings" $pods | nindent 6 }}
+      {{- include "cafmq.spread" $pods | nindent 6 }}
       containers:
         - name: cafmq
           command: [sh, -c]
@@ -30,6 +31,7 @@ spec:
           env:
             - {name: CAFMQ_CONFIG, value: /etc/cafmq/operator.json}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- include "cafmq.entries" $pods.role.env | indent 12 }}
           ports:
             - {name: name-server, containerPort: 9876}
             - {name: proxy, containerPort: 8080}
@@ -46,13 +48,14 @@ spec:
       volumes:
         {{- if .Values.tls.enabled }}
         - name: tls
-          secret: {secretName: {{ .Values.tls.secretName }}, defaultMode: 288} # 0440
+          secret: {secretName: {{ quote .Values.tls.secretName }}, defaultMode: 288} # 0440
         {{- end }}
         - name: configuration
           projected:
             sources:
               - configMap: {name: cafmq}
-              - secret: {name: {{ .Values.console.secretName }}, optional: true}
+              - secret: {name: {{ quote .Values.console.secretName }}, optional: true}
+        {{- include "cafmq.entries" $pods.role.volumes | indent 8 }}
   {{- include "cafmq.claims" $pods | nindent 2 }}
 ---
 {{ include "cafmq.disruptionBudget" $pods }}

@@ -5,7 +5,11 @@ kind: Service
 metadata:
   name: cafmq
   labels: {app.kubernetes.io/name: cafmq}
+  {{- with .Values.service.annotations }}
+  annotations: {{ include "cafmq.texts" . }}
+  {{- end }}
 spec:
+  type: {{ .Values.service.type }}
   selector: {app.kubernetes.io/name: cafmq, app.kubernetes.io/component: name-server}
   ports:
     - {name: name-server, port: 9876, targetPort: name-server}

@@ -1,0 +1,8 @@
+# The recommended cluster: each acknowledged message is on two machines, and any one machine can fail.
+requireSeparateMachines: true
+brokers:
+  replicas: 3
+  settings:
+    broker: {minInSyncReplicas: 2, autoCreateTopicEnable: false}
+monitoring:
+  annotations: true
