@@ -168,6 +168,10 @@ if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
   set_source_files_properties(runtime/cli/events_page.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     OBJECT_DEPENDS "${PROJECT_SOURCE_DIR}/docs/events.md"
     COMPILE_DEFINITIONS "CAFMQ_EVENTS_PAGE=\"${PROJECT_SOURCE_DIR}/docs/events.md\"")
+  set(embedded_files runtime/cli/deployment/install.sh cmake/package/debian/cafmq@.service config/monitoring/alerts.yml)
+  list(TRANSFORM embedded_files PREPEND "${PROJECT_SOURCE_DIR}/")
+  set_source_files_properties(runtime/cli/deployment/deployment_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+    OBJECT_DEPENDS "${embedded_files}" COMPILE_DEFINITIONS "CAFMQ_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")
   target_link_libraries(cafmq_cli PUBLIC cafmq_simulator cafmq_web PRIVATE cafmq_warnings nlohmann_json::nlohmann_json spdlog::spdlog)
 endif()
 

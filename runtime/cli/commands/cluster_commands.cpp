@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/deployment/cluster_init_command.hpp"
 #include "runtime/format/json_line.hpp"
 
 namespace cafmq::program {
@@ -61,9 +62,10 @@ exit_code promote(const broker_options& options) {
 } // namespace
 
 void add_cluster_commands(CLI::App& app, action& chosen) {
-  auto* cluster =
-    app.add_subcommand("cluster", "Inspect or change a cluster, or run one on this machine");
+  auto* cluster = app.add_subcommand(
+    "cluster", "Set up, inspect or change a cluster, or run one on this machine");
   cluster->require_subcommand(1);
+  add_cluster_init_command(*cluster, chosen);
   add_cluster_show_command(*cluster, chosen);
   auto options = std::make_shared<broker_options>();
 

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <sys/resource.h>
+#include <sys/timex.h>
 #include <unistd.h>
 
 #include "config/config_check.hpp"
@@ -13,6 +14,7 @@
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/deployment/production_review.hpp"
 #include "runtime/cli/security/security_review.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/format/json_line.hpp"
@@ -139,6 +141,12 @@ void look_at_certificate(const node_config& node, wall_time_ms now, std::vector<
        "Replace the files, for example with cafmq security renew; the node reloads them."});
 }
 
+/// True also where the kernel does not say.
+bool is_clock_synchronized() {
+  timex state{};
+  return ::ntp_adjtime(&state) != TIME_ERROR;
+}
+
 /// What this machine has for the node of a configuration file.
 std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   std::vector<symptom> found;
@@ -150,6 +158,8 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   look_at_limits(found);
   look_at_certificate(values.node, now, found);
   std::ranges::copy(review_security(values), std::back_inserter(found));
+  std::ranges::copy(review_for_production(values, is_clock_synchronized()),
+                    std::back_inserter(found));
   if (values.has("namesrv"))
     look_at_port("name server", values.name_server.bind_address, values.name_server.listen_port,
                  found);
@@ -171,6 +181,7 @@ std::vector<symptom> look_at_cluster(const client_config& config) {
   seen.groups = value_or_fail(cluster.groups());
   if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
   auto found = examine(seen);
+  std::ranges::copy(review_for_production(seen.report), std::back_inserter(found));
   std::ranges::copy(review_connection(config), std::back_inserter(found));
   return found;
 }

@@ -99,35 +99,6 @@ security_choice choice_of(const security_options& options, const std::vector<nod
   return choice;
 }
 
-void write_client_files(security_folder& folder, const std::vector<settings>& all,
-                        const security_choice& choice) {
-  const auto paths = operator_paths(folder.path());
-  client_config admin;
-  admin.namesrv_addr = name_servers_of(all);
-  admin.tls_trust_cert_path = paths.authorities;
-  if (all.empty()) admin.tls_server_name = default_node_name; // the addresses are not known
-  auto person = admin;
-  person.use_tls = choice.mode == cluster_tls_mode::required;
-  person.tls_if_offered = !person.use_tls;
-  person.tls_cert_path = paths.certificate;
-  person.tls_key_path = paths.key;
-  folder.write(folder.path() + "/operator.json", client_text(person),
-               security_folder::secrecy::readable);
-  const auto colon = choice.admin.find(':');
-  admin.protocol = client_protocol::rocketmq;
-  admin.use_tls = true;
-  admin.access_key = choice.admin.substr(0, colon);
-  admin.secret_key = choice.admin.substr(colon + 1);
-  folder.store_admin_password(admin.secret_key);
-  const auto reads_file = [&](const settings& one) {
-    return one.console.users_file == choice.console_users;
-  };
-  if (!choice.console_users.empty()
-      && (!choice.secures_applications || std::ranges::any_of(all, reads_file)))
-    folder.ensure_console_users(admin.access_key, admin.secret_key);
-  folder.write(folder.path() + "/admin.json", client_text(admin), security_folder::secrecy::secret);
-}
-
 exit_code print_written(const security_options& options, const security_folder& folder,
                         const std::string& advice) {
   text_table table{{"file", "result"}};

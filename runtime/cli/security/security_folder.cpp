@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "config/config_check.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -259,6 +260,35 @@ void security_folder::issue(const certificate_paths& paths, certificate_request 
   const auto made = issued(request, &authority);
   write(paths.key, to_pem(*made.key), secrecy::secret);
   write(paths.certificate, to_pem(*made.certificate), secrecy::readable);
+}
+
+void write_client_files(security_folder& folder, const std::vector<settings>& all,
+                        const security_choice& choice) {
+  const auto paths = operator_paths(folder.path());
+  client_config admin;
+  admin.namesrv_addr = name_servers_of(all);
+  admin.tls_trust_cert_path = paths.authorities;
+  if (all.empty()) admin.tls_server_name = default_node_name; // the addresses are not known
+  auto person = admin;
+  person.use_tls = choice.mode == cluster_tls_mode::required;
+  person.tls_if_offered = !person.use_tls;
+  person.tls_cert_path = paths.certificate;
+  person.tls_key_path = paths.key;
+  folder.write(folder.path() + "/operator.json", client_text(person),
+               security_folder::secrecy::readable);
+  const auto colon = choice.admin.find(':');
+  admin.protocol = client_protocol::rocketmq;
+  admin.use_tls = true;
+  admin.access_key = choice.admin.substr(0, colon);
+  admin.secret_key = choice.admin.substr(colon + 1);
+  folder.store_admin_password(admin.secret_key);
+  const auto reads_file = [&](const settings& one) {
+    return one.console.users_file == choice.console_users;
+  };
+  if (!choice.console_users.empty()
+      && (!choice.secures_applications || std::ranges::any_of(all, reads_file)))
+    folder.ensure_console_users(admin.access_key, admin.secret_key);
+  folder.write(folder.path() + "/admin.json", client_text(admin), security_folder::secrecy::secret);
 }
 
 } // namespace cafmq::program

@@ -71,4 +71,8 @@ private:
   std::vector<written_file> written_;
 };
 
+/// The settings of operators and of the admin user for the nodes `all`, and the admin's password.
+void write_client_files(security_folder& folder, const std::vector<settings>& all,
+                        const security_choice& choice);
+
 } // namespace cafmq::program

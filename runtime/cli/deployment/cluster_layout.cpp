@@ -1,0 +1,203 @@
+#include "runtime/cli/deployment/cluster_layout.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string_view>
+#include <tuple>
+
+#include "runtime/cli/command.hpp"
+#include "runtime/net/certificate.hpp"
+
+namespace cafmq::program {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(layout_machine, host, address, zone, controller_id)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(layout_broker, name, hosts)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(cluster_layout, id, machines, brokers, balancer, tier)
+
+namespace {
+
+constexpr std::size_t layout_entries_max = 50;
+
+[[noreturn]] void refuse_layout(const std::string& why) {
+  throw command_failed(exit_code::wrong_use, why);
+}
+
+/// Such a word is safe as the name of a file or a service, and in a shell script.
+bool is_plain_word(std::string_view word, std::string_view punctuation, std::size_t size_max) {
+  const auto is_alphanumeric = [](char one) {
+    return (one >= 'a' && one <= 'z') || (one >= 'A' && one <= 'Z') || (one >= '0' && one <= '9');
+  };
+  return !word.empty() && word.size() <= size_max && is_alphanumeric(word.front())
+         && is_alphanumeric(word.back()) && std::ranges::all_of(word, [&](char one) {
+              return is_alphanumeric(one) || punctuation.find(one) != std::string_view::npos;
+            });
+}
+
+void check_host(const std::string& option, const std::string& host) {
+  const bool is_numeric = host.find_first_not_of("0123456789.") == std::string::npos;
+  if (!is_plain_word(host, ".-", 253) || (is_numeric && !is_ip_address(host)) || host == "0.0.0.0"
+      || host == "operator" || host.find("..") != std::string::npos)
+    refuse_layout(option + ": '" + host
+                  + "' is not a DNS name or an IPv4 address of a machine; give it without a port");
+}
+
+void check_hosts(const std::vector<std::string>& hosts) {
+  if (hosts.size() < cluster_layout::replicas || hosts.size() > layout_entries_max)
+    refuse_layout("--hosts: name 3 to " + std::to_string(layout_entries_max)
+                  + " machines, separated by commas, also those that the cluster already has");
+  std::set<std::string> seen;
+  for (auto host : hosts) {
+    check_host("--hosts", host);
+    std::ranges::transform(host, host.begin(), [](char one) { return one | ' '; }); // lower case
+    if (!seen.insert(host).second) refuse_layout("--hosts: " + host + " is named twice");
+  }
+}
+
+void check_broker_name(const std::string& name) {
+  if (!is_plain_word(name, "-_", 64) || name == "name-server" || name == "standalone")
+    refuse_layout("--brokers: '" + name
+                  + "' cannot be a broker name; use up to 64 letters, digits, "
+                  + "- and _, such as broker-b");
+}
+
+void check_layout(const cluster_layout& layout) {
+  std::vector<std::string> hosts;
+  std::set<std::int64_t> controllers;
+  for (const auto& one : layout.machines) {
+    hosts.push_back(one.host);
+    if (!one.address.empty()) check_host("address", one.address);
+    if (!one.zone.empty() && !is_plain_word(one.zone, ".-_", 64))
+      refuse_layout("--zones: '" + one.zone + "' cannot be a zone; use letters, digits, . - and _");
+    if (one.controller_id > 0 && one.controller_id < INT32_MAX)
+      controllers.insert(one.controller_id);
+  }
+  check_hosts(hosts);
+  if (!layout.balancer.empty()) check_host("--balancer", layout.balancer);
+  if (layout.machine(layout.balancer) != nullptr)
+    refuse_layout("--balancer: it needs a name of its own, because it uses the ports of the nodes");
+  if (layout.brokers.size() > layout_entries_max)
+    refuse_layout("--brokers: at most " + std::to_string(layout_entries_max) + " names");
+  bool is_whole =
+    controllers.size() == cluster_layout::replicas && is_plain_word(layout.id, "", 64);
+  for (const auto& [name, places] : layout.brokers) {
+    check_broker_name(name);
+    is_whole = is_whole && places.size() == cluster_layout::replicas
+               && std::set(places.begin(), places.end()).size() == places.size()
+               && std::ranges::all_of(places, [&](const auto& one) { return layout.machine(one); });
+  }
+  if (!is_whole) refuse_layout("it needs an id, three controllers, and three machines per broker");
+}
+
+std::ptrdiff_t replicas_on(const cluster_layout& layout, const std::string& host) {
+  return std::ranges::count_if(layout.brokers, [&](const layout_broker& one) {
+    return std::ranges::count(one.hosts, host) > 0;
+  });
+}
+
+std::vector<std::string> choose_hosts(const cluster_layout& layout) {
+  std::vector<std::string> chosen;
+  std::multiset<std::string> zones;
+  const auto rank = [&](const layout_machine& one) {
+    return std::tuple{std::ranges::count(chosen, one.host), zones.count(one.zone),
+                      replicas_on(layout, one.host)};
+  };
+  while (chosen.size() < cluster_layout::replicas) {
+    const auto& next = *std::ranges::min_element(layout.machines, {}, rank);
+    chosen.push_back(next.host);
+    zones.insert(next.zone);
+  }
+  return chosen;
+}
+
+void replace_machine(cluster_layout& layout, layout_machine& machine, const std::string& host) {
+  for (auto& broker : layout.brokers)
+    std::ranges::replace(broker.hosts, machine.host, host);
+  const auto newest = std::ranges::max(layout.machines, {}, &layout_machine::controller_id);
+  machine = {host, {}, machine.zone, machine.controller_id == 0 ? 0 : newest.controller_id + 1};
+}
+
+void set_hosts(cluster_layout& layout, const std::vector<std::string>& hosts) {
+  check_hosts(hosts);
+  auto added = hosts;
+  std::erase_if(added, [&](const auto& host) { return layout.machine(host) != nullptr; });
+  const auto is_dropped = [&](const layout_machine& one) {
+    return std::ranges::count(hosts, one.host) == 0;
+  };
+  std::erase_if(layout.machines, [&](const layout_machine& one) {
+    return is_dropped(one) && one.controller_id == 0 && replicas_on(layout, one.host) == 0;
+  });
+  if (std::ranges::count_if(layout.machines, is_dropped) > 1)
+    refuse_layout(
+      "--hosts: it lacks several machines of the cluster. Replace one at a time, or the "
+      "cluster loses its majority. For another cluster, choose another folder");
+  if (const auto lost = std::ranges::find_if(layout.machines, is_dropped);
+      lost != layout.machines.end()) {
+    if (added.empty())
+      refuse_layout("--hosts: " + lost->host + " has replicas; keep it, or name its replacement");
+    replace_machine(layout, *lost, added.front());
+    added.erase(added.begin());
+  }
+  for (const auto& host : added)
+    layout.machines.push_back({host});
+}
+
+void set_zones(cluster_layout& layout, const layout_request& request) {
+  if (request.zones.empty()) return;
+  if (request.zones.size() != request.hosts.size())
+    refuse_layout("--zones: name one zone for each machine of --hosts, in the same order");
+  for (std::size_t i = 0; i < request.hosts.size(); ++i)
+    std::ranges::find(layout.machines, request.hosts[i], &layout_machine::host)->zone =
+      request.zones[i];
+}
+
+} // namespace
+
+const layout_machine* cluster_layout::machine(const std::string& host) const {
+  const auto found = std::ranges::find(machines, host, &layout_machine::host);
+  return found == machines.end() ? nullptr : &*found;
+}
+
+bool cluster_layout::has_replaced_controller() const {
+  return std::ranges::any_of(
+    machines, [](const layout_machine& one) { return one.controller_id > std::int64_t{replicas}; });
+}
+
+cluster_layout updated(cluster_layout layout, const layout_request& request) {
+  const bool is_new = layout.machines.empty();
+  if (is_new || !request.hosts.empty()) set_hosts(layout, request.hosts);
+  set_zones(layout, request);
+  if (is_new) {
+    std::int64_t id = 0;
+    for (const auto& host : choose_hosts(layout))
+      std::ranges::find(layout.machines, host, &layout_machine::host)->controller_id = ++id;
+  }
+  if (!request.balancer.empty()) layout.balancer = request.balancer;
+  if (!layout.tier.empty() && !request.tier.empty() && request.tier != layout.tier)
+    refuse_layout("--tier: the cluster already uses " + layout.tier
+                  + "; docs/storage.md says how to move a tier");
+  if (!request.tier.empty()) layout.tier = request.tier;
+  for (const auto& name :
+       is_new&& request.brokers.empty() ? std::vector<std::string>{"broker-a"} : request.brokers)
+    if (std::ranges::count(layout.brokers, name, &layout_broker::name) == 0)
+      layout.brokers.push_back({name, choose_hosts(layout)});
+  check_layout(layout);
+  return layout;
+}
+
+std::string to_text(const cluster_layout& layout) {
+  return nlohmann::json(layout).dump(2, ' ', false, nlohmann::json::error_handler_t::replace)
+         + "\n";
+}
+
+cluster_layout read_layout(const std::string& text, const std::string& file) {
+  try {
+    auto layout = nlohmann::json::parse(text).get<cluster_layout>();
+    check_layout(layout);
+    return layout;
+  } catch (const std::exception& problem) {
+    refuse_layout(file + " is damaged; restore it from your copy of the folder: " + problem.what());
+  }
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace cafmq::program {
+
+// Which machine runs what in a cluster that `cafmq cluster init` has written. These functions touch
+// no files, and throw command_failed.
+
+struct layout_machine {
+  std::string host;
+  std::string address{}; ///< IPv4; empty: it is not known
+  std::string zone{};
+  std::int64_t controller_id = 0; ///< 0: it runs none
+};
+
+struct layout_broker {
+  std::string name;
+  std::vector<std::string> hosts; ///< of the replicas 1, 2 and 3
+};
+
+struct cluster_layout {
+  static constexpr std::size_t replicas = 3; ///< of each broker name, and of the controller
+
+  std::string id; ///< tells the folders of two clusters apart
+  std::vector<layout_machine> machines{};
+  std::vector<layout_broker> brokers{}; ///< their places give their ports
+  std::string balancer{};
+  std::string tier{};
+
+  /// Null: there is none.
+  const layout_machine* machine(const std::string& host) const;
+  /// The controllers are no longer the first three, so an empty one must not start a new set.
+  bool has_replaced_controller() const;
+};
+
+/// The options of the command. Empty ones leave the layout as it is.
+struct layout_request {
+  std::vector<std::string> hosts;
+  std::vector<std::string> zones;
+  std::vector<std::string> brokers;
+  std::string balancer;
+  std::string tier;
+};
+
+/// A new host takes the replicas and the controller of a host that is no longer listed. A new
+/// broker name gets the machines with the fewest replicas, in different zones if it can.
+cluster_layout updated(cluster_layout layout, const layout_request& request);
+
+std::string to_text(const cluster_layout& layout);
+/// `file` is only named in errors.
+cluster_layout read_layout(const std::string& text, const std::string& file);
+
+} // namespace cafmq::program

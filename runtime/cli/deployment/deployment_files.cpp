@@ -1,0 +1,191 @@
+#include "runtime/cli/deployment/deployment_files.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "config/config_check.hpp"
+
+// CMake says where the embedded files are: CAFMQ_SOURCE_DIR.
+#define CAFMQ_EMBED(name, path)                                                                    \
+  __asm__(".section .rodata\n.global " #name "\n" #name ":\n.incbin \"" CAFMQ_SOURCE_DIR "/" path  \
+          "\"\n.byte 0\n.previous\n");                                                             \
+  extern "C" const char name[]; // NOLINT(bugprone-macro-parentheses)
+
+CAFMQ_EMBED(cafmq_install_script, "runtime/cli/deployment/install.sh")
+CAFMQ_EMBED(cafmq_unit_file, "cmake/package/debian/cafmq@.service")
+CAFMQ_EMBED(cafmq_alert_rules, "config/monitoring/alerts.yml")
+
+namespace cafmq::program {
+
+namespace {
+
+using nlohmann::ordered_json;
+
+constexpr int name_server_port = 9876, controller_port = 9878, proxy_port = 8080;
+constexpr int console_port = 9880, first_broker_port = 10911;
+
+std::string at_port(const std::string& host, int port) { return host + ":" + std::to_string(port); }
+
+/// Several loopback addresses stand for several machines in a trial.
+std::string bind_address_of(const layout_machine& machine) {
+  return is_loopback(machine.host) ? machine.address : "0.0.0.0";
+}
+
+std::vector<std::string> controllers_in(const cluster_layout& layout) {
+  auto machines = layout.machines;
+  std::ranges::sort(machines, {}, &layout_machine::controller_id);
+  std::vector<std::string> result;
+  for (const auto& one : machines)
+    if (one.controller_id > 0) result.push_back(controller_address(one));
+  return result;
+}
+
+/// Counted from 0.
+int place_of(const cluster_layout& layout, const std::string& broker) {
+  return static_cast<int>(std::ranges::find(layout.brokers, broker, &layout_broker::name)
+                          - layout.brokers.begin());
+}
+
+int console_port_of(const cluster_layout& layout, const std::string& node) {
+  return console_port + (node == name_server_node ? 0 : 1 + place_of(layout, node));
+}
+
+void set_name_server(const cluster_layout& layout, const layout_machine& machine,
+                     ordered_json& file) {
+  const auto& advertised = layout.balancer.empty() ? machine.host : layout.balancer;
+  file["namesrv"].update({{"bindAddress", bind_address_of(machine)},
+                          {"listenPort", name_server_port},
+                          {"proxyListenPort", proxy_port},
+                          {"proxyAdvertisedAddress", at_port(advertised, proxy_port)}});
+  if (machine.controller_id == 0) {
+    file.erase("controller");
+    return;
+  }
+  auto& controller = file["controller"];
+  controller.update({{"bindAddress", bind_address_of(machine)},
+                     {"listenPort", controller_port},
+                     {"controllerId", machine.controller_id}});
+  controller.emplace("controllerStorePath", "/var/lib/cafmq/controller");
+  // The first set stays in the files of its members, which may restart before it is replaced.
+  if (!layout.has_replaced_controller())
+    controller["controllerPeers"] = controllers_in(layout);
+  else
+    controller["controllerJoin"] = true;
+  if (machine.controller_id > std::int64_t{cluster_layout::replicas})
+    controller.erase("controllerPeers");
+}
+
+void set_broker(const cluster_layout& layout, const layout_machine& machine,
+                const std::string& name, ordered_json& file) {
+  const auto place = place_of(layout, name);
+  const auto& hosts = layout.brokers[static_cast<std::size_t>(place)].hosts;
+  std::vector<std::string> name_servers;
+  name_servers.reserve(layout.machines.size());
+  for (const auto& one : layout.machines)
+    name_servers.push_back(at_port(one.host, name_server_port));
+  auto& broker = file["broker"];
+  const auto set_or_erase = [&](const char* key, const std::string& value) {
+    if (value.empty())
+      broker.erase(key);
+    else
+      broker[key] = value;
+  };
+  broker.update({{"brokerName", name},
+                 {"brokerId", std::ranges::find(hosts, machine.host) - hosts.begin() + 1},
+                 {"bindAddress", bind_address_of(machine)},
+                 {"listenPort", first_broker_port + 10 * place},
+                 {"vipListenPort", first_broker_port + 10 * place - 2},
+                 {"namesrvAddr", name_servers},
+                 {"controllerAddr", controllers_in(layout)}});
+  set_or_erase("brokerIP1", machine.address);
+  set_or_erase("advertisedHost", machine.host == machine.address ? "" : machine.host);
+  set_or_erase("zoneName", machine.zone);
+  broker.emplace("brokerRole", "SYNC_MASTER");
+  broker.emplace("minInSyncReplicas", 2);
+  broker.emplace("autoCreateTopicEnable", false);
+  file["store"].emplace("storePathRootDir", "/var/lib/cafmq/" + name);
+  if (!layout.tier.empty()) file["store"].emplace("tieredStoreFilePath", layout.tier);
+}
+
+} // namespace
+
+std::vector<std::string> nodes_on(const cluster_layout& layout, const layout_machine& machine) {
+  std::vector<std::string> result{name_server_node};
+  for (const auto& [name, hosts] : layout.brokers)
+    if (std::ranges::count(hosts, machine.host) > 0) result.push_back(name);
+  return result;
+}
+
+std::string controller_address(const layout_machine& machine) {
+  return at_port(machine.host, controller_port);
+}
+
+std::string node_text(const cluster_layout& layout, const layout_machine& machine,
+                      const std::string& node, const std::string& before) {
+  const auto former = ordered_json::parse(before);
+  auto file = former;
+  if (node == name_server_node)
+    set_name_server(layout, machine, file);
+  else
+    set_broker(layout, machine, node, file);
+  file["console"].update(
+    {{"bindAddress", bind_address_of(machine)}, {"listenPort", console_port_of(layout, node)}});
+  file["console"].emplace("useTLS", true);
+  return file == former ? before : file.dump(2) + "\n";
+}
+
+std::string install_text(const cluster_layout& layout, const layout_machine& machine) {
+  std::string nodes;
+  for (const auto& node : nodes_on(layout, machine))
+    nodes += (nodes.empty() ? "" : " ") + node;
+  const std::string mark = "cluster='' host='' address='' nodes=''";
+  std::string text = cafmq_install_script;
+  return text.replace(text.find(mark), mark.size(),
+                      "cluster='" + layout.id + "' host='" + machine.host + "' address='"
+                        + machine.address + "' nodes='" + nodes + "'");
+}
+
+std::string unit_text() { return cafmq_unit_file; }
+std::string alerts_text() { return cafmq_alert_rules; }
+
+std::string haproxy_text(const cluster_layout& layout) {
+  std::string text = "# For " + layout.balancer + R"(. Written by cafmq cluster init.
+defaults
+  mode tcp
+  timeout connect 1s
+  timeout client 1h
+  timeout server 1h
+  option redispatch 1
+  option httpchk GET /ready
+  # Clients verify the nodes themselves; the health check carries no secret.
+  default-server check check-ssl verify none port )"
+                     + std::to_string(console_port)
+                     + " inter 1s fall 1 rise 2 on-marked-down shutdown-sessions\n";
+  for (const auto& [name, port] :
+       {std::pair{"cafmq-remoting", proxy_port}, std::pair{"cafmq-grpc", name_server_port}}) {
+    text += std::string{"\nlisten "} + name + "\n  bind " + at_port("", port) + "\n";
+    for (const auto& one : layout.machines)
+      text += "  server " + one.host + " " + at_port(one.host, port) + "\n";
+  }
+  return text;
+}
+
+std::string prometheus_text(const cluster_layout& layout) {
+  std::string text = R"(# Written by cafmq cluster init.
+global:
+  scrape_interval: 15s
+rule_files: [alerts.yml]
+scrape_configs:
+  - job_name: cafmq
+    scheme: https
+    tls_config: {ca_file: authority.pem}
+    static_configs:
+      - targets:
+)";
+  for (const auto& one : layout.machines)
+    for (const auto& node : nodes_on(layout, one))
+      text += "          - \"" + at_port(one.host, console_port_of(layout, node)) + "\"\n";
+  return text;
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,60 @@
+#include "runtime/cli/deployment/production_review.hpp"
+
+#include "config/config_check.hpp"
+#include "config/config_reader.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+constexpr auto note = symptom::weight::note;
+
+void review_broker(const broker_config& broker, std::vector<symptom>& found) {
+  if (is_loopback(broker.bind_address)) return;
+  const auto who = "broker " + broker.broker_name;
+  if (broker.controller_addr.empty())
+    found.push_back({note, who + " has no controllers, so a failed master is not replaced",
+                     "cafmq cluster init writes the recommended cluster: docs/installing.md"});
+  else if (broker.broker_role != broker_role_type::sync_master || broker.min_in_sync_replicas < 2)
+    found.push_back({note, who + " can acknowledge a message that only one machine has",
+                     "Run three replicas with brokerRole=SYNC_MASTER and minInSyncReplicas=2."});
+  if (broker.auto_create_topic_enable)
+    found.push_back({note, who + " creates the topic of each send, also a misspelt one",
+                     "cafmq config set autoCreateTopicEnable=false"});
+  if (broker.store.clean_file_forcibly_enable)
+    found.push_back({note, who + " deletes unexpired messages when its disk is nearly full",
+                     "cafmq config set cleanFileForciblyEnable=false"});
+}
+
+} // namespace
+
+std::vector<symptom> review_for_production(const settings& node, bool is_clock_synchronized) {
+  const auto is_exposed = [&](std::string_view section, const std::string& bind_address) {
+    return node.has(section) && !is_loopback(bind_address);
+  };
+  std::vector<symptom> found;
+  if (!is_exposed("broker", node.broker.bind_address)
+      && !is_exposed("namesrv", node.name_server.bind_address)
+      && !is_exposed("controller", node.controller.bind_address))
+    return found;
+  if (node.has("broker")) review_broker(node.broker, found);
+  if (node.has("controller") && node.controller.enable_elect_unclean_master)
+    found.push_back({note, "the controller can elect a replica that lacks acknowledged messages",
+                     "Set controller.enableElectUncleanMaster to false."});
+  if (!is_exposed("console", node.console.bind_address))
+    found.push_back({note, "no other machine can read the metrics of this node",
+                     "Set console.bindAddress: docs/monitoring.md"});
+  if (!is_clock_synchronized)
+    found.push_back({note, "the clock of this machine is not synchronized",
+                     "Run an NTP client, such as systemd-timesyncd or chrony."});
+  return found;
+}
+
+std::vector<symptom> review_for_production(const cluster_report& cluster) {
+  std::vector<symptom> found;
+  for (const auto& [address, known] : cluster.settings)
+    review_broker(override_settings({}, known.lines).values.broker, found);
+  return found;
+}
+
+} // namespace cafmq::program
