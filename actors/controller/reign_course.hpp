@@ -44,6 +44,8 @@ public:
   /// nobody could be heard in it.
   void note_running(time_point now);
 
+  /// The address of a running in-sync replica whose id another process reports with another store.
+  std::optional<std::string> rival_of(const report_member& report, time_point now) const;
   void hear(const report_replica& report, time_point now);
   /// From a replica of an earlier release.
   void hear(const report_member& report, time_point now);

@@ -29,6 +29,20 @@ std::vector<known_replica> reign_course::replicas(const broker_name& broker, tim
   return result;
 }
 
+std::optional<std::string> reign_course::rival_of(const report_member& report,
+                                                  time_point now) const {
+  const auto* agreed = agreed_.find(report.broker);
+  const auto name = names_.find(report.broker);
+  if (agreed == nullptr || name == names_.end()) return std::nullopt;
+  const auto known = name->second.members.find(report.member);
+  if (known == name->second.members.end()) return std::nullopt;
+  const auto& other = known->second.report;
+  if (lives(known->second, now) && other.address != report.address && is_intact(*agreed, other)
+      && !is_same_store(other.copy_id, report.copy_id))
+    return other.address;
+  return std::nullopt;
+}
+
 replica_directive reign_course::directive_for(const report_member& report, time_point now) const {
   replica_directive result;
   auto& told = result.told;

@@ -27,7 +27,7 @@ inline caf::error refuse_second(const register_broker& broker, const std::string
                           + (of_holder == sign_of_life::silent
                                ? ", but is not responding and may hold messages"
                                : std::string{})
-                          + "; give one of them another brokerName, or stop it");
+                          + "; give one of them another brokerName or brokerId, or stop it");
 }
 
 inline caf::error check_registration(const route_table& routes, const register_broker& broker) {

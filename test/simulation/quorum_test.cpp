@@ -263,4 +263,36 @@ TEST_CASE("D30: the controllers list a stopped replica until an operator forgets
   CHECK(s.is_acknowledged());
 }
 
+TEST_CASE("D30: two slaves that have restarted elect a master without the old one") {
+  three_replicas s;
+  s.kill("2");
+  s.kill("3");
+  s.system.advance(3s);
+  s.kill("1");
+  REQUIRE_FALSE(s.start("2"));
+  CHECK_FALSE(s.resumes_within(10s));
+  REQUIRE_FALSE(s.start("3"));
+  CHECK(s.resumes_within(5s));
+  CHECK(s.has_all_acknowledged());
+}
+
+TEST_CASE("D30: a second process with a replica's id disturbs nobody, and is told why") {
+  three_replicas s;
+  const auto before = s.agreed();
+  for (const std::int64_t id : {1, 2}) {
+    broker_config config;
+    config.store = simulation::small_store();
+    config.broker_name = "a";
+    config.broker_id = id;
+    const auto twin = "twin " + std::to_string(id);
+    s.add_broker(twin, config);
+    REQUIRE_FALSE(s.start(twin));
+    for (int round = 0; round < 50; ++round)
+      REQUIRE(s.is_acknowledged());
+    CHECK(s.agreed() == before);
+    const auto status = s.system.ask<broker_status>(s.broker(twin), get_broker_status{});
+    CHECK(status->replication.problems.at(0).find("another brokerId") != std::string::npos);
+  }
+}
+
 } // namespace cafmq::quorum_test

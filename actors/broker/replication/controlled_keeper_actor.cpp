@@ -261,14 +261,8 @@ std::vector<std::string> problems(pointer self) {
   const auto& state = self->state;
   std::vector<std::string> result;
   if (!state.problem.empty()) result.push_back(state.problem);
-  if (!state.answered || self->clock().now() - *state.answered > state.lease) {
-    std::string addresses;
-    for (const auto& one : state.config.controller_addr)
-      addresses += (addresses.empty() ? "" : ", ") + one;
-    result.push_back("no controller leader responds (" + addresses + "); "
-                     + (is_master(state) ? "this master accepts no messages until one does"
-                                         : "no other master can be elected until one does"));
-  }
+  if (auto problem = controller_problem(self); !problem.empty())
+    result.push_back(std::move(problem));
   if (state.duty == broker_duty::leading && state.now.in_sync.size() < 2)
     result.push_back("no slave is in sync: if this broker stops, " + state.config.broker_name
                      + " has no master until it is back");
@@ -334,6 +328,7 @@ void start(pointer self, const broker_config& config, duty_keeper_parts parts) {
   use_controllers(state, config.controller_addr);
   state.life = std::to_string(self->clock().now().time_since_epoch().count()) + "-"
                + std::to_string(self->id());
+  state.next_warning = self->clock().now() + warning_delay;
   stop_acknowledging(state);
   state.follower = spawn_log_follower(
     self->system(), config,

@@ -50,6 +50,8 @@ struct controlled_keeper_state {
   std::size_t leading = 0;     ///< the controller that has answered last
   std::int64_t generation = 0; ///< of the set of controllers, as they have told last
   std::optional<time_point> answered;
+  std::string refusal;       ///< of the leader, since `answered`
+  time_point next_warning{}; ///< that no leader responds
   std::string life;
   std::chrono::milliseconds lease{2'000}; ///< as the controllers have told last
 
@@ -91,6 +93,9 @@ using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(controll
                               void(replica_directive)>;
 using pointer = inbox::stateful_pointer<controlled_keeper_state>;
 
+/// How long a replica is without a controller leader before it logs that.
+inline constexpr std::chrono::seconds warning_delay{5};
+
 inline copy_rule rule_of(const broker_config& config) {
   return config.broker_role == broker_role_type::sync_master ? copy_rule::all_copies
                                                              : copy_rule::none;
@@ -125,6 +130,8 @@ void settle_members(pointer self);
 void report(pointer self);
 /// The same without a new look at the log.
 void report_now(pointer self);
+/// Why the controllers have not directed this replica lately; empty: they have.
+std::string controller_problem(pointer self);
 
 /// Pre: `log` is known.
 replica_condition condition_of(pointer self);

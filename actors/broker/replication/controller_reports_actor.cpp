@@ -53,6 +53,8 @@ void take_answer(pointer self, std::size_t from, const replica_directive& direct
   state.controllers[from].moment = told.moment;
   state.controllers[from].unanswered_since.reset();
   state.answered = self->clock().now();
+  state.refusal.clear();
+  state.next_warning = *state.answered + warning_delay;
   if (told.lease.count() > 0) state.lease = told.lease;
   take_directive(self, directive);
   if (state.parts.counters && told.reign.epoch == state.now.epoch)
@@ -76,6 +78,7 @@ void report_to(pointer self, std::size_t to) {
   if (!controller.unanswered_since) controller.unanswered_since = sent;
   const auto refused = [=](const caf::error& why) { // it does not lead
     if (why != caf::sec::request_timeout) self->state.controllers[to].unanswered_since.reset();
+    if (code_of(why) == errc::broker_name_taken) self->state.refusal = sentence(why);
   };
   if (controller.has(capability::quorums)) {
     make_request(self, caf::actor_cast<quorum_handle>(controller.handle), state.lease,
@@ -144,8 +147,25 @@ void report_now(pointer self) {
     report_to(self, to);
 }
 
+std::string controller_problem(pointer self) {
+  const auto& state = self->state;
+  if (state.answered && self->clock().now() - *state.answered <= state.lease) return {};
+  if (!state.refusal.empty()) return "the controllers refuse this replica: " + state.refusal;
+  std::string addresses;
+  for (const auto& one : state.config.controller_addr)
+    addresses += (addresses.empty() ? "" : ", ") + one;
+  return "no controller leader responds (" + addresses + "); "
+         + (is_master(state) ? "this master accepts no messages until one does"
+                             : "this replica cannot be elected until one does");
+}
+
 void report(pointer self) {
   auto& state = self->state;
+  if (self->clock().now() >= state.next_warning)
+    if (const auto problem = controller_problem(self); !problem.empty()) {
+      state.next_warning = caf::actor_clock::time_point::max();
+      log::warn("controllers-unreachable", problem);
+    }
   if (state.parts.live.has_news()) {
     const auto live = state.parts.live.take();
     state.config.min_in_sync_replicas = live.min_in_sync_replicas;

@@ -258,7 +258,7 @@ caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
 store_status commit_log_state::status() {
   auto reason = store().refusal();
   if (!reason && !is_copy && !may_store())
-    reason = "its lease as the master has ended; check the controllers, and the network to them";
+    reason = "it has no lease as the master; check the controllers, and the network to them";
   if (!reason) reason = replica_shortage();
   store_status result{!reason,
                       reason.value_or(""),

@@ -27,16 +27,27 @@ const std::string& name_server_choice::address_at(std::size_t index) const {
 void name_server_choice::dial() {
   if (server_ || is_dialing_ || now() < next_dial_) return;
   is_dialing_ = true;
-  make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index_)})
+  ++dials_made_;
+  others_dialed_ = 0;
+  dial_at(index_);
+}
+
+void name_server_choice::dial_at(std::size_t index) {
+  next_other_dial_ = now() + pause;
+  const auto is_open = [this, number = dials_made_] { return is_dialing_ && number == dials_made_; };
+  make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index)})
     .then(
-      [this](const name_server_link& link) {
+      [=, this](const name_server_link& link) {
+        if (!is_open()) return;
         next_check_ = now();
-        use(link, index_);
+        use(link, index);
       },
-      [this](const caf::error& why) {
+      [=, this](const caf::error& why) {
         log::debug("name-server-unreachable", sentence(why));
+        if (!is_open()) return;
         note_refusal(why);
-        lose();
+        if (index == index_) lose();
+        else next_other_dial_ = now();
       });
 }
 
@@ -93,6 +104,9 @@ void name_server_choice::tick() {
   if (std::ranges::any_of(deadlines_, [this](const auto& one) { return one.second <= now(); }))
     lose();
   dial();
+  // A silent name server must not use up the time of a request that waits for any.
+  if (is_dialing_ && now() >= next_other_dial_ && others_dialed_ + 1 < addresses_.size())
+    dial_at(index_ + ++others_dialed_);
   check_readiness();
 }
 

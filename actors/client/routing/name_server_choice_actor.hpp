@@ -67,6 +67,7 @@ private:
   time_point now() const { return self_->clock().now(); }
   const std::string& address_at(std::size_t index) const;
   std::uint64_t begin_request();
+  void dial_at(std::size_t index);
   void use(const name_server_link& link, std::size_t index);
   void lose();
   void check_readiness();
@@ -82,6 +83,9 @@ private:
   name_server_handle server_;
   time_point linked_at_{};
   bool is_dialing_ = false;
+  std::uint64_t dials_made_ = 0;
+  std::size_t others_dialed_ = 0; // beside the one at `index_`, while that is silent
+  time_point next_other_dial_{};
   std::size_t failures_ = 0;    // in a row
   std::size_t short_links_ = 0; // likewise
   time_point next_dial_{};

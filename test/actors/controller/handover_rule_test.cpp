@@ -71,4 +71,12 @@ TEST_CASE("D31 handover_rule: an unreachable replica replaces only a master that
   CHECK(better_than(disk_refuses) == ids{2, 3});
 }
 
+TEST_CASE("D31 handover_rule: a replica that nobody can dial does not stay or become the master") {
+  const replicas undialable{
+    {1, with(no_quorum, {2, 3})}, {2, with(none, {3})}, {3, with(none, {2})}};
+  CHECK(better_masters(1, undialable) == ids{2, 3});
+  const replicas full{{1, with(none, {2, 3})}, {2, with(disk_refuses, {3})}, {3, with(none, {2})}};
+  CHECK(better_masters(2, full) == ids{3});
+}
+
 } // namespace handover_rule_test
