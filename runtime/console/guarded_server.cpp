@@ -40,7 +40,7 @@ public:
   guarded_connection(socket_t socket, connection_pool& pool, const std::atomic<bool>& server_ends,
                      const std::shared_ptr<ssl_ctx_st>& identity)
       : socket_(socket), pool_(pool), server_ends_(server_ends) {
-    if (identity) tls_.emplace(identity);
+    if (identity) tls_.emplace(identity).decline_http2();
   }
   guarded_connection(const guarded_connection&) = delete;
 

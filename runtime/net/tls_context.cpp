@@ -64,9 +64,11 @@ caf::expected<pem_texts> read_pems(const tls_setup& setup) {
   return texts;
 }
 
-/// gRPC clients insist on agreeing on HTTP/2. Remoting clients offer no protocol.
-int select_http2(SSL*, const unsigned char** chosen, unsigned char* chosen_size,
+/// gRPC clients insist on agreeing on HTTP/2. Remoting clients offer no protocol. A session
+/// declines by having application data.
+int select_http2(SSL* session, const unsigned char** chosen, unsigned char* chosen_size,
                  const unsigned char* offered, unsigned offered_size, void*) {
+  if (SSL_get_app_data(session) != nullptr) return SSL_TLSEXT_ERR_NOACK;
   for (unsigned at = 0; at < offered_size; at += 1U + offered[at]) {
     if (offered[at] != 2 || at + 2 >= offered_size || offered[at + 1] != 'h'
         || offered[at + 2] != '2')

@@ -163,6 +163,8 @@ void tls_session::announce_host(const std::string& host) {
   if (!is_ip_address(host)) SSL_set_tlsext_host_name(session_, host.c_str());
 }
 
+void tls_session::decline_http2() { SSL_set_app_data(session_, this); }
+
 void tls_session::invite_certificate() {
   SSL_set_verify(session_, SSL_VERIFY_PEER, [](int, X509_STORE_CTX*) { return 1; });
 }

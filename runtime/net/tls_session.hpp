@@ -73,6 +73,8 @@ public:
   void announce_host(const std::string& host);
   /// Before a server's handshake: lets the client present any certificate, or none.
   void invite_certificate();
+  /// Before a server's handshake: a client that offers HTTP/2 goes on with HTTP/1.1.
+  void decline_http2();
 
   /// Both sides have shaken hands: from now on `send` works. A client calls `receive` with nothing
   /// to begin.

@@ -258,6 +258,28 @@ TEST_CASE("console: browsers can encrypt, and are told when they should") {
   CHECK(answer->body.find("https://") != std::string::npos);
 }
 
+TEST_CASE("console: it does not agree to HTTP/2, which browsers and Prometheus offer") {
+  auto values = with_console();
+  values.console.use_tls = true;
+  web::console_server console{values};
+  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context{SSL_CTX_new(TLS_client_method()),
+                                                             SSL_CTX_free};
+  const std::vector<unsigned char> offered{2, 'h', '2', 8, 'h', 't', 't', 'p', '/', '1', '.', '1'};
+  REQUIRE(
+    SSL_CTX_set_alpn_protos(context.get(), offered.data(), static_cast<unsigned>(offered.size()))
+    == 0);
+  const std::unique_ptr<BIO, void (*)(BIO*)> link{BIO_new_ssl_connect(context.get()), BIO_free_all};
+  const auto address = console.address().substr(std::strlen("https://"));
+  BIO_set_conn_hostname(link.get(), address.substr(0, address.find('/')).c_str());
+  REQUIRE(BIO_do_handshake(link.get()) == 1);
+  SSL* session = nullptr;
+  BIO_get_ssl(link.get(), &session);
+  const unsigned char* chosen = nullptr;
+  unsigned size = 0;
+  SSL_get0_alpn_selected(session, &chosen, &size);
+  CHECK(size == 0);
+}
+
 TEST_CASE("console: a node that trusts no address needs users on loopback, too") {
   auto values = with_console();
   values.node.cluster_tls.mode = cluster_tls_mode::required;
