@@ -15,6 +15,9 @@ namespace cafmq {
 
 namespace {
 
+constexpr std::string_view apache_proxy_keys[] = {
+  "rocketMQClusterName", "proxyMode", "proxyClusterName", "grpcServerPort", "remotingListenPort"};
+
 std::vector<std::string> split_addresses(std::string_view text) {
   std::vector<std::string> result;
   while (!text.empty()) {
@@ -99,6 +102,14 @@ public:
       result_.faults = std::move(scanned.faults);
       return;
     }
+    for (const auto& section : scanned.sections)
+      if (std::ranges::count(apache_proxy_keys, section.name) > 0) {
+        unreadable_ = true;
+        return fault(at(section.line), section.name,
+                     "is a key of Apache's rmq-proxy.json. Each name server is a proxy, so no such "
+                     "node is needed: gRPC clients use its port, and remoting clients "
+                     "namesrv.proxyListenPort (docs/clients.md)");
+      }
     for (const auto& section : scanned.sections)
       add_section(section);
     for (const auto& entry : scanned.entries)

@@ -168,9 +168,9 @@ caf::result<Response> hear(controller_pointer self, const report_member& report,
                       "more than " + std::to_string(members_max)
                         + " brokers report to these controllers; use others for the rest");
   if (const auto rival = state.course->rival_of(report, self->clock().now()))
-    return make_error(errc::broker_name_taken,
-                      "replica " + std::to_string(report.member) + " of " + report.broker.value
-                        + " already runs at " + *rival + "; give this one another brokerId");
+    return make_error(errc::broker_name_taken, "replica " + std::to_string(report.member) + " of "
+                                                 + report.broker.value + " already runs at "
+                                                 + *rival + "; give this one another brokerId");
   note_member(self, report, takes_directives);
   state.course->hear(whole, self->clock().now());
   auto promise = self->make_response_promise<Response>();

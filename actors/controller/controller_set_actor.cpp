@@ -236,7 +236,8 @@ std::string missing_quorum(const controller_state& state) {
         && (found == state.peers.end() || !found->second.handle))
       away += (away.empty() ? "" : ", ") + one.address;
   }
-  return "it knows no leader. Unless the other controllers have one, no master can be replaced, and masters will soon stop accepting messages"
+  return "it knows no leader. Unless the other controllers have one, no master can be replaced, "
+         "and masters will soon stop accepting messages"
          + (away.empty() ? std::string{}
                          : ". A majority of the controllers must run and reach each other; these "
                            "are unreachable: "

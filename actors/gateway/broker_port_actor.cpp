@@ -78,6 +78,26 @@ void broker_port::connect(const std::string& controller, const on_reply<controll
     .then(done, failed);
 }
 
+void broker_port::update_at_master(const principal& who, const update_topic& wanted,
+                                   const on_reply<topic_changed>& done,
+                                   const on_error& failed) const {
+  const auto pass_on = [=, this](const broker_link& master) {
+    change(who, caf::actor_cast<whole_broker>(master.handle), wanted, done, failed);
+  };
+  request(who, wanted, done, [=, this](const caf::error& why) {
+    if (code_of(why) != errc::is_slave || !controllers_.connector) return failed(why);
+    forward(get_broker_status{.asks_log = false})
+      .then(
+        [=, this](const broker_status& own) {
+          if (own.replication.master.empty()) return failed(why);
+          make_request(session_, controllers_.connector, remote_limit,
+                       connect_broker{own.replication.master})
+            .then(pass_on, [=](const caf::error&) { failed(why); });
+        },
+        failed);
+  });
+}
+
 void broker_port::read_or_update(const principal& who, const update_group& wanted,
                                  const on_reply<group_updated>& done,
                                  const on_error& failed) const {

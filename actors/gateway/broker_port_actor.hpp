@@ -144,6 +144,10 @@ public:
     connect(address, ask, failed);
   }
 
+  /// A slave passes it on to its master, because some tools create a topic at every replica.
+  void update_at_master(const principal& who, const update_topic& wanted,
+                        const on_reply<topic_changed>& done, const on_error& failed) const;
+
   /// For a message without a response.
   template <class Notice>
   caf::error notify(const principal& who, Notice message) const {

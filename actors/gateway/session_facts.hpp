@@ -6,6 +6,7 @@
 #include <string>
 
 #include "messages/address_pattern.hpp"
+#include "messages/replication.hpp"
 
 namespace cafmq::gateway {
 
@@ -28,6 +29,7 @@ struct session_facts {
   std::int32_t pull_count_max = 0; ///< of a response; 0: as the client asks
   std::function<disk_space()> disk{};               ///< of the store; null: it has none
   std::chrono::milliseconds claim_lifetime{60'000}; ///< rebalanceLockMaxLiveTime
+  std::function<log_extent()> log{};                ///< null: the broker has no controllers
 };
 
 /// Of a client whose address is known as IPv4, and maybe as text.

@@ -83,6 +83,7 @@ enum class request_code : std::int32_t {
   get_all_request_modes = 402,
   update_static_topic = 513,
   get_ha_status = 907,
+  get_epochs = 1'007,
   create_user = 3'001, // users, and what they may do
   update_user = 3'002,
   delete_user = 3'003,

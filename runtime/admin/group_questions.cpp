@@ -82,8 +82,14 @@ void add(const group_description& from, const broker_name& broker, consumer_grou
     for (const auto& queue : member.queues)
       queues.push_back({queue.topic, broker, queue.id});
   }
-  for (const auto& queue : from.queues)
-    whole.queues.emplace(message_queue{queue.queue.topic, broker, queue.queue.id}, queue);
+  for (const auto& queue : from.queues) {
+    const message_queue name{queue.queue.topic, broker, queue.queue.id};
+    whole.queues.emplace(name, queue);
+    // A remoting member chooses its queues itself, so it owns them without an assignment.
+    if (const auto owner = whole.members.find(queue.owner);
+        owner != whole.members.end() && std::ranges::count(owner->second.queues, name) == 0)
+      owner->second.queues.push_back(name);
+  }
 }
 
 [[noreturn]] void refuse_unknown(const group_name& group,

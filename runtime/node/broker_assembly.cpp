@@ -375,6 +375,10 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   const auto config = live_->get();
   const config_follower live{live_};
   const auto view = store->view();
+  read_extent_ = [weak = std::weak_ptr{view}] {
+    const auto open = weak.lock();
+    return open ? open->extent() : log_extent{};
+  };
   const auto past = past_of(view);
   const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
   const auto lease = std::make_shared<write_lease>();

@@ -79,6 +79,8 @@ public:
   const broker_handle& broker() const { return broker_; }
   const metadata_store_handle& metadata_store() const { return metadata_store_; }
   std::shared_ptr<const live_config> config() const { return live_; }
+  /// Any thread may call the result. It gives an empty extent once the store is closed.
+  const std::function<log_extent()>& log_reader() const { return read_extent_; }
 
   /// Asks one actor to end; returns whether it has ended.
   using end_one = std::function<bool(const caf::actor&, std::string_view name)>;
@@ -94,6 +96,7 @@ private:
   std::shared_ptr<replica_clocks> clocks_; ///< null: this machine's clock counts alone
   wall_clock machine_clock_;
   std::function<std::optional<wall_time_ms>()> confirmed_clock_;
+  std::function<log_extent()> read_extent_;
   caf::actor clock_check_;
   commit_log_handle commit_log_;
   cold_reader_handle cold_reader_;

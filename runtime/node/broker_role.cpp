@@ -132,8 +132,10 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
                                    const gateway::controller_access& controllers,
                                    const std::shared_ptr<gateway::forwarding_state>& forwarding,
                                    const read_budget& responses,
-                                   const std::shared_ptr<gateway::memory_budget>& memory) {
+                                   const std::shared_ptr<gateway::memory_budget>& memory,
+                                   const std::function<log_extent()>& log) {
   gateway::session_facts facts;
+  if (!config.controller_addr.empty()) facts.log = log;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
   facts.claim_lifetime = config.rebalance_lock_max_live_time;
@@ -315,9 +317,9 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   const auto& broker = inside.broker.broker();
   const auto forwarding =
     config.controller_addr.empty() ? nullptr : std::make_shared<gateway::forwarding_state>();
-  const auto sessions = sessions_of(system, broker, config, inside.port, inside.access,
-                                    {connector, {}, inside.broker.config()}, forwarding,
-                                    inside.reads.responses, terms.tls->client_memory());
+  const auto sessions = sessions_of(
+    system, broker, config, inside.port, inside.access, {connector, {}, inside.broker.config()},
+    forwarding, inside.reads.responses, terms.tls->client_memory(), inside.broker.log_reader());
   gateway::spawn_tunnel_host(system, {broker,
                                       {config.broker_name},
                                       inside.address,

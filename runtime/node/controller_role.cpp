@@ -7,11 +7,13 @@
 #include <utility>
 
 #include "actors/controller/controller_actor.hpp"
+#include "actors/gateway/remoting/controller_session_actor.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/net/publish.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/ending.hpp"
+#include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
 
@@ -34,15 +36,25 @@ controller_role::~controller_role() = default;
 
 caf::expected<std::unique_ptr<controller_role>>
 controller_role::start(caf::actor_system& system, const controller_config& config,
-                       const connector_handle& connector, const link_rule& link) {
+                       const connector_handle& connector, const port_terms& terms) {
   auto role = std::unique_ptr<controller_role>{new controller_role{system}};
   role->disk_ = make_directory(config.controller_store_path);
   role->controller_ =
     spawn_controller(system, placement::own_thread, config,
                      {*role->disk_, connector, system_random(), system_wall_clock()});
   if (auto problem = await_start(system, role->controller_)) return problem;
-  const auto opened = publish(system, role->controller_, config.bind_address, config.listen_port,
-                              {{}, link}, {capability::elections, capability::quorums});
+  const auto address = (config.bind_address == "0.0.0.0" ? "127.0.0.1" : config.bind_address) + ":"
+                       + std::to_string(config.listen_port);
+  role->tools_ = make_client_port(
+    system, terms.tls,
+    [=, &system, controller = role->controller_](const gateway::client_connection& client,
+                                                 const gateway::client_place& place) {
+      return gateway::spawn_controller_session(
+        system, {client, controller, connector, home_at_sockets(system), place, address});
+    });
+  const auto opened =
+    publish(system, role->controller_, config.bind_address, config.listen_port,
+            {role->tools_.take, terms.link}, {capability::elections, capability::quorums});
   if (opened) {
     role->port_ = *opened;
     return role;
@@ -55,11 +67,13 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
 bool controller_role::stop(std::chrono::steady_clock::time_point deadline) {
   if (!controller_) return true;
   if (port_ != 0) static_cast<void>(system_.middleman().unpublish(controller_, port_));
+  const bool is_closed = end_actor(system_, tools_.acceptor, "controller's port", deadline);
+  tools_ = {};
   const bool ended = end_actor(system_, controller_, "controller", deadline);
   controller_ = nullptr;
   // A disk that is still in use stays; the process is about to end anyway.
   if (!ended) static_cast<void>(disk_.release());
-  return ended;
+  return ended && is_closed;
 }
 
 caf::strong_actor_ptr controller_role::handle() const {

@@ -10,7 +10,7 @@
 #include "actors/broker/store/store_directory.hpp"
 #include "config/controller_config.hpp"
 #include "messages/client.hpp"
-#include "runtime/net/shared_port.hpp"
+#include "runtime/net/client_port.hpp"
 
 namespace cafmq {
 
@@ -21,7 +21,7 @@ public:
   static caf::expected<std::unique_ptr<controller_role>> start(caf::actor_system& system,
                                                                const controller_config& config,
                                                                const connector_handle& connector,
-                                                               const link_rule& link);
+                                                               const port_terms& terms);
 
   ~controller_role();
 
@@ -38,6 +38,7 @@ private:
   caf::actor_system& system_;
   std::unique_ptr<store_directory> disk_; ///< outlives the actor
   controller_handle controller_;
+  client_port tools_; ///< mqadmin
   std::uint16_t port_ = 0;
 };
 

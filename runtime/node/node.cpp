@@ -258,7 +258,7 @@ private:
 
   void start_controller() {
     const auto& config = *config_.controller;
-    controller_ = value_or_fail(controller_role::start(*system_, config, connector_, port_.link));
+    controller_ = value_or_fail(controller_role::start(*system_, config, connector_, port_));
     report_->watch(controller_->handle(), "controller " + std::to_string(config.controller_id));
     log::info("controller-ready", "controller ", config.controller_id, " serves at ",
               log::as{"address", controller_address()});

@@ -341,4 +341,11 @@ TEST_CASE("config_scan: any prefix of a configuration is read without harm") {
     CHECK_FALSE(scan_config(std::string_view{text}.substr(0, n), "f").faults.empty());
 }
 
+TEST_CASE("config: Apache's rmq-proxy.json is refused with a hint at the built-in proxy") {
+  const auto lines = lines_of(
+    read_settings(R"({"namesrvAddr": "a:1", "rocketMQClusterName": "c"})", "rmq-proxy.json"));
+  REQUIRE(lines.size() == 1);
+  CHECK(lines[0].find("Each name server is a proxy") != std::string::npos);
+}
+
 } // namespace config_reader_test

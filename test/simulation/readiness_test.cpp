@@ -166,4 +166,18 @@ TEST_CASE_FIXTURE(three_machines, "readiness: native clients find the new master
   CHECK(master_at("n2") != address("a1"));
 }
 
+TEST_CASE_FIXTURE(three_machines,
+                  "readiness: silent name servers do not fail a new client's request") {
+  freeze("n1");
+  freeze("n2");
+  for (const auto* name : {"p", "q", "r", "s", "t", "u", "v", "w"}) {
+    add_client(name);
+    REQUIRE_FALSE(start(name));
+    const auto info = system.request<cluster_info>(client(name), get_cluster_info{});
+    system.advance(2'500ms);
+    REQUIRE(info.done());
+    CHECK(info.get());
+  }
+}
+
 } // namespace cafmq::readiness_test

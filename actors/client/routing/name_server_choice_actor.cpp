@@ -34,7 +34,9 @@ void name_server_choice::dial() {
 
 void name_server_choice::dial_at(std::size_t index) {
   next_other_dial_ = now() + pause;
-  const auto is_open = [this, number = dials_made_] { return is_dialing_ && number == dials_made_; };
+  const auto is_open = [this, number = dials_made_] {
+    return is_dialing_ && number == dials_made_;
+  };
   make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index)})
     .then(
       [=, this](const name_server_link& link) {
@@ -46,8 +48,10 @@ void name_server_choice::dial_at(std::size_t index) {
         log::debug("name-server-unreachable", sentence(why));
         if (!is_open()) return;
         note_refusal(why);
-        if (index == index_) lose();
-        else next_other_dial_ = now();
+        if (index == index_)
+          lose();
+        else
+          next_other_dial_ = now();
       });
 }
 

@@ -325,6 +325,7 @@ constexpr handler handlers[] = {
   {request_code::get_all_request_modes, show_request_modes},
   {request_code::update_static_topic, change_topic},
   {request_code::get_ha_status, show_replication},
+  {request_code::get_epochs, show_epochs},
   {request_code::create_user, pass_to_keeper},
   {request_code::update_user, pass_to_keeper},
   {request_code::delete_user, pass_to_keeper},

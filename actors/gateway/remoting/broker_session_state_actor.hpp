@@ -317,6 +317,7 @@ void show_all_progress(session_pointer self, const command& request, const reque
 void show_counts(session_pointer self, const command& request, const request_context& to);
 void show_members(session_pointer self, const command& request, const request_context& to);
 void show_replication(session_pointer self, const command& request, const request_context& to);
+void show_epochs(session_pointer self, const command& request, const request_context& to);
 void show_queue_entries(session_pointer self, const command& request, const request_context& to);
 
 /// A message of the native protocol, from a CafMQ client.

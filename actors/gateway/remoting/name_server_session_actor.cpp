@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "actors/gateway/proxy_routing.hpp"
+#include "actors/gateway/remoting/delegated_authorization_actor.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/session_facts.hpp"
@@ -117,65 +118,14 @@ void find_route(pointer self, const answer_slip& to, const get_ordered_route& qu
 
 // -- changes ----------------------------------------------------------------------------------
 
-using on_permitted = std::function<void(const audit::origin&)>;
-
-/// What the brokers have said about a request.
-struct broker_verdicts {
-  std::optional<std::string> user; ///< one has permitted it
-  caf::error refusal;              ///< one has refused it, or could not be asked
-};
-
-void ask_for_verdict(pointer self, const broker_handle& broker, const access_request& check,
-                     const std::shared_ptr<broker_verdicts>& verdicts, const countdown& open) {
-  constexpr std::chrono::seconds limit{2};
-  make_request(self, broker, limit, check)
-    .then(
-      [=](const access_answer& said) {
-        if (said.code == 0)
-          verdicts->user = said.remark;
-        else if (said.code == static_cast<std::int32_t>(response_code::no_permission))
-          verdicts->refusal = make_error(errc::no_permission, said.remark);
-        else
-          verdicts->refusal =
-            make_error(errc::no_permission,
-                       "the broker's version cannot authenticate users for a name server");
-        open.finish();
-      },
-      [=](const caf::error& why) {
-        if (code_of(why) != errc::no_permission && !verdicts->refusal) // else it has no users
-          verdicts->refusal = make_error(errc::service_not_available,
-                                         "no broker could authenticate the user: " + sentence(why));
-        open.finish();
-      });
-}
-
-/// A name server has no users, so the brokers that a change concerns decide. Where none has users,
-/// only trusted peers may change something. `topic` is as in `signature_check`.
 void when_permitted(pointer self, const command& request, const answer_slip& to,
                     const broker_name& broker, const topic_name& topic, const on_permitted& go_on) {
-  const auto& place = self->state.parts.place;
-  const auto address = address_of_client(place.address, place.host);
-  const audit::origin claimed{std::string{credentials_of(request, address).user}, address.text(),
-                              place.port};
-  const auto check = signature_check(request, claimed, topic);
-  const auto verdicts = std::make_shared<broker_verdicts>();
-  const auto decide = [=](const caf::error& failure) {
-    if (verdicts->user) return go_on({*verdicts->user, claimed.host, claimed.port});
-    auto why = failure ? failure : verdicts->refusal;
-    if (!why && self->state.parts.place.is_trusted) return go_on({{}, claimed.host, claimed.port});
-    if (!why) why = untrusted_change();
-    audit::refusal(self->clock().now(), claimed, why);
-    refuse(self, to, why);
-  };
+  const delegated_authorization check{request, self->state.parts.place, topic};
+  const auto refused = [=](const caf::error& why) { refuse(self, to, why); };
   make_request(self, caf::actor_cast<broker_lookup_handle>(self->state.parts.name_server),
                caf::infinite, find_responsible_brokers{broker})
-    .then(
-      [=](const responsible_brokers& found) {
-        const countdown open{found.brokers.size(), decide};
-        for (const auto& one : found.brokers)
-          ask_for_verdict(self, one, check, verdicts, open);
-      },
-      decide);
+    .then([=](const responsible_brokers& found) { check.ask(self, found.brokers, go_on, refused); },
+          refused);
 }
 
 /// Both directions of mqadmin's wipeWritePerm and addWritePerm.

@@ -6,6 +6,7 @@
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "messages/remoting/controller_bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/status_bodies.hpp"
 
@@ -72,6 +73,19 @@ void show_broker(session_pointer self, const command&, const request_context& to
 void show_replication(session_pointer self, const command&, const request_context& to) {
   ask_broker(self, to, get_broker_status{}, [=](const broker_status& found) {
     answer(self, to, {}, remoting::ha_status_body(found));
+  });
+}
+
+void show_epochs(session_pointer self, const command&, const request_context& to) {
+  if (!self->state.parts->facts.log)
+    return answer(self, to,
+                  {remoting::response_code::request_code_not_supported,
+                   "this request is not supported without controllers (broker.controllerAddr)"});
+  ask_broker(self, to, get_broker_status{.asks_log = false}, [=](const broker_status& found) {
+    const auto& facts = self->state.parts->facts;
+    answer(
+      self, to, {},
+      remoting::epochs_body(facts.cluster, facts.broker, found.replication.member, facts.log()));
   });
 }
 

@@ -132,7 +132,9 @@ private:
         add(state::too_few_replicas, weight::risk,
             "replica " + std::to_string(id) + " of broker " + broker.value
               + (address.empty() ? "" : " at " + address) + " is stopped",
-            "Start it again; if it runs, read its log. If it will not come back, forget the stopped replicas with cafmq cluster forget " + broker.value);
+            "Start it again; if it runs, read its log. If it will not come back, forget the "
+            "stopped replicas with cafmq cluster forget "
+              + broker.value);
       else if (whole.insert(broker).second)
         add(state::no_master, weight::trouble,
             "the controllers know broker " + broker.value + ", and none of its replicas is running",
@@ -261,7 +263,8 @@ private:
     else if (how.copies.empty())
       add(state::other, weight::note, who + " has no slave, so its messages are on one disk only",
           "A slave keeps a second replica: docs/replication.md");
-    else if (setting_in(settings, "broker.minInSyncReplicas") == std::to_string(how.copies.size() + 1))
+    else if (setting_in(settings, "broker.minInSyncReplicas")
+             == std::to_string(how.copies.size() + 1))
       add(state::other, weight::note, who + " needs all its replicas for each send",
           "Add a replica, so that one can fail: docs/operating.md");
     for (const auto& copy : how.copies)

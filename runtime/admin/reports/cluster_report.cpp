@@ -136,7 +136,8 @@ std::string state_of(const broker_report& report, const cluster_report& cluster)
   const bool can_lead =
     current == nullptr || std::ranges::find(current->in_sync, how.member) != current->in_sync.end();
   if (can_lead) return distance_text(how.behind_bytes);
-  return (how.behind_bytes == 0 ? "not in the in-sync set" : distance_text(how.behind_bytes)) + ", cannot become the master yet";
+  return (how.behind_bytes == 0 ? "not in the in-sync set" : distance_text(how.behind_bytes))
+         + ", cannot become the master yet";
 }
 
 using members_by_name = std::map<broker_name, std::vector<drawn_member>>;

@@ -167,8 +167,7 @@ std::string steps_text(const init_options& options, const cluster_layout& before
             + folder_of_machine(old).string() + ".\n";
   }
   if (!changed.empty())
-    text += "Copy and install these folders again, one machine at a time:\n"
-            + changed;
+    text += "Copy and install these folders again, one machine at a time:\n" + changed;
   if (const auto file = options.own_folder() / "haproxy.cfg"; has_changed(keys, file))
     text += "Give " + file.string() + " to HAProxy on " + layout.balancer + ".\n";
   if (const auto folder = options.own_folder() / "prometheus"; has_changed(keys, folder))
