@@ -9,7 +9,7 @@ namespace cafmq::remoting {
 
 namespace {
 
-std::string body_text(const nlohmann::json& value) {
+std::string controller_body(const nlohmann::json& value) {
   return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -62,7 +62,7 @@ std::string sync_state_body(const replica_listing& listing, const std::vector<st
                     {"brokerAddress", one.address},
                     {"alive", one.is_running}});
   }
-  return body_text({{"replicasInfoTable", table}});
+  return controller_body({{"replicasInfoTable", table}});
 }
 
 command_fields election_fields(const reign& elected) {
@@ -76,7 +76,7 @@ std::string member_group_body(const std::string& cluster, const broker_replicas&
   auto addresses = nlohmann::json::object();
   for (const auto& one : broker.replicas)
     addresses[std::to_string(one.id)] = one.address;
-  return body_text(
+  return controller_body(
     {{"cluster", cluster}, {"brokerName", broker.reign.broker.value}, {"brokerAddrs", addresses}});
 }
 
@@ -88,11 +88,11 @@ std::string epochs_body(const std::string& cluster, const std::string& broker, s
     epochs.push_back(
       {{"epoch", one.number}, {"startOffset", one.start.value}, {"endOffset", log.end.value}});
   }
-  return body_text({{"clusterName", cluster},
-                    {"brokerName", broker},
-                    {"brokerId", id},
-                    {"epochList", epochs},
-                    {"maxOffset", log.end.value}});
+  return controller_body({{"clusterName", cluster},
+                          {"brokerName", broker},
+                          {"brokerId", id},
+                          {"epochList", epochs},
+                          {"maxOffset", log.end.value}});
 }
 
 } // namespace cafmq::remoting

@@ -103,13 +103,13 @@ void add_mistyped_retention(story& to, dice& random) {
   does.every = to.lasts * random.one_of({30, 90}) / 100 / does.messages;
   to.clients.push_back({"auditor", {"pollNameServerInterval=2000"}, does});
   set_on_masters(to, "tieredStoreDeleteDelay", "3600000");
-  step change{.at = time_between(to, 20, 70, random), .what = deed::mistype_retention};
-  change.topic = "audit";
-  change.by = 1s;
-  to.steps.push_back(change);
-  change.at += time_between(to, 5, 50, random);
-  change.by = {};
-  if (change.at < to.lasts) to.steps.push_back(change);
+  step mistake{.at = time_between(to, 20, 70, random), .what = deed::mistype_retention};
+  mistake.topic = "audit";
+  mistake.by = 1s;
+  to.steps.push_back(mistake);
+  mistake.at += time_between(to, 5, 50, random);
+  mistake.by = {};
+  if (mistake.at < to.lasts) to.steps.push_back(mistake);
 }
 
 void add_tier_mistakes(story& to, dice random) {
