@@ -246,7 +246,8 @@ queue_offset store_view::first_rewritten(const local_queue& queue, std::int64_t 
   if (!found) return {};
   const auto from = epoch > 0 ? contents_->epochs.rewritten_from(epoch) : std::nullopt;
   // Also what is not shown yet: a former master may have shown it.
-  if (!from || planted(bug::forget_to_clamp_offsets)) return found->units.max();
+  if (planted(bug::forget_to_clamp_offsets)) return {INT64_MAX};
+  if (!from) return found->units.max();
   return end_before(queue, *from);
 }
 

@@ -229,4 +229,24 @@ TEST_CASE_FIXTURE(group_stage, "session_groups: a delivered message says why it 
   CHECK(call(11, {{"queueId", "1"}}).body.find("TIMER_DELAY_SEC") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(group_stage,
+                  "session_groups: a track omits the groups that have not got the message") {
+  send_many("wages", 2, 1);
+  const auto pulled = call(11, {{"consumerGroup", "audit"}}).body;
+  std::vector<std::string> positions;
+  const byte_block::bytes records{pulled.begin(), pulled.end()};
+  for_each_record(records, [&](const record_view& one) {
+    positions.push_back(std::to_string(one.position.value));
+  });
+  REQUIRE(positions.size() == 2);
+  REQUIRE(system.await<offsets_committed>(broker(),
+                                          reset_offsets{{"pay"}, {{{{"wages"}, {0}}, {1}}}}, 5s));
+  const auto names_group = [&] { return call(300).body.find("pay") != std::string::npos; };
+  REQUIRE(call(33, {{"offset", positions[0]}}).code == 0);
+  CHECK_FALSE(names_group());
+  CHECK(names_group()); // this is no longer about the message
+  REQUIRE(call(33, {{"offset", positions[1]}}).code == 0);
+  CHECK(names_group());
+}
+
 } // namespace session_groups_test
