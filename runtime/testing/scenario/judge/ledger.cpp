@@ -202,25 +202,35 @@ private:
   std::optional<allowance> unless_owed(const ledger_entry& entry, const message_place& place,
                                        std::optional<allowance> expiry) const {
     if (!expiry || has_retry(entry) || was_committed(entry, place)) return std::nullopt;
-    const bool is_popped = entry.member().pops > 0s || has_step(story_, {deed::switch_mode});
+    const bool is_popped = entry.member().pops > 0s || uses_grpc(*entry.consumer)
+                           || has_step(story_, {deed::switch_mode});
     for (const auto* one : entry.deliveries) {
-      // After its retention time, it may be deleted at any moment.
-      if (one->text != popped_text || expiry_at(entry, one->at)) continue;
+      // After its retention time, it may be deleted at any moment. Lite topics keep no pops.
+      if (one->text != popped_text || expiry_at(entry, one->at)
+          || type_of_topic(story_, place.topic) == "LITE")
+        continue;
       const auto fate = fate_of_pop(*one, entry.member().group, story_, run_);
       if (fate == pop_fate::saved) return std::nullopt;
       if (fate == pop_fate::unsaved) expiry = allowance::unsaved_pop;
     }
-    return !is_popped && was_skipped(entry) ? std::nullopt : expiry;
+    // A group with lanes rightly passes what goes to another of them.
+    return !is_popped && !has_lanes(story_) && was_skipped(entry) ? std::nullopt : expiry;
   }
 
-  /// The group's offset has passed it before it could expire, although no listener has failed it.
+  /// The offsets of the group and of all lanes have passed it before it could expire, although no
+  /// listener has failed it.
   bool was_committed(const ledger_entry& entry, const message_place& place) const {
+    const auto is_passed_by = [&](std::string_view group) {
+      return std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
+        return one.what == fact::progress && one.who == group && has_passed(one, entry, place)
+               && !expiry_at(entry, one.at) && !may_reuse_offset(entry, one.at);
+      });
+    };
+    const auto may_hold_it = [&](const step& one) {
+      return one.what == deed::set_lane && !is_passed_by(one.who.front());
+    };
     return !entry.member().broadcasting && entry.first(happening::failed) == nullptr
-           && std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
-                return one.what == fact::progress && one.who == entry.member().group
-                       && has_passed(one, entry, place) && !expiry_at(entry, one.at)
-                       && !may_reuse_offset(entry, one.at);
-              });
+           && is_passed_by(entry.member().group) && std::ranges::none_of(story_.steps, may_hold_it);
   }
 
   /// A delayed message gets its offset when it is due. If a store goes back after `since`, that

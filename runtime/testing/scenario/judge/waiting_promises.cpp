@@ -83,7 +83,10 @@ verdict transactions_end_as_decided(const evidence& seen) {
 verdict replays_bring_everything_again(const evidence& seen) {
   finding missing;
   for (const auto& step : seen.of.steps) {
-    if (step.what != deed::replay) continue;
+    const auto leaves_it_out = [&](const event& one) {
+      return one.step == &step - seen.of.steps.data() && one.text.starts_with(left_out_text);
+    };
+    if (step.what != deed::replay || std::ranges::any_of(seen.run.events, leaves_it_out)) continue;
     for (std::size_t who = 0; who < seen.audiences.size(); ++who) {
       const auto& one = seen.audiences[who];
       if (one.group != step.who.front() || one.is_choosy || !one.member.empty()) continue;

@@ -187,10 +187,20 @@ void virtual_performance::replay(const std::string& group) {
       topic = member->topic;
   for (const auto& broker : broker_names(story_)) {
     const auto master = master_of(broker);
-    if (master.empty()) continue;
-    const auto stats = cluster_.system.await<topic_stats>(
-      cluster_.broker(master), get_topic_stats{{topic}}, std::chrono::seconds{1});
-    if (!stats) continue;
+    caf::expected<topic_stats> stats = make_error(errc::broker_not_exist);
+    if (!master.empty())
+      stats = cluster_.system.await<topic_stats>(cluster_.broker(master), get_topic_stats{{topic}},
+                                                 std::chrono::seconds{1});
+    if (!stats) {
+      tell(
+        {{},
+         happening::said,
+         group,
+         {},
+         {},
+         std::string{left_out_text} + "the reset on " + broker + ", because no master responds"});
+      continue;
+    }
     reset_offsets back{{group}, {}};
     for (const auto& [id, bounds] : stats->queues)
       back.positions.push_back({local_queue{{topic}, id}, bounds.min, {}});
