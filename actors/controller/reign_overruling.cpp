@@ -60,6 +60,14 @@ std::vector<std::string> reign_course::unheard_in_sync(const registered_reign& f
   const auto* candidate = best(&former, name, now);
   if (candidate != nullptr && candidate->standing.is_restored)
     if (auto peers = unheard_peers(name, now); !peers.empty()) return peers;
+  // A pair has no second log to compare with. With more replicas, the recorded store ids decide.
+  const auto recorded = agreed_.replicas_of(former.reign.broker).addresses.size();
+  const auto present = std::ranges::count_if(name.members, [&](const auto& one) {
+    return lives(one.second, now) && has_messages(one.second.report)
+           && !one.second.standing.is_restored && !is_unrelated(one.second);
+  });
+  if (former.waits_for_copies && recorded > 2 && 2 * static_cast<std::size_t>(present) > recorded)
+    return result;
   const auto is_outdated = [&](const member_state& one) {
     return one.standing.is_verified && candidate != nullptr && one.heard < candidate->since;
   };

@@ -56,10 +56,8 @@ std::vector<vote> reign_course::voters(const registered_reign& agreed, const nam
 
 bool reign_course::can_vote(const registered_reign& agreed, const name_state& name,
                             time_point now) const {
-  const auto needed = election_quorum(set_of(agreed));
-  // A lone voter that has restarted may have an old copy of its store.
-  return agreed.quorum > 0 && voters(agreed, name, now).size() >= needed
-         && (needed > 1 || unheard_in_sync(agreed, name, now).empty());
+  return agreed.quorum > 0 && voters(agreed, name, now).size() >= election_quorum(set_of(agreed))
+         && unheard_in_sync(agreed, name, now).empty();
 }
 
 void reign_course::open_fence(const registered_reign& agreed, name_state& name, time_point now) {
