@@ -160,7 +160,14 @@ private:
         offset < queue.begin && (done_at.count() < 0 || !is_ever_begun(event, offset));
       const bool is_given_up = rejects > 0 && here.failed.contains(message)
                                && number_of(seen_.message(message).name) % rejects == 0;
-      const bool is_of_other_lane = group.has_lanes && !is_ever_begun(event, offset);
+      // A handover or a reset gives it to both sides. The check of message groups judges those.
+      const auto gets_it_too = [&](const audience& other) {
+        return other.has_lanes && &other != &group
+               && other.deliveries[static_cast<std::size_t>(message)].begun_at.count() >= 0;
+      };
+      const bool is_of_other_lane =
+        group.has_lanes
+        && (!is_ever_begun(event, offset) || std::ranges::any_of(seen_.audiences, gets_it_too));
       if (is_done || has_expired || is_given_up || is_of_other_lane
           || !seen_.is_wanted(group, seen_.message(message)))
         continue;

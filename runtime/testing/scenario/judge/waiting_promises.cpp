@@ -13,6 +13,11 @@ namespace cafmq::scenario {
 
 namespace {
 
+bool reopens_lane(const story& of) {
+  const auto closed = std::ranges::find(of.steps, deed::close_lane, &step::what);
+  return std::ranges::count(closed, of.steps.end(), deed::set_lane, &step::what) > 0;
+}
+
 /// In the end it is in its queue, or was there for a consumer.
 bool has_come(const evidence& seen, std::size_t message) {
   return seen.messages[message].copies > 0
@@ -90,6 +95,8 @@ verdict replays_bring_everything_again(const evidence& seen) {
     for (std::size_t who = 0; who < seen.audiences.size(); ++who) {
       const auto& one = seen.audiences[who];
       if (one.group != step.who.front() || one.is_choosy || !one.member.empty()) continue;
+      // What a closed lane has handed over is the lane's again once it is reopened.
+      if (one.has_lanes && reopens_lane(seen.of)) continue;
       std::set<std::int32_t> again;
       for (const auto& event : seen.events)
         if (event.what == happening::begun && event.at >= step.at && event.message != unknown

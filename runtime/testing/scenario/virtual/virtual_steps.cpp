@@ -191,20 +191,17 @@ void virtual_performance::replay(const std::string& group) {
     if (!master.empty())
       stats = cluster_.system.await<topic_stats>(cluster_.broker(master), get_topic_stats{{topic}},
                                                  std::chrono::seconds{1});
-    if (!stats) {
-      tell(
-        {{},
-         happening::said,
-         group,
-         {},
-         {},
-         std::string{left_out_text} + "the reset on " + broker + ", because no master responds"});
-      continue;
-    }
+    const auto note = [this, group, broker, index = step_](const auto& result) {
+      if (result) return;
+      const auto text = "the reset on " + broker + ", because " + sentence(result.error());
+      tell({{}, happening::said, group, {}, {}, std::string{left_out_text} + text, index});
+    };
+    note(stats);
+    if (!stats) continue;
     reset_offsets back{{group}, {}};
     for (const auto& [id, bounds] : stats->queues)
       back.positions.push_back({local_queue{{topic}, id}, bounds.min, {}});
-    cluster_.system.request_then(cluster_.broker(master), back, [] {});
+    cluster_.system.request_then<offsets_committed>(cluster_.broker(master), back, note);
   }
 }
 
