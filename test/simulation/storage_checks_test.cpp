@@ -37,3 +37,28 @@ TEST_CASE("storage_checks: a real history passes, and each kind of loss in it is
     slave.by_key.push_back(slave.messages.back());
   }));
 }
+
+TEST_CASE("storage_checks: an object that no catalog lists is found, also in a wrong location") {
+  using namespace cafmq::scenario;
+  struct tampered : virtual_performance {
+    using virtual_performance::virtual_performance;
+    caf::error heal() override {
+      cluster().bucket.objects->try_emplace(stray);
+      return virtual_performance::heal();
+    }
+    std::string stray;
+  };
+  std::ifstream in{std::string{cafmq::test::folder}
+                   + "/../config/scenarios/slaves/tier-mistakes.json"};
+  const auto of = read_story(std::string{std::istreambuf_iterator<char>{in}, {}}, "file").what;
+  const auto problems_with = [&](const std::string& key) {
+    tampered on{1};
+    on.stray = key;
+    const auto run = play(of, on).value().run;
+    CHECK_FALSE(std::ranges::all_of(storage_verdicts(of, run), &verdict::is_kept));
+    return run.end.tier_problems;
+  };
+  CHECK(problems_with("bucket/broker-a/0123456789ab/stray")
+        == std::vector<std::string>{"the tier of broker-a still has 0123456789ab/stray"});
+  CHECK(problems_with("foreign-0/broker-a/stray").at(0).starts_with("a replica has changed"));
+}

@@ -357,7 +357,12 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
     [=](const watch_queue& request) { self->state.watch(request.queue); },
     [=](const get_store_status&) {
       self->state.follow_settings();
-      return self->state.status();
+      auto status = self->state.status();
+      // The alert must not lag behind what doctor says.
+      if (const auto& counters = self->state.parts.counters;
+          counters && counters->log.last().store.tier.problem != status.tier.problem)
+        self->state.report();
+      return status;
     },
     [=](const remove_queues& request) { return self->state.remove(request.topic); },
     [=](const sync_log&) { return self->state.sync_now(); },

@@ -118,7 +118,7 @@ caf::error virtual_performance::make_tier_mistake(const step& what) {
     }
     const auto folder = tier_folder(story_, broker);
     const auto tier = objects_below(bucket, folder);
-    auto catalogs = catalogs_among(tier, 1);
+    auto catalogs = catalogs_among(tier, 2);
     std::erase_if(catalogs, [](const auto& one) { return one.restored_at == copy_restored_at; });
     // Before that, every location is as good as another.
     if (catalogs.empty() || catalogs.front().established == 0)
