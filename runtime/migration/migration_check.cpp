@@ -43,7 +43,8 @@ void check_compacted(const live_cluster& cluster, const cluster_state& state,
   }
   to.push_back({false, subject,
                 "is compacted: the newest message of each key is copied to one broker, with "
-                  + std::to_string(wanted.write_queues) + " queues. "
+                  + std::to_string(wanted.write_queues)
+                  + (wanted.write_queues == 1 ? " queue. " : " queues. ")
                   + (state.is_reverse ? "Its producers fail until they have the new route"
                                       : "Its groups get these messages again")});
 }

@@ -77,7 +77,7 @@ public:
       if (!problem)
         found.push_back({one->path().lexically_relative(root_).string(), bytes});
       else if (problem != std::errc::no_such_file_or_directory
-               && problem != std::errc::is_a_directory)
+               && problem != std::errc::is_a_directory && problem != std::errc::not_supported)
         break;
     }
     if (auto missing = check_root(errc::message_not_found)) return missing;

@@ -74,6 +74,11 @@ void confirm_settings(admin& cluster, const live_options& options, change_settin
         confirm_loss(cluster.unread(*query),
                      "on " + broker.name.value + " are closed by the new " + one.key,
                      options.yes || options.only_checks);
+      else if (one.key == "store.tieredStoreGiveUp" && !one.after.empty())
+        confirm_loss("the messages that " + broker.name.value
+                       + " cannot read from these objects will be skipped, and do not return with "
+                         "the objects or with a reset",
+                     options.yes || options.only_checks);
   }
 }
 

@@ -188,7 +188,8 @@ void add_store_commands(CLI::App& app, action& chosen) {
   auto* only_tier = verifying->add_flag("--tier", options->only_tier,
                                         "Check only the tier, without DIR; its brokers may run");
   verifying
-    ->add_option("--catalog", options->catalog, "With this catalog; default: the most recent one")
+    ->add_option("--catalog", options->catalog,
+                 "This catalog or lineage; needed if several stores have written")
     ->type_name("NAME")
     ->needs(only_tier);
   add("dump", "Show the queues, and every message in the order of the log",

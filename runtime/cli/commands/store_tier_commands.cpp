@@ -169,15 +169,24 @@ checked_tier check_live_tier(const tier_options& options, const std::string& cat
   const auto tier = named_tier(broker);
   const auto found = tier_result(list_catalogs(*tier, catalog)).intact;
   if (found.empty())
-    return {.findings = {{finding::severity::fault, "the location has no such intact catalog of "
-                                                      + broker.broker_cluster_name + "/"
-                                                      + broker.broker_name}}};
+    return {.findings = {{finding::severity::fault,
+                          "the location has no intact catalog "
+                            + (catalog.empty() ? "" : printable_line(catalog) + " ") + "of "
+                            + broker.broker_cluster_name + "/" + broker.broker_name
+                            + "; check the location, or run cafmq doctor"}}};
+  if (found.size() > 1) {
+    std::string all;
+    for (const auto& one : found)
+      all += " " + one.catalog.lineages.back();
+    throw command_failed(exit_code::wrong_use,
+                         "several stores have written to this tier; see them with store rebuild "
+                         "--list, and choose with --catalog among"
+                           + printable_line(all));
+  }
   auto result = findings_in(tier_result(verify_tier(*tier, found.front().catalog)));
-  result.findings.push_back(
-    {finding::severity::note,
-     "checked by " + printable_line(found.front().name)
-       + (found.size() > 1 ? "; other stores have written here, too: see store rebuild --list"
-                           : "")});
+  result.findings.push_back({finding::severity::note,
+                             "checked by " + printable_line(found.front().name)
+                               + "; cafmq doctor says whether this is the tier of a broker's log"});
   return result;
 }
 
@@ -203,7 +212,7 @@ void add_rebuild_command(CLI::App& store, action& chosen) {
   command->add_flag("--list", options->only_lists, "Show the catalogs, and change nothing");
   command
     ->add_option("--catalog", options->catalog,
-                 "The catalog to begin with; default: the newest intact one")
+                 "The catalog to begin with, or its lineage; default: the newest intact one")
     ->type_name("NAME");
   command
     ->add_option("--lineage", options->lineages,

@@ -139,7 +139,8 @@ private:
       return "store.tieredStoreFilePath names the tier of another log" + stranger_ + effect
              + "Correct the location; to serve that tier, use cafmq store rebuild";
     const auto give_up =
-      " If the objects are lost for good, run cafmq config set tieredStoreGiveUp="
+      " Only if the objects are lost for good, and no other replica can read them, run cafmq "
+      "config set tieredStoreGiveUp="
       + std::to_string(seen_ + 1) + ".." + std::to_string(catalog_.sequence) + " --broker BROKER";
     if (has_catalogs_)
       return "store.tieredStoreFilePath names a copy of " + own + " without its newest uploads"

@@ -21,6 +21,12 @@ std::set<std::string> elapsed_grants(const tier_catalog& catalog, const tier_pol
   return lineages;
 }
 
+bool may_delete_in(const tier_catalog& catalog, const std::string& lineage) {
+  return lineage == catalog.lineages.back()
+         || (std::ranges::count(catalog.lineages, lineage) > 0
+             && std::ranges::count(catalog.granted, lineage, &obsolete_name::name) > 0);
+}
+
 } // namespace
 
 std::map<std::string, std::int64_t> missing_objects(const tier_catalog& catalog,
@@ -48,7 +54,7 @@ std::set<std::string> deleted_by_others(const tier_catalog& catalog,
     for (const auto& range : catalog.ranges)
       for (const auto& [name, bytes] : objects_of(range))
         if (missing.contains(name) && !needed.contains(name) && range.end <= other.uploaded_until
-            && std::ranges::count(other.lineages, lineage_of_object(name)) > 0)
+            && may_delete_in(other, lineage_of_object(name)))
           deleted.insert(name);
   }
   return deleted;

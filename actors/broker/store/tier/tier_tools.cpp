@@ -156,7 +156,10 @@ caf::expected<byte_block> get_object(object_store& objects, const std::string& n
 caf::expected<found_catalogs> list_catalogs(object_store& objects, const std::string& name) {
   auto listed = list_objects(objects, catalog_folder);
   if (!listed) return listed.error();
-  if (!name.empty()) std::erase_if(*listed, [&](const auto& one) { return one.name != name; });
+  std::erase_if(*listed, [&](const auto& one) {
+    return !name.empty() && one.name != name
+           && parse_catalog_name(one.name).value_or(catalog_name{}).lineage != name;
+  });
   found_catalogs found;
   std::set<std::string> lineages;
   for (const auto& one : newest_catalogs(*listed, SIZE_MAX)) {

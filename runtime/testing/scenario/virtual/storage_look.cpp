@@ -3,6 +3,7 @@
 #include "messages/codec/record.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
+#include "runtime/testing/scenario/virtual/log_contents.hpp"
 
 namespace cafmq::scenario {
 
@@ -93,6 +94,26 @@ void read_compacted(simulation::simulated_cluster& cluster, const story& of,
                   message_of(record.body)};
       });
   }
+}
+
+std::string unshown_keys(simulation::simulated_cluster& cluster, const story& of,
+                         const std::string& master) {
+  const auto reads = values_of(of, "slaveReadEnable");
+  if (std::ranges::count(reads, "true") < std::ssize(reads)) return {};
+  const auto shown = [&](const std::string& replica, const std::string& topic) {
+    const auto stats = cluster.system.await<topic_stats>(
+      cluster.broker(replica), get_topic_stats{{topic}}, std::chrono::seconds{1});
+    std::int64_t messages = 0;
+    for (const auto& one : stats ? stats->queues : std::vector<queue_stats>{})
+      messages += one.bounds.max.value;
+    return messages;
+  };
+  for (const auto& topic : of.topics)
+    for (const auto& replica : replicas_of(of, master))
+      if (topic.is_compacted && replica != master && cluster.runs(replica)
+          && shown(replica, topic.name) < shown(master, topic.name))
+        return replica + " does not show the newest messages of " + topic.name + " yet";
+  return {};
 }
 
 } // namespace cafmq::scenario

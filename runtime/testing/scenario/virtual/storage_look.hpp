@@ -29,4 +29,9 @@ std::map<local_queue, queue_offset> replicated_offsets(simulation::simulated_clu
                                                        const story& of, const std::string& broker,
                                                        const std::string& group);
 
+/// A slave shows a message once it has learned that it is confirmed, which can take a heartbeat.
+/// Names a slave that will be read and shows less of a compacted topic than `master`; else empty.
+std::string unshown_keys(simulation::simulated_cluster& cluster, const story& of,
+                         const std::string& master);
+
 } // namespace cafmq::scenario

@@ -307,7 +307,8 @@ std::string virtual_performance::unfinished_at(const std::string& broker) {
   for (const auto& server : story_.name_servers)
     if (problem.empty())
       problem = untold_topic(system, cluster_.name_server(server), server, handle, broker);
-  return problem.empty() ? unfinished_copies(broker) : problem;
+  if (problem.empty()) problem = unfinished_copies(broker);
+  return problem.empty() && story_.is_strict ? unshown_keys(cluster_, story_, master) : problem;
 }
 
 /// What the slaves of a broker name do not have yet.

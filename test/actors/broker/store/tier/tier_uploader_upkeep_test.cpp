@@ -75,6 +75,11 @@ TEST_CASE_FIXTURE(filled_tier, "D40: a copy has no grant, and passes what has ex
     CHECK(copy.replay().empty());
     CHECK(missing() == 0);
     CHECK(replay() == numbered(0, 200));
+    // So an object that the copy has dropped is not expired, but lost.
+    bucket->objects.erase(first_object());
+    CHECK_FALSE(verify_tier(*bucket, catalog())->problems.empty());
+    settle();
+    CHECK(reports("has lost an object"));
   }
   SUBCASE("its original has deleted") {
     now += 400 * day_ms;
