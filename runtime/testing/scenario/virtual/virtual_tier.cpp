@@ -5,6 +5,7 @@
 #include "actors/broker/store/tier/tier_location.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/cluster_look.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
 namespace cafmq::scenario {
@@ -100,7 +101,8 @@ struct virtual_performance::tier_mistakes {
   std::map<std::string, std::string> misplaced;        ///< broker process, and its folder
   bucket_objects originals;                            ///< of data objects, by key
   std::vector<std::string> copies;
-  std::set<std::string> topics; ///< whose retention was mistyped
+  std::set<std::string> topics;          ///< whose retention was mistyped
+  std::set<std::string> corrupt_indexes; ///< broker names
 };
 
 virtual_performance::tier_mistakes& virtual_performance::mistakes() {
@@ -138,6 +140,7 @@ caf::error virtual_performance::make_tier_mistake(const step& what) {
     std::erase_if(names, [&](const auto& name) { return !tier.contains(name); });
     if (names.empty()) return make_error(errc::invalid_parameter, "there is none");
     const auto key = folder + names[random_() % names.size()];
+    if (what.file == "index") made.corrupt_indexes.insert(broker_name_of(story_, broker));
     if (what.file == "data") made.originals.try_emplace(key, bucket.at(key));
     byte_block::bytes bytes(bucket.at(key).data(), bucket.at(key).data() + bucket.at(key).size());
     bytes[random_() % bytes.size()] ^= 1U;
@@ -198,13 +201,24 @@ void virtual_performance::correct_tier_mistakes() {
 }
 
 void virtual_performance::correct_retentions() {
-  if (!tier_mistakes_ || mistakes().topics.empty()) return;
+  if (!tier_mistakes_) return;
   for (const auto& topic : mistakes().topics)
     static_cast<void>(await([&] {
       const auto problem = retain({.topic = topic});
       return problem ? sentence(problem) : "";
     }));
-  cluster_.system.advance(3s); // the messages return with a retention check
+  if (!mistakes().topics.empty()) cluster_.system.advance(3s); // until a retention check
+  // Only a read finds a corrupt index. Clients repeat that read, but the last look does not.
+  const auto is_loss = [](const std::string& one) { return one.starts_with("the tier has lost"); };
+  for (const auto& broker : mistakes().corrupt_indexes)
+    for (int round = 0; round < 30; ++round, cluster_.system.advance(1s)) {
+      const auto master = master_of(broker);
+      if (master.empty()) continue;
+      last_look unused;
+      look_at(cluster_.system, cluster_.broker(master), broker, unused);
+      const auto status = status_of(cluster_.system, cluster_.broker(master));
+      if (status && round > 0 && std::ranges::none_of(status->store.problems, is_loss)) break;
+    }
 }
 
 /// The operator ends the copies, grants all lineages, and sets the delay to 0. That is after the

@@ -157,8 +157,9 @@ TEST_CASE("story_file: every key is read and written") {
   REQUIRE(to_lines(read.faults) == "");
   CHECK(write_story(read.what) == text);
   const auto& [says, name_servers, brokers, controllers, topics, clients, steps, lasts, groups,
-               senders, proxies, is_strict, pause_max] = read.what;
+               senders, proxies, is_strict, pause_max, has_users] = read.what;
   CHECK_FALSE(pause_max);
+  CHECK_FALSE(has_users);
   CHECK_FALSE(proxies);
   CHECK_FALSE(is_strict);
   CHECK(brokers[0].settings
