@@ -166,6 +166,7 @@ exit_code create(const backup_options& options) {
                                                    .progress = progress_of(options, "saved bytes")},
                                                   *location));
   note_backup(broker.store.store_path_root_dir, made.backup.index.begun);
+  const auto outcome = made.corrupt.empty() ? exit_code::ok : exit_code::failed;
   backup::pruned_backups pruned;
   for (const auto& [path, position] : made.corrupt)
     std::fprintf(stderr,
@@ -183,7 +184,7 @@ exit_code create(const backup_options& options) {
             .number("prunedBytes", pruned.bytes)
             .str()
           + "\n");
-    return exit_code::ok;
+    return outcome;
   }
   print(backup_text(made.backup) + " is complete; copied " + readable_bytes(made.copied_bytes)
         + "\n");
@@ -192,7 +193,7 @@ exit_code create(const backup_options& options) {
   if (options.keep > 0)
     print("old backups removed: " + grouped(pruned.backups) + " (" + readable_bytes(pruned.bytes)
           + ")\n");
-  return exit_code::ok;
+  return outcome;
 }
 
 exit_code list(const backup_options& options) {
@@ -334,7 +335,8 @@ void add_backup_commands(CLI::App& app, action& chosen) {
   own::add_create_options(
     add("create", "Back up a running or stopped broker; run it on the broker's machine",
         "It copies only what the location lacks, and can be interrupted and repeated.\n" + summary
-          + ", copiedBytes, prunedBackups, prunedBytes.",
+          + ", copiedBytes, corruptFiles, prunedBackups, prunedBytes.\n"
+            "Exits with 1 if the store has a corrupt record.",
         own::create),
     *options);
   add("list", "List the backups, oldest first",
