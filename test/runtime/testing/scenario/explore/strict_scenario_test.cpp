@@ -22,7 +22,7 @@ TEST_CASE("strict scenarios: they are valid, of both kinds, and stay strict in t
     wipes += has_step(made, {deed::wipe_disk}) ? 1 : 0;
   }
   CHECK(long_ones == 30);
-  CHECK(live_ones == 20);
+  CHECK(live_ones == 16); // two of seven, without the crossings
   CHECK(wipes > 5);
 }
 
