@@ -343,11 +343,12 @@ class Checks:
         topic = FIELDS | {"readQueueNums": "4", "writeQueueNums": "4", "perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"}
         names = found_in("messages/*.hpp", r'_attribute = "([\w.]+)"')
         for name in names:
-            value = "0" * 8 * KIB + "1"
+            time.sleep(1)  # the audit log has each change
+            value = "0" * KIB + "1"
             self.ask(client, 17, topic | {"attributes": f"+{name}={value}"})
             got = self.ask(client, 200, {}, json.dumps({"groupName": "scratch", "attributes": {f"+{name}": value}}).encode())
             expect(got["code"] != 0, name)
-        expect(len(self.ask(client, 351, {"topic": "scratch"})["body"]) < 4 * KIB, "a topic has kept a long attribute")
+        expect(len(self.ask(client, 351, {"topic": "scratch"})["body"]) < KIB, "a topic has kept a long attribute")
         self.ask(client, 17, topic | {"attributes": "+reserve.time=" + "0" * KIB + "1"}, limit=KIB)
         declared = [SUBSCRIPTION | {"topic": f"t{i}", "expression": "t" * 64 * KIB} for i in range(5)]
         self.ask(client, 200, {}, json.dumps({"groupName": "scratch", "subscriptionDataSet": declared}).encode(), limit=256 * KIB)
@@ -357,7 +358,7 @@ class Checks:
     def console_commands(self) -> None:
         """A user without any policy runs commands that need much memory, and more at once than the console allows."""
         def run(line: str) -> str:
-            browser = http.client.HTTPSConnection("127.0.0.1", CONSOLE, timeout=60, context=self.cluster.tls)
+            browser = http.client.HTTPConnection("127.0.0.1", CONSOLE, timeout=60)
             login = base64.b64encode(f"nobody:{wire.SECRET}".encode()).decode()
             browser.request("POST", "/api/run", json.dumps({"command": line.split()}), {"Authorization": f"Basic {login}", "X-CafMQ": "1"})
             return browser.getresponse().read().decode()
@@ -429,7 +430,7 @@ def main() -> None:
     # Thread stacks count towards the cap, so their number must not depend on the machine.
     settings = {"node": {"ioThreads": 2, "schedulerThreads": 2}, "namesrv": {"proxyListenPort": PROXY},
                 "broker": {"brokerName": "broker-a", "namesrvAddr": f"127.0.0.1:{NAMES};127.0.0.1:{REMOTE_NAMES}"},
-                "store": wire.STORE | {"maxIndexNum": 2 * SEARCH_STEPS_MAX}, "console": {"clusterUsers": True, "useTLS": True}}
+                "store": wire.STORE | {"maxIndexNum": 2 * SEARCH_STEPS_MAX}, "console": {"clusterUsers": True}}
     proxy = {"namesrv": {"listenPort": REMOTE_NAMES, "proxyListenPort": REMOTE_PROXY}}
     with Cluster({"node": settings, "proxy": proxy}) as cluster, ThreadPoolExecutor() as pool:
         cluster.start("proxy", "prlimit", f"--nofile={PROXY_FILES_MAX}")

@@ -49,7 +49,7 @@ class Cluster(ExitStack):
         for name, settings in nodes.items():
             (self.work / f"nodes/{name}.json").write_text(json.dumps(settings))
         self.cafmq("security init nodes")
-        self.tls = ssl.create_default_context(cafile=self.security / "authority.pem")
+        self._tls = ssl.create_default_context(cafile=self.security / "authority.pem")
 
     def start(self, name: str, *wrapper: str) -> "subprocess.Popen[bytes]":
         with self.log.open("ab") as log:
@@ -75,7 +75,7 @@ class Cluster(ExitStack):
         plain = socket.create_connection(("127.0.0.1", port), timeout=60, source_address=(source, 0))
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         plain.sendall(prefix)
-        return self.tls.wrap_socket(plain, server_hostname="127.0.0.1")
+        return self._tls.wrap_socket(plain, server_hostname="127.0.0.1")
 
     def await_log(self, text: str) -> None:
         end = time.monotonic() + 30
