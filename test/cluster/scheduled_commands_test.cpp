@@ -20,6 +20,11 @@ TEST_CASE("scheduled messages: they are listed, found and recalled by key, on tw
   CHECK(first.at(0).at("keys") == "other");
   CHECK(nodes.ask({"message", "scheduled", "--end", first.at(0).at("due").dump()}).size() == 1);
   CHECK(nodes.ask({"message", "find", "orders", "--key", "k"}).size() == 4);
+  nodes.ask({"produce", "orders", "--count", "1", "--key", "other"});
+  const auto both = nodes.ask({"message", "find", "orders", "--key", "other"});
+  REQUIRE(both.size() == 2);
+  for (const auto& field : both.at(0).items())
+    CHECK_MESSAGE(both.at(1).contains(field.key()), field.key());
   CHECK(nodes.command({"message", "recall", "--key", "k"}).exit_code == 2);
   CHECK(nodes.ask({"message", "recall", "--topic", "orders", "--key", "k"}).size() == 4);
   CHECK(nodes.command({"message", "find", "orders", "--key", "k"}).exit_code == 3);

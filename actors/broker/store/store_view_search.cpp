@@ -208,6 +208,26 @@ caf::expected<found_messages> read_written(const store_contents& contents, log_p
   return found_messages{1, byte_block{{bytes.begin(), bytes.end()}}};
 }
 
+/// Adds the newest to `positions`, which are ascending. Older files are not searched.
+void add_retained_matches(const store_contents& contents, const query_messages& query,
+                          std::int32_t hash, std::size_t count_max,
+                          std::vector<log_position>& positions) {
+  const auto retained = contents.sealed.retained.snapshot();
+  const auto& files = retained->files();
+  for (auto file = files.rbegin(); file != files.rend() && positions.size() < count_max; ++file) {
+    std::vector<log_position> found;
+    (*file)->find(hash, found);
+    for (auto one = found.rbegin(); one != found.rend() && positions.size() < count_max; ++one) {
+      const auto place = std::ranges::lower_bound(positions, *one);
+      const auto stored = read_record(contents, *one);
+      if ((place == positions.end() || *place != *one) && stored
+          && stored->record.store_timestamp >= query.begin
+          && stored->record.store_timestamp <= query.end)
+        positions.insert(place, *one);
+    }
+  }
+}
+
 } // namespace
 
 caf::expected<new_key_copies> without_outdated_copies(const store_contents& contents,
@@ -298,16 +318,7 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
   auto positions =
     contents_->index.find(hash, query.begin, query.end, static_cast<std::size_t>(count_max));
   if (!positions) return positions.error();
-  auto retained = contents_->sealed.retained.snapshot()->find(hash);
-  std::ranges::reverse(retained); // the newest count
-  for (const auto position : retained) {
-    if (std::ssize(*positions) >= count_max) break;
-    const auto place = std::ranges::lower_bound(*positions, position);
-    const auto time = store_time(position);
-    if ((place == positions->end() || *place != position) && time >= query.begin
-        && time <= query.end)
-      positions->insert(place, position);
-  }
+  add_retained_matches(*contents_, query, hash, static_cast<std::size_t>(count_max), *positions);
   std::map<log_position, byte_block> found;
   std::size_t size = 0;
   for (auto i = positions->rbegin(); i != positions->rend() && size < key_query_bytes_max; ++i)

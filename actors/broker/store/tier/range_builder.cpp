@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
@@ -73,7 +74,9 @@ caf::expected<bool> range_builder::read_block(source& from) {
   bool has_more = false;
   const auto& queue = from.stored->name;
   const auto read =
-    for_each_unit(contents_, queue, from.next, [&](queue_offset offset, const queue_unit& unit) {
+    for_each_unit(contents_, queue, from.next, [&](queue_offset offset, const queue_unit& listed) {
+      const auto sound = verify_unit(contents_, *from.stored, offset, listed);
+      const auto unit = sound.value_or(listed);
       if (unit.position >= range_.end) return false;
       const auto size = static_cast<std::size_t>(unit.size);
       // Just below the limit, so that a reader's buffer of that size is enough.
@@ -81,12 +84,9 @@ caf::expected<bool> range_builder::read_block(source& from) {
         !block_.empty() && (block_.size() + size >= sizes_.block_bytes || offset != from.entry.end);
       if (has_more) return false;
       from.next = offset + 1;
-      if (unit.position < range_.begin || contents_.damage.covers(unit.position)) return true;
-      const auto record = read_bytes(contents_, unit.position);
-      if (is_record_of(unit, queue, offset, record.bytes, body_check::crc))
+      if (unit.position < range_.begin || !sound) return true;
+      if (const auto record = read_bytes(contents_, unit.position); record.bytes.size() >= size)
         add_record(from, offset, record.bytes.first(size));
-      else if (is_damaged_record(unit, record.bytes))
-        contents_.damage.add({unit.position, unit.position + unit.size});
       return true;
     });
   if (!read) return read.error();

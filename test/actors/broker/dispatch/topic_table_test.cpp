@@ -214,5 +214,19 @@ TEST_CASE("topic_table: a topic that was deleted here is not adopted again") {
   CHECK(refusal(table, adopt_topic{make("orders")}) == errc::topic_not_exist);
 }
 
+TEST_CASE("topic_table: attributes are limited in number and size, except those that are stored") {
+  auto wanted = make("orders");
+  wanted.attributes["old"] = std::string(5'000, 'x');
+  topic_table table{{}, {}, {{wanted.topic, wanted}}, now};
+  while (wanted.attributes.size() < 64)
+    wanted.attributes["n" + std::to_string(100 + wanted.attributes.size())].assign(1'020, 'x');
+  CHECK(table.apply(set_topic{wanted}, now));
+  auto longer = wanted;
+  longer.attributes["n101"] += 'x';
+  CHECK(refusal(table, set_topic{longer}) == errc::invalid_parameter);
+  wanted.attributes["more"] = "1";
+  CHECK(refusal(table, set_topic{wanted}) == errc::invalid_parameter);
+}
+
 } // namespace
 } // namespace cafmq::topic_table_test
