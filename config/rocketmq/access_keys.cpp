@@ -171,6 +171,15 @@ void refuse_stray_security_keys(apache_file& file) {
   }
 }
 
+/// The defaults of these keys keep less than what people set them to.
+void refuse_misspelt_storage_keys(apache_file& file) {
+  for (const auto& key : file.unread_keys())
+    for (const std::string meant :
+         {"fileReservedTime", "flushDiskType", "brokerRole", "cleanFileForciblyEnable"})
+      if (key != meant && key.size() <= meant.size() + 2 && edit_distance(key, meant) <= 2)
+        file.refuse(key, "is not a known key; did you mean " + meant + "?");
+}
+
 } // namespace
 
 void translate_access(apache_file& file, role of) {
@@ -185,6 +194,7 @@ void translate_access(apache_file& file, role of) {
           || !file.text("node.trustedAddresses").empty()))
     file.set("node.trustedNetwork", "true");
   refuse_stray_security_keys(file);
+  refuse_misspelt_storage_keys(file);
 }
 
 std::string peer_access_problem(const settings& values) {

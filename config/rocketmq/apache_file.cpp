@@ -20,7 +20,8 @@ bool is_critical(std::string_view key) {
   constexpr std::string_view words[] = {
     "aclenable",   "authentication", "authorization", "brokerrole",    "cleanfile", "controller",
     "diskmaxused", "diskspace",      "dleger",        "flushdisktype", "insync",    "listenport",
-    "permission",  "quota",          "reservedtime",  "tieredstore",   "tls",       "trusted"};
+    "permission",  "quota",          "reservedtime",  "tieredstore",   "tls",       "trusted",
+    "checkcrc"};
   const auto name = lower_case(key);
   return std::ranges::any_of(words, [&](auto word) { return name.find(word) != name.npos; });
 }
