@@ -1,7 +1,12 @@
 #include "runtime/storage/store_inspection.hpp"
 
+#include <filesystem>
+
+#include "actors/broker/metadata_store/checked_files.hpp"
+#include "actors/broker/metadata_store/checkpoint_files.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/metadata_json.hpp"
+#include "messages/codec/text_checksum.hpp"
 #include "runtime/storage/findings.hpp"
 #include "runtime/storage/index_check.hpp"
 #include "runtime/storage/log_check.hpp"
@@ -44,6 +49,25 @@ void check_metadata(const stopped_store& store, findings& found, const char* nam
     found.fault(sentence(document.error()) + " (" + store.directory() + ")");
 }
 
+void check_checksum(const stopped_store& store, findings& found, const std::string& name) {
+  const auto text = store.content(name);
+  if (mark_in(text)) return;
+  const auto file = "file " + store.directory() + "/" + name;
+  const auto state = repair_marked(text) ? checked_text::result::repaired : check_text(text).state;
+  if (state == checked_text::result::repaired)
+    found.fault(file + " has a flipped bit, which the broker repairs when it starts");
+  else if (state == checked_text::result::edited)
+    found.note(file + " does not match its checksum: it was edited, or is corrupt");
+}
+
+void check_config_checksums(const stopped_store& store, findings& found) {
+  std::error_code missing;
+  for (const auto& entry :
+       std::filesystem::directory_iterator{store.directory() + "/config", missing})
+    if (entry.path().extension() == ".json")
+      check_checksum(store, found, "config/" + entry.path().filename().string());
+}
+
 } // namespace
 
 caf::expected<store_summary> verify_store(const std::string& directory,
@@ -62,6 +86,7 @@ caf::expected<store_summary> verify_store(const std::string& directory,
   check_queues(*store, log.lost(), found, summary);
   check_indexes(*store, found, summary);
   check_checkpoint(*store, found);
+  check_config_checksums(*store, found);
   check_metadata(*store, found, "topics.json", read_topics_json);
   check_metadata(*store, found, "consumerOffset.json", read_offsets_json);
   check_metadata(*store, found, "subscriptionGroup.json", read_groups_json);
