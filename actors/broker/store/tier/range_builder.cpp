@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
@@ -76,6 +77,7 @@ caf::expected<bool> range_builder::read_block(source& from) {
   const auto read =
     for_each_unit(contents_, queue, from.next, [&](queue_offset offset, const queue_unit& listed) {
       const auto sound = verify_unit(contents_, *from.stored, offset, listed);
+      if (!sound) contents_.integrity->has_new_damage = false; // the uploader waits by itself
       const auto unit = sound.value_or(listed);
       if (unit.position >= range_.end) return false;
       const auto size = static_cast<std::size_t>(unit.size);
