@@ -192,6 +192,7 @@ caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
 
 caf::result<log_healed> commit_log_state::heal(const heal_log& gift) {
   close_burst();
+  tell_damage(); // before the line that says it is over
   const auto healed = store().heal(gift.begin, gift.records.span());
   if (!healed) return healed.error();
   ++integrity.repaired_ranges;

@@ -10,8 +10,10 @@
 #include "actors/broker/store/recovery/store_inventory.hpp"
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/record_checksum.hpp"
+#include "messages/codec/text_checksum.hpp"
 #include "messages/metadata_log.hpp"
 
 // A store whose log has copies on other members, or is one itself.
@@ -53,6 +55,18 @@ bool has_replaced_message(const store_contents& contents, log_position from) {
   });
 }
 
+/// The one flipped bit in which the common records differ from the master's, if that is all.
+std::optional<log_position> flipped_bit_in_common(const store_contents& contents,
+                                                  const begin_copy& how) {
+  const auto from = how.keep_until + -how.common_bytes;
+  const auto reading = contents.log.read(from);
+  const auto own = reading.bytes.first(static_cast<std::size_t>(how.common_bytes));
+  const std::string before{own.begin(), own.end()};
+  auto after = before;
+  if (!correct_by_crc(after, how.common_crc)) return std::nullopt;
+  return from + (std::ranges::mismatch(before, after).in1 - before.begin());
+}
+
 } // namespace
 
 caf::expected<void> message_store::lead(std::int64_t epoch) {
@@ -76,10 +90,20 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
       && sound_before(*contents_, how.keep_until, how.common_bytes) == how.common_bytes) {
     // Records beyond the end of a clean stop may be from an older copy of the segment.
     const bool has_grown = recovered_.records > 0 && recovered_.rebuilt_for.empty();
-    if (recovered_.exit == last_exit::crash || has_grown) doubt_end(how);
-    return make_error(errc::store_corrupt, "this log and the master's differ before position "
-                                             + std::to_string(how.keep_until.value)
-                                             + ", although they should be replicas of one log");
+    const bool is_in_doubt = recovered_.exit == last_exit::crash || has_grown;
+    const auto flipped = flipped_bit_in_common(*contents_, how);
+    // A zero may be a byte that the crash left unwritten.
+    if (!flipped || (is_in_doubt && contents_->log.read(*flipped).bytes.front() == 0)) {
+      if (is_in_doubt) doubt_end(how);
+      return make_error(errc::store_corrupt, "this log and the master's differ before position "
+                                               + std::to_string(how.keep_until.value)
+                                               + ", although they should be replicas of one log");
+    }
+    // D33: without a record checksum nobody knows which copy is right, so both stay as they are.
+    log::error("log-damaged", "this log and the master's differ in one bit at log position ",
+               *flipped,
+               ", in a record of release 1.2 or earlier. Compare the replicas' logs "
+               "there, and empty the store of the one that differs from the others");
   }
   if (auto saved = set_acknowledges_all(false); !saved) return saved;
   auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);

@@ -321,9 +321,13 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
   add_retained_matches(*contents_, query, hash, static_cast<std::size_t>(count_max), *positions);
   std::map<log_position, byte_block> found;
   std::size_t size = 0;
-  for (auto i = positions->rbegin(); i != positions->rend() && size < key_query_bytes_max; ++i)
-    if (const auto one = view_message(*i)) // else its segment has gone
+  caf::error corrupt;
+  for (auto i = positions->rbegin(); i != positions->rend() && size < key_query_bytes_max; ++i) {
+    if (const auto one = view_message(*i))
       size += (found[*i] = one->records).size();
+    else if (code_of(one.error()) == errc::message_damaged) // else its segment has gone
+      corrupt = one.error();
+  }
   auto bounded = query;
   bounded.count_max = count_max;
   if (tier != nullptr && !query.skips_tier && !query.wants_latest && may_be_tiered(query.topic)
@@ -341,6 +345,7 @@ caf::expected<found_messages> store_view::query(const query_messages& query,
       for (const auto& one : *older)
         if (is_readable_in_tier(*contents_, one.second)) found.insert(one);
   }
+  if (found.empty() && corrupt && may_be_tiered(query.topic)) return corrupt;
   std::vector<byte_block> newest_first;
   size = 0;
   for (auto i = found.rbegin();

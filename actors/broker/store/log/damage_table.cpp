@@ -120,8 +120,8 @@ caf::expected<void> damage_table::save() {
 std::vector<std::string> describe_damage(const std::vector<log_gap>& gaps,
                                          std::int64_t segment_bytes, const std::string& directory) {
   std::vector<std::string> sentences;
-  const auto remedy = "; the messages there cannot be read, all others can. To repair the log, "
-                      "stop the broker and run: cafmq store repair "
+  const auto remedy = "; the messages there cannot be read, all others can. If no replica repairs "
+                      "them, stop the broker and run: cafmq store repair "
                       + directory;
   for (const auto& gap : gaps) {
     if (sentences.size() == described_max) break;

@@ -3,6 +3,7 @@
 
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
+#include "messages/codec/crc32.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
@@ -99,6 +100,27 @@ TEST_CASE("D8: a copy has every byte, offset and epoch of the log, whatever the 
     slave.follow(master, bytes_max);
     check_same(master, slave);
   }
+}
+
+TEST_CASE("D33: a slave follows a master whose log differs in one bit, but not in two") {
+  stage master;
+  master.send(batch_of("orders", 0, numbered(0, 5)));
+  copying_stage slave;
+  slave.follow(master);
+  const auto other = master.store->view()->compare(slave.store->extent());
+  const auto common = master.store->view()->read_log(other.common_end + -other.common_bytes, 1000);
+  REQUIRE(common);
+  std::vector bytes(common->bytes.span().begin(), common->bytes.span().end());
+  begin_copy how;
+  how.keep_until = other.common_end;
+  how.common_bytes = other.common_bytes;
+  how.epochs = other.log.epochs;
+  bytes.at(5) ^= 1;
+  how.common_crc = crc32(bytes);
+  CHECK(slave.store->begin_copy(how));
+  bytes.at(6) ^= 1;
+  how.common_crc = crc32(bytes);
+  CHECK_FALSE(slave.store->begin_copy(how));
 }
 
 TEST_CASE("D8: a slave goes on where it was, after a clean stop and after a crash") {
