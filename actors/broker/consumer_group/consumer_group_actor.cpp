@@ -176,6 +176,7 @@ caf::result<group_joined> join(pointer self, const join_consumer_group& request)
     self->monitor(address);
   }
   resume_after_takeover(self, who, request);
+  if (!is_known) resume_after_reset(self, who, request);
   if (joined->replaced) replace(self, {request.client, *joined->replaced}, who, *joined);
   if (joined->is_new || joined->replaced)
     tell_choosing_members(self, members_changed{state.parts.group, state.notifies_members});

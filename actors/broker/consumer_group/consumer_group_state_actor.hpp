@@ -178,6 +178,8 @@ struct consumer_group_state {
   std::optional<ownership_table::time_point> overdue_check;
   std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
   std::vector<group_reset> waiting_resets;
+  std::set<local_queue> reset_queues; ///< all that an operator has moved
+  std::set<client_id> joined_since_reset;
   std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;
   lite_state lite;

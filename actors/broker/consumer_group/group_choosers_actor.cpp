@@ -80,6 +80,18 @@ void resume_after_takeover(pointer self, const group_member& who,
   move_member(self, who, std::move(to));
 }
 
+void resume_after_reset(pointer self, const group_member& who, const join_consumer_group& joined) {
+  auto& state = self->state;
+  if (state.reset_queues.empty() || !joined.is_push_client
+      || joined.model != message_model::clustering || state.joined_since_reset.size() >= resumed_max
+      || !state.joined_since_reset.insert(who.client).second)
+    return;
+  auto to = stored_positions(state);
+  std::erase_if(to.positions,
+                [&](const queue_position& one) { return !state.reset_queues.contains(one.queue); });
+  move_member(self, who, std::move(to));
+}
+
 queue_offset check_position(const consumer_group_state& state, const claim_queue& wanted) {
   if (!wanted.is_carried || !was_deleted(state, wanted.queue.topic)) return no_offset;
   const auto stored = std::max(state.offsets.find(wanted.queue).offset, queue_offset{0});

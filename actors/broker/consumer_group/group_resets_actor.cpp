@@ -118,6 +118,8 @@ bool move_free_queues(pointer self) {
     for (auto& waiting : state.waiting_resets)
       waiting.open.erase(queue);
     news.positions.push_back({queue, offset});
+    state.reset_queues.insert(queue);
+    state.joined_since_reset.clear();
     return true;
   });
   if (!news.positions.empty()) tell_choosing_members(self, news);

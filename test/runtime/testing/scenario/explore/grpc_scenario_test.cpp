@@ -40,10 +40,13 @@ TEST_CASE("grpc scenarios: lost responses repeat a send and delay messages, in o
   REQUIRE(played);
   CHECK(played->kept_all());
   CHECK(played->run.end.messages.size() == 21);
-  for (const std::string name : {"push", "pop"})
-    CHECK(std::ranges::any_of(played->run.events, [&](const event& one) {
+  const auto is_late = [&](const std::string& name) {
+    return std::ranges::any_of(played->run.events, [&](const event& one) {
       return one.who == name && one.what == happening::consumed && one.at > std::chrono::seconds{5};
-    }));
+    });
+  };
+  CHECK(is_late("pop"));
+  CHECK(!is_late("push")); // it reclaims its messages instead of waiting for them
   CHECK(play(read.what, *make_virtual_stage(1))->run.trace == played->run.trace);
 }
 
