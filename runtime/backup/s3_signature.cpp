@@ -54,9 +54,9 @@ std::vector<std::string> signature_headers(const http_request& request, const si
   const auto day = time.substr(0, 8);
   const auto scope = day + "/" + key.region + "/s3/aws4_request";
   auto signature = "AWS4" + key.secret_key;
+  const auto to_sign = "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical);
   for (const auto& part :
-       {day, key.region, std::string{"s3"}, std::string{"aws4_request"},
-        "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical)})
+       {day, key.region, std::string{"s3"}, std::string{"aws4_request"}, to_sign})
     signature = hmac_sha256(signature, part);
   constexpr const char* digits = "0123456789abcdef";
   auto authorization = "authorization: AWS4-HMAC-SHA256 Credential=" + key.access_key + "/" + scope

@@ -116,8 +116,9 @@ TEST_CASE_FIXTURE(folders, "cluster init: a mistake is named, and changes nothin
   CHECK_FALSE(fs::exists(root));
   REQUIRE(init({"--hosts", three, "--tier", "/shared"}) == 0);
   const auto before = files();
+  const auto with_repeat = a + "," + b + "," + a;
   for (const auto& [options, reason] :
-       std::map<words, std::string>{{{"--hosts", a + "," + b + "," + a}, "named twice"},
+       std::map<words, std::string>{{{"--hosts", with_repeat}, "named twice"},
                                     {{"--hosts", three + ",../x"}, "is not a DNS name"},
                                     {{"--hosts", three + ",it's"}, "is not a DNS name"},
                                     {{"--hosts", three + ",192.0.2.300"}, "is not a DNS name"},

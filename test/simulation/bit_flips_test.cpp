@@ -176,6 +176,7 @@ void flip_each(const std::vector<place>& places) {
 TEST_CASE("D33: a replica with a flipped bit at any byte of its records is a sound master") {
   const flipped_replicas s;
   std::vector<place> places;
+  places.reserve(s.log.size());
   for (std::size_t at = 0; at < s.log.size(); ++at)
     places.push_back({s.log_path, at});
   flip_each(places);

@@ -30,7 +30,8 @@ public class Soak {
     for (int number = 0; sends; ) {
       try {
         Thread.sleep(pauseMs);
-        MessageBuilder message = SDK.newMessageBuilder().setTopic(topic).setBody((number + " " + ".".repeat(500)).getBytes(StandardCharsets.UTF_8));
+        MessageBuilder message = SDK.newMessageBuilder().setTopic(topic)
+            .setBody((number + " " + ".".repeat(500)).getBytes(StandardCharsets.UTF_8));
         if (topic.equals("orders")) message.setMessageGroup("g" + number % groups);
         producer.send(message.build());
         append(topic + ".sent", Integer.toString(number++));

@@ -34,7 +34,7 @@ public:
 
   struct terms {
     std::int32_t count_max = 32;
-    std::int64_t bytes_max = 1024 * 1024;
+    std::int64_t bytes_max = 1 << 20;
     std::chrono::milliseconds invisible{60'000};
     pop_order order = pop_order::none;
     std::uint32_t attempt = 0;

@@ -321,7 +321,7 @@ TEST_CASE_FIXTURE(s3_stage, "s3_credentials: a container's role is renewed with 
     CHECK(requests.end()[-2].url == "http://127.0.0.1:2/v1/credentials");
     CHECK(requests.end()[-2].headers == std::vector{"Authorization: " + token});
     CHECK(last_key().access_key == token);
-    now += 58 * 60'000;
+    now += wall_time_ms{58} * 60'000;
   }
 }
 

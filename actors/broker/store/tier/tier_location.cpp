@@ -41,7 +41,7 @@ public:
 
 private:
   template <class T, class Then>
-  object_store::callback<T> then(Then next) {
+  object_store::callback<T> then(const Then& next) {
     return [self = shared_from_this(), next](const caf::expected<T>& result) {
       self->post_([self, next, result] { next(result); });
     };

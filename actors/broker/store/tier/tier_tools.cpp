@@ -51,13 +51,15 @@ private:
       if (one.catalog.sequence > catalog_.sequence || one.catalog.lineages != catalog_.lineages)
         newer.push_back(one.catalog);
     const auto deleted = deleted_by_others(catalog_, missing, newer);
-    for (const auto& [name, fault] : faults_)
-      if (deleted.contains(name) || is_given_up(catalog_, name))
-        report_.notes.push_back("object " + name + " is " + fault
-                                + (deleted.contains(name) ? ", and a newer catalog does not need it"
-                                                          : ", and was given up"));
+    for (const auto& [name, fault] : faults_) {
+      const auto finding = ("object " + name).append(" is ").append(fault);
+      if (deleted.contains(name))
+        report_.notes.push_back(finding + ", and a newer catalog does not need it");
+      else if (is_given_up(catalog_, name))
+        report_.notes.push_back(finding + ", and was given up");
       else
-        report_.problems.push_back("object " + name + " is " + fault);
+        report_.problems.push_back(finding);
+    }
     return !report_.problems.empty();
   }
 

@@ -64,7 +64,7 @@ void change_all(story& of, Change change) {
     if (auto* role = std::get_if<Role>(&client.does)) change(client, *role);
 }
 
-std::vector<std::string> groups_in(story& of) {
+std::vector<std::string> consuming_groups(story& of) {
   std::vector<std::string> groups;
   change_all<member_role>(of, [&](const auto&, const member_role& one) {
     if (std::ranges::count(groups, one.group) == 0) groups.push_back(one.group);
@@ -86,7 +86,7 @@ void add_filters(story& to, dice& random) {
     one.tags = 3;
     one.numbered = true;
   });
-  for (const auto& group : groups_in(to)) {
+  for (const auto& group : consuming_groups(to)) {
     const auto kind = random.between(1, 4);
     change_all<member_role>(to, [&](const auto&, member_role& one) {
       if (one.group == group && kind == 1) one.tags = "t0 || t1";
@@ -125,7 +125,7 @@ void add_zones(story& to) {
 
 void add_group_steps(story& to, dice& random) {
   const auto add = [&](step begin, deed end, int percent_ending) {
-    begin.who = {random.one_of(groups_in(to))};
+    begin.who = {random.one_of(consuming_groups(to))};
     begin.at = random.chance(40) ? story_time{0} : any_time(to, random);
     to.steps.push_back(begin);
     const auto at = begin.at + milliseconds{random.between(1, to.lasts.count() / 2)};

@@ -149,7 +149,7 @@ caf::error virtual_performance::make_tier_mistake(const step& what) {
     return {};
   };
   const auto report = [&](const std::string& who, const caf::error& problem) {
-    const auto but = problem ? ", but: " + sentence(problem) : "";
+    const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
     tell({{}, happening::step_done, who, {}, {}, to_text(what) + but});
   };
   if (what.what == deed::mistype_retention) {
@@ -205,7 +205,7 @@ void virtual_performance::correct_retentions() {
   for (const auto& topic : mistakes().topics)
     static_cast<void>(await([&] {
       const auto problem = retain({.topic = topic});
-      return problem ? sentence(problem) : "";
+      return problem ? cafmq::sentence(problem) : "";
     }));
   if (!mistakes().topics.empty()) cluster_.system.advance(3s); // until a retention check
   // Only a read finds a corrupt index. Clients repeat that read, but the last look does not.
@@ -238,7 +238,7 @@ void virtual_performance::look_at_tier(const std::string& broker, last_look& res
     const auto done = cluster_.system.await<settings_changed>(
       cluster_.broker(master),
       change_settings{{"tieredStoreDeleteDelay=0", "tieredStoreDeleteInherited=true"}}, 3s);
-    if (!done) return sentence(done.error());
+    if (!done) return cafmq::sentence(done.error());
     for (const auto& one : done->changes)
       if (one.key.ends_with("Grant")) lineage = one.after.substr(0, one.after.find(':'));
     std::set<std::string> others;
@@ -251,7 +251,7 @@ void virtual_performance::look_at_tier(const std::string& broker, last_look& res
     all.push_back(lineage);
     const auto problem =
       set_while_running(master, {"tieredStoreDeleteGrant=" + delete_grant_text(all)});
-    return problem ? sentence(problem) : std::string{};
+    return problem ? cafmq::sentence(problem) : std::string{};
   };
   std::vector<std::string> problems;
   // Only a survey finds what a late write has left, and an idle master makes few.
@@ -260,12 +260,13 @@ void virtual_performance::look_at_tier(const std::string& broker, last_look& res
     const auto refusal = await(grant);
     for (int waited = 0; waited < 25 && (waited == 0 || !problems.empty()); ++waited) {
       cluster_.system.advance(1s);
-      problems = refusal ? std::vector{"gets no grant: " + sentence(refusal)}
+      problems = refusal ? std::vector{"gets no grant: " + cafmq::sentence(refusal)}
                          : tier_differences(objects_below(bucket, folder), lineage);
     }
   }
+  const auto subject = "the tier of " + broker + " ";
   for (const auto& problem : problems)
-    result.tier_problems.push_back("the tier of " + broker + " " + problem);
+    result.tier_problems.push_back(subject + problem);
   for (const auto& [wrong, objects] : std::exchange(mistakes().wrong_folders, {}))
     if (!std::ranges::equal(objects_below(bucket, wrong), objects, is_same_object))
       result.tier_problems.push_back("a replica has changed the wrong location " + wrong);
