@@ -379,6 +379,8 @@ const names other_commands{
   // They act on processes, as the explorer does with all kinds of consumer.
   "cluster forget", "cluster promote", "cluster controller", "cluster start", "cluster restart",
   "cluster stop",
+  // It only writes files.
+  "cluster init",
   // One makes the kinds, one needs a group without consumers, and the others store ordinary
   // messages.
   "group set", "group delete", "transaction resolve", "key put", "key delete"};

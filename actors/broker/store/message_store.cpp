@@ -24,6 +24,16 @@ constexpr std::int64_t bytes_between_looks = 1024 * 1024;
 /// a recovery to make their last units again.
 constexpr std::size_t units_worth_writing = 256;
 
+/// Such files can fail any other check, and must not be repaired.
+caf::error check_restore_finished(const store_directory& directory) {
+  const auto text = directory.read_small(manifest_path);
+  const auto manifest = text && *text ? read_manifest(**text) : std::nullopt;
+  if (!manifest || manifest->synced.end.value != INT64_MAX) return {};
+  return make_error(errc::store_corrupt,
+                    directory.description() + " holds an " + manifest->fingerprint
+                      + "; run cafmq backup restore again, or empty the directory");
+}
+
 /// Rewrites those that have one flipped bit, and returns their paths.
 std::vector<std::string> correct_small_files(store_directory& directory) {
   std::vector<std::string> paths;
@@ -74,6 +84,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
                                          store_writer writer) {
   auto& directory = contents_->directory;
   if (auto locked = directory.lock(); !locked) return locked;
+  if (auto refused = check_restore_finished(directory)) return refused;
   auto abort_file = directory.read_small(abort_path);
   if (!abort_file) return abort_file.error();
   const auto corrected = correct_small_files(directory);

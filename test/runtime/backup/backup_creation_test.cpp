@@ -354,7 +354,7 @@ TEST_CASE_FIXTURE(backup_stage, "backup: no broker starts on an interrupted rest
   location.requests_left = 4;
   CHECK(refusal(try_restore()) == "interrupted");
   location.requests_left = INT32_MAX;
-  CHECK(mentions(start_restored(), "is missing or empty"));
+  CHECK(mentions(start_restored(), "holds an unfinished restore of " + made.backup.name));
   CHECK(mentions(refusal(try_restore(older)), "unfinished restore of " + made.backup.name));
   CHECK(try_restore().value() < made.backup.index.used_bytes());
   REQUIRE(start_restored() == "");

@@ -106,7 +106,8 @@ std::vector<row> remoting_rows() {
   add({200, 225}, {on_group(may_create)});
   add({207}, {on_group(may_delete)});
   add({222}, {on_topic(may_get), on_group(may_update)});
-  add({21, 26, 28, 201, 300, 303, 305, 315, 317, 343, 345, 352, 402, 907}, {on_cluster(may_get)});
+  add({21, 26, 28, 201, 300, 303, 305, 315, 317, 343, 345, 352, 402, 907, 1'007},
+      {on_cluster(may_get)});
   add({307}, {on_cluster(may_update), on_group(may_get)}); // the group: for a native client
   add({204, 306, 309, 316, 328, 329, 401}, {on_cluster(may_update)});
   add({3'001, 3'002, 3'003, 3'004, 3'005, 3'006, 3'007, 3'008, 3'009, 3'010},
