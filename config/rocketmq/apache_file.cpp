@@ -136,7 +136,7 @@ bool apache_file::flag(const std::string& key, bool usual) {
   if (!has(key)) return usual;
   const auto value = text(key);
   if (lower_case(value) == "true") return true;
-  if (intention_of(value) != "false") report_misread(key, "false", value.empty());
+  if (intention_of(value) != "false") report_misread(key, "false", false);
   return false;
 }
 
@@ -146,7 +146,8 @@ std::int64_t apache_file::number(const std::string& key, std::int64_t usual) {
   if (const auto parsed = java_number(value)) return *parsed;
   const auto meant = java_number(intention_of(value));
   const bool keeps_longer = key.ends_with("ReservedTime") && meant && *meant >= 0 && *meant < usual;
-  if (meant != usual) report_misread(key, std::to_string(usual), value.empty() || keeps_longer);
+  const bool is_unset = value.empty() && !key.ends_with("ReservedTime");
+  if (meant != usual) report_misread(key, std::to_string(usual), is_unset || keeps_longer);
   return usual;
 }
 
@@ -154,8 +155,7 @@ std::string apache_file::choice(const std::string& key, const std::vector<std::s
                                 const std::string& usual) {
   auto value = text(key);
   if (std::ranges::find(choices, value) != choices.end()) return value;
-  if (has(key) && intention_of(value) != lower_case(usual))
-    report_misread(key, usual, value.empty());
+  if (has(key) && intention_of(value) != lower_case(usual)) report_misread(key, usual, false);
   return usual;
 }
 

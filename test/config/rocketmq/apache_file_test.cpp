@@ -45,6 +45,13 @@ TEST_CASE("apache_file: a line about data, durability or access that Apache misr
     CHECK_MESSAGE(fake_machine{}.refuses(line), line);
 }
 
+TEST_CASE("apache_file: an unset variable of a template weakens nothing") {
+  for (const char* line : {"aclEnable=", "authorizationEnabled= ", "checkCRCOnRecover=",
+                           "fileReservedTime=", "flushDiskType=", "brokerRole="})
+    CHECK_MESSAGE(fake_machine{}.refuses(line), line);
+  CHECK(fake_machine{}.faults("listenPort=\nautoCreateTopicEnable=\nbrokerIP1=") == "");
+}
+
 TEST_CASE("apache_file: a byte order mark is harmless before a comment or a default") {
   CHECK(fake_machine{}.broker("\xEF\xBB\xBF# ours\nbrokerName=b").broker_name == "b");
   CHECK(fake_machine{}.faults("\xEF\xBB\xBF"
