@@ -403,6 +403,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
     cluster_.system.advance(2 * longest_wait);
     await_quiet();
   }
+  if (read_corrupt_indexes()) await_quiet();
   if (result.is_quiet) result.problem.clear();
   for (const auto& broker : broker_names(story_))
     look_at_replicas(broker, result);

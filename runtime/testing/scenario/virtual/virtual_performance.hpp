@@ -183,6 +183,7 @@ private:
   caf::error run_copy(const std::string& broker);
   void correct_tier_mistakes();
   void correct_retentions();
+  bool read_corrupt_indexes();
   void look_at_tier(const std::string& broker, last_look& result);
 
   simulation::simulated_cluster cluster_;

@@ -208,7 +208,12 @@ void virtual_performance::correct_retentions() {
       return problem ? cafmq::sentence(problem) : "";
     }));
   if (!mistakes().topics.empty()) cluster_.system.advance(3s); // until a retention check
-  // Only a read finds a corrupt index. Clients repeat that read, but the last look does not.
+}
+
+/// Only a read finds a corrupt index. Clients repeat that read, but the last look does not.
+/// Returns whether there was one.
+bool virtual_performance::read_corrupt_indexes() {
+  if (!tier_mistakes_) return false;
   const auto is_loss = [](const std::string& one) { return one.starts_with("the tier has lost"); };
   for (const auto& broker : mistakes().corrupt_indexes)
     for (int round = 0; round < 30; ++round, cluster_.system.advance(1s)) {
@@ -219,6 +224,7 @@ void virtual_performance::correct_retentions() {
       const auto status = status_of(cluster_.system, cluster_.broker(master));
       if (status && round > 0 && std::ranges::none_of(status->store.problems, is_loss)) break;
     }
+  return !mistakes().corrupt_indexes.empty();
 }
 
 /// The operator ends the copies, grants all lineages, and sets the delay to 0. That is after the
