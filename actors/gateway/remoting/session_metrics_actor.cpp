@@ -77,12 +77,12 @@ void show_replication(session_pointer self, const command&, const request_contex
 }
 
 void show_epochs(session_pointer self, const command&, const request_context& to) {
-  if (!self->state.parts->facts.log)
-    return answer(self, to,
-                  {remoting::response_code::request_code_not_supported,
-                   "this request is not supported without controllers (broker.controllerAddr)"});
   ask_broker(self, to, get_broker_status{.asks_log = false}, [=](const broker_status& found) {
     const auto& facts = self->state.parts->facts;
+    if (!facts.log)
+      return answer(self, to,
+                    {remoting::response_code::request_code_not_supported,
+                     "this request is not supported without controllers (broker.controllerAddr)"});
     answer(
       self, to, {},
       remoting::epochs_body(facts.cluster, facts.broker, found.replication.member, facts.log()));
