@@ -13,6 +13,12 @@ namespace {
 
 constexpr std::string_view own_attribute_prefix = "cafmq.";
 
+/// It chooses how Apache indexes batches, and changes nothing for clients. It is accepted and not
+/// stored, because Apache would look for the queues of such a topic in another folder.
+bool asks_for_batch_queues(const attribute_changes::value_type& change) {
+  return change.first == "queue.type" && change.second == "BatchCQ";
+}
+
 } // namespace
 
 caf::error check_attributes(const attribute_changes& changes) {
@@ -32,6 +38,7 @@ caf::error check_attributes(const attribute_changes& changes) {
         || name == cleanup_policy_attribute || name == lite_expiration_attribute
         || name.starts_with(own_attribute_prefix))
       continue;
+    if (asks_for_batch_queues({name, value})) continue;
     const auto known = fixed.find(name);
     if (known == fixed.end())
       return make_error(errc::invalid_parameter,
@@ -53,7 +60,9 @@ void drop_broker_attributes(update_topic& request) {
            && name != inferred_scope_attribute;
   };
   std::erase_if(request.config.attributes, is_reserved);
-  if (request.changes) std::erase_if(*request.changes, is_reserved);
+  if (!request.changes) return;
+  std::erase_if(*request.changes, is_reserved);
+  std::erase_if(*request.changes, asks_for_batch_queues);
 }
 
 } // namespace cafmq::gateway

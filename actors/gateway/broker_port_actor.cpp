@@ -1,6 +1,7 @@
 #include "actors/gateway/broker_port_actor.hpp"
 
 #include <algorithm>
+#include <caf/send.hpp>
 #include <memory>
 
 #include "actors/rules/offset_reset.hpp"
@@ -67,6 +68,13 @@ void broker_port::ask_keeper(const principal& who, access_request message,
   forward(std::move(message)).then(done, failed);
 }
 
+void broker_port::announce(const principal& who, const client_id& client,
+                           const client_software& software) const {
+  if (software != client_software{} && takes_announcements(capabilities_)
+      && permits(who, join_producer_group{}))
+    caf::anon_send(broker_, announcement_of(client, software));
+}
+
 void broker_port::connect(const std::string& controller, const on_reply<controller_link>& done,
                           const on_error& failed) const {
   const auto known =
@@ -76,26 +84,6 @@ void broker_port::connect(const std::string& controller, const on_reply<controll
                              "broker " + name_.value + " does not use controller " + controller));
   make_request(session_, controllers_.connector, remote_limit, connect_controller{controller})
     .then(done, failed);
-}
-
-void broker_port::update_at_master(const principal& who, const update_topic& wanted,
-                                   const on_reply<topic_changed>& done,
-                                   const on_error& failed) const {
-  const auto pass_on = [=, this](const broker_link& master) {
-    change(who, caf::actor_cast<whole_broker>(master.handle), wanted, done, failed);
-  };
-  request(who, wanted, done, [=, this](const caf::error& why) {
-    if (code_of(why) != errc::is_slave || !controllers_.connector) return failed(why);
-    forward(get_broker_status{.asks_log = false})
-      .then(
-        [=, this](const broker_status& own) {
-          if (own.replication.master.empty()) return failed(why);
-          make_request(session_, controllers_.connector, remote_limit,
-                       connect_broker{own.replication.master})
-            .then(pass_on, [=](const caf::error&) { failed(why); });
-        },
-        failed);
-  });
 }
 
 void broker_port::read_or_update(const principal& who, const update_group& wanted,

@@ -12,6 +12,7 @@
 #include "actors/gateway/client_limits.hpp"
 #include "actors/gateway/session_facts.hpp"
 #include "actors/rules/change_text.hpp"
+#include "actors/rules/client_software.hpp"
 #include "actors/security/authorization.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/live_config.hpp"
@@ -144,10 +145,6 @@ public:
     connect(address, ask, failed);
   }
 
-  /// A slave passes it on to its master, because some tools create a topic at every replica.
-  void update_at_master(const principal& who, const update_topic& wanted,
-                        const on_reply<topic_changed>& done, const on_error& failed) const;
-
   /// For a message without a response.
   template <class Notice>
   caf::error notify(const principal& who, Notice message) const {
@@ -156,6 +153,10 @@ public:
                      std::move(message));
     return {};
   }
+
+  /// Tells the broker what a client says of itself. Any user may, and no response comes.
+  void announce(const principal& who, const client_id& client,
+                const client_software& software) const;
 
   /// A part of a view of the whole broker, which needs no permission on each topic and group.
   template <class Request, class OnReply, class OnError>

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/rules/client_software.hpp"
 #include "messages/ids.hpp"
 
 namespace cafmq::gateway {
@@ -19,6 +20,9 @@ namespace cafmq::gateway {
 /// through it. A client is its id; its latest session counts. Thread-safe.
 class client_registry {
 public:
+  /// It remembers at least so many announced clients, and at most twice as many.
+  static constexpr std::size_t announced_max = 16'384;
+
   struct entry {
     caf::actor_addr session;
     std::string address; ///< host:port
@@ -26,6 +30,8 @@ public:
     std::int32_t version = 0; ///< of RocketMQ
     /// By group: its consumeType and consumeFromWhere, which are constants.
     std::map<group_name, std::pair<std::string_view, std::string_view>> styles{};
+    std::string_view language = "JAVA"; ///< a constant
+    std::string release{};              ///< `version` for people, or that of CafMQ's client
   };
 
   /// All clients. The registry is locked while it exists, so do not keep it or call the registry.
@@ -83,11 +89,31 @@ public:
     return known == clients_.end() ? caf::actor_addr{} : known->second.session;
   }
 
+  /// For a client without an entry. The oldest announcements make room for new ones.
+  void announce(const client_id& client, client_software software) {
+    const std::lock_guard lock{mutex_};
+    if (announced_.size() >= announced_max && !announced_.contains(client))
+      announced_earlier_ = std::exchange(announced_, {});
+    announced_[client] = std::move(software);
+  }
+
+  /// Empty if it is unknown. Further consumers of a native client add "#1", "#2" to its id.
+  client_software software_of(const client_id& client) const {
+    const std::lock_guard lock{mutex_};
+    if (const auto known = clients_.find(client); known != clients_.end())
+      return {std::string{known->second.language}, known->second.release};
+    for (const auto& id : {client, client_id{client.value.substr(0, client.value.rfind('#'))}})
+      for (const auto* table : {&announced_, &announced_earlier_})
+        if (const auto known = table->find(id); known != table->end()) return known->second;
+    return {};
+  }
+
   locked_entries all() const { return locked_entries{*this}; }
 
 private:
   mutable std::mutex mutex_;
   std::map<client_id, entry> clients_;
+  std::map<client_id, client_software> announced_, announced_earlier_;
 };
 
 } // namespace cafmq::gateway

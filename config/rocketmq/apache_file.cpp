@@ -67,7 +67,9 @@ apache_file::apache_file(std::string_view text, std::string name, const context&
   if (text.find('\0') != std::string_view::npos)
     refuse("", "is UTF-16 or binary, which Apache does not read either; save it as ASCII");
   else if (trimmed(text).starts_with('{'))
-    refuse("", "is JSON, and not a properties file; CafMQ's own files go with --config");
+    refuse("",
+           "is JSON, and not a properties file; CafMQ's own files go with --config. "
+           "Apache's rmq-proxy.json is not needed: each name server is a proxy (docs/clients.md)");
   else
     add_lines(text);
 }

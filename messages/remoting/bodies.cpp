@@ -415,7 +415,7 @@ std::string connections_body(const group_description& group,
     if (known != clients.end()) style = facts.style;
     connections.push_back({{"clientAddr", facts.address},
                            {"clientId", member.client.value},
-                           {"language", "JAVA"},
+                           {"language", facts.language},
                            {"version", facts.version}});
   }
   auto subscriptions = json::object();
@@ -447,8 +447,8 @@ std::string producers_body(const std::vector<producer_client>& producers) {
   for (const auto& one : producers)
     connections.push_back({{"clientAddr", one.address},
                            {"clientId", one.client.value},
-                           {"language", "JAVA"},
-                           {"version", stated_version}});
+                           {"language", one.language},
+                           {"version", one.version}});
   return json{{"connectionSet", std::move(connections)}}.dump();
 }
 
@@ -456,10 +456,10 @@ std::string all_producers_body(const std::vector<producer_client>& producers, wa
   auto groups = json::object();
   for (const auto& one : producers)
     groups[one.group.value].push_back({{"clientId", one.client.value},
-                                       {"language", "JAVA"},
+                                       {"language", one.language},
                                        {"lastUpdateTimestamp", now},
                                        {"remoteIP", one.address},
-                                       {"version", stated_version}});
+                                       {"version", one.version}});
   return json{{"data", std::move(groups)}}.dump();
 }
 

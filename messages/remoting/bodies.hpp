@@ -123,6 +123,7 @@ struct client_facts {
   std::string address;
   std::int32_t version = stated_version;
   consume_style style{};
+  std::string_view language = "JAVA";
 };
 std::string connections_body(const group_description& group,
                              const std::map<client_id, client_facts>& clients);
@@ -134,6 +135,8 @@ struct producer_client {
   group_name group;
   client_id client;
   std::string address;
+  std::int32_t version = stated_version;
+  std::string_view language = "JAVA";
 };
 std::string producers_body(const std::vector<producer_client>& producers);
 std::string all_producers_body(const std::vector<producer_client>& producers, wall_time_ms now);

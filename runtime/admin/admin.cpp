@@ -9,6 +9,7 @@
 #include "actors/rules/topic_attributes.hpp"
 #include "messages/topic_retention.hpp"
 #include "messages/type_ids.hpp"
+#include "runtime/admin/admin_result.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/dead_letter_questions.hpp"
 #include "runtime/admin/group_questions.hpp"
@@ -28,20 +29,6 @@
 namespace cafmq {
 
 namespace {
-
-/// What `operation` returns, or why it was refused.
-template <class Operation>
-auto result_of(Operation operation) -> result<decltype(operation())> {
-  if (client_scope::is_in(client_scope::kind::selector))
-    return failure{errc::invalid_parameter, "admin functions cannot be called in a queue selector; "
-                                            "call them beforehand, or in another thread"};
-  visit here;
-  try {
-    return operation();
-  } catch (refused& end) {
-    return std::move(end.why);
-  }
-}
 
 /// Each name server remembers missing brokers by itself. Those that do not answer are passed over.
 missing_broker forget_everywhere(const cluster_questions& cluster, const broker_name& name) {

@@ -292,4 +292,11 @@ std::vector<received_message> messages_at(const cluster_questions& cluster,
   return found;
 }
 
+queue_page read_page(const cluster_questions& cluster, const broker_info& master,
+                     const message_queue& queue, std::int64_t from, int count_max) {
+  const auto answer = pull(cluster, master, queue.topic, queue.id, {from}, count_max);
+  if (!answer) refuse(master, answer.error());
+  return {unpack(answer->records, master.name), answer->next.value};
+}
+
 } // namespace cafmq::administration

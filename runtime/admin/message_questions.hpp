@@ -28,6 +28,14 @@ std::vector<received_message> messages_at(const cluster_questions& cluster,
                                           const message_queue& queue, std::int64_t offset,
                                           int count_max);
 
+struct queue_page {
+  std::vector<received_message> messages;
+  std::int64_t next = 0; ///< where the next read begins
+};
+/// One pull, which can return fewer messages than there are.
+queue_page read_page(const cluster_questions& cluster, const broker_info& master,
+                     const message_queue& queue, std::int64_t from, int count_max);
+
 struct keyed_message {
   received_message message;
   bool is_tombstone = false;

@@ -102,7 +102,7 @@ client_core::client_core(client_config config, client_callbacks callbacks)
     log::warn("server-not-verified", "TLS encrypts, but servers are not verified: set "
                                      "tlsTrustCertPath to the authority of their certificates");
   }
-  routes_ = spawn_client(system(), config_, connector_, system_random(), news_.events());
+  routes_ = spawn_client(system(), config_, connector_, system_random(), news_.events(), {id_});
 }
 
 client_core::~client_core() {

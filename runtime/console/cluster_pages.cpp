@@ -3,6 +3,7 @@
 #include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "actors/rules/client_software.hpp"
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "config/version.hpp"
@@ -11,6 +12,7 @@
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/admin/tier_settings.hpp"
+#include "runtime/admin/topic_browsing.hpp"
 #include "runtime/console/pages.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -233,6 +235,12 @@ std::string show_topic(page_ground& ground, const page_request& request) {
     .str();
 }
 
+/// Apart from `show_topic`, because it reads messages.
+std::string show_topic_size(page_ground& ground, const page_request& request) {
+  const auto size = value_of(measure_topic(ground.watch.link(), {request.field("topic")}));
+  return json_line{}.number("bytes", size.bytes).flag("isExact", size.is_exact).str();
+}
+
 /// Those in trouble first, or by lag, by the age of the oldest message, or by length of the name.
 std::string show_groups(page_ground& ground, const page_request& request) {
   const auto seen = look(ground);
@@ -282,6 +290,20 @@ std::string show_group(page_ground& ground, const page_request& request) {
     .str();
 }
 
+/// A client is known only to the brokers that it uses.
+std::map<client_id, client_software>
+software_at_masters(admin& cluster, const cluster_report& report, std::vector<client_id> clients) {
+  std::map<client_id, client_software> known;
+  for (const auto& one : report.brokers) {
+    if (clients.empty() || one.broker.id != 0 || !one.status) continue;
+    const auto query = software_query(clients);
+    if (const auto response = cluster.access(one.broker, query))
+      known.merge(software_in(query, *response));
+    std::erase_if(clients, [&](const client_id& client) { return known.contains(client); });
+  }
+  return known;
+}
+
 std::string show_clients(page_ground& ground, const page_request& request) {
   struct membership {
     std::vector<std::string> consumes, produces;
@@ -294,13 +316,18 @@ std::string show_clients(page_ground& ground, const page_request& request) {
       if (matches(client.value, like))
         (group.consumers ? clients[client].consumes : clients[client].produces)
           .push_back(group.group.value);
+  std::vector<client_id> shown;
+  auto first = std::max<std::int64_t>(request.number_or("from", 0), 0);
+  for (const auto& one : clients)
+    if (first-- <= 0 && shown.size() < rows_max) shown.push_back(one.first);
+  auto software = software_at_masters(ground.watch.cluster(), seen->cluster.report, shown);
   std::vector<std::string> rows;
-  auto first = request.number_or("from", 0);
-  for (const auto& [client, groups] : clients) {
-    if (first-- > 0) continue;
-    if (rows.size() == rows_max) break;
+  for (const auto& client : shown) {
+    const auto& groups = clients.at(client);
     rows.push_back(json_line{}
                      .text("client", client.value)
+                     .text("language", software[client].language)
+                     .text("version", software[client].version)
                      .texts("consumes", groups.consumes)
                      .texts("produces", groups.produces)
                      .str());
@@ -387,9 +414,11 @@ std::string json_of(const std::vector<unreachable_broker>& brokers) {
 }
 
 std::vector<page> cluster_pages() {
-  return {{"self", show_self},       {"cluster", show_cluster},   {"topics", show_topics},
-          {"topic", show_topic},     {"groups", show_groups},     {"group", show_group},
-          {"clients", show_clients}, {"settings", show_settings}, {"access", show_access}};
+  return {{"self", show_self},       {"cluster", show_cluster},
+          {"topics", show_topics},   {"topic", show_topic},
+          {"groups", show_groups},   {"group", show_group},
+          {"clients", show_clients}, {"settings", show_settings},
+          {"access", show_access},   {"topic-size", show_topic_size}};
 }
 
 } // namespace cafmq::web

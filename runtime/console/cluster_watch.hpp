@@ -32,6 +32,7 @@ public:
   cluster_watch(const cluster_watch&) = delete;
 
   admin& cluster() { return cluster_; }
+  const client& link() const { return client_; }
 
   /// Waits for the first look only.
   std::shared_ptr<const cluster_look> latest();

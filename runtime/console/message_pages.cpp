@@ -1,9 +1,17 @@
 #include <algorithm>
+#include <array>
 #include <map>
+#include <optional>
+#include <sstream>
 
+#include "actors/rules/subscription_expression.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/errors.hpp"
+#include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/admin/reports/message_story.hpp"
+#include "runtime/admin/topic_browsing.hpp"
 #include "runtime/console/pages.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -45,11 +53,53 @@ page_refused unreadable_message() {
           "the user lacks the SUB or GET permission on the topic of this message"};
 }
 
+/// The fields "tags" and "filter" select as in `cafmq consume`, and "text" is a part of the body.
+class page_filter {
+public:
+  explicit page_filter(const page_request& request)
+      : tags_(parsed(subscription_expression::parse(request.field_or("tags", "")))),
+        text_(request.field_or("text", "")) {
+    if (const auto sql = request.field_or("filter", ""); !sql.empty())
+      condition_ = parsed(property_filter::parse(sql));
+  }
+
+  static bool is_in(const page_request& request) {
+    return std::ranges::any_of(std::array{"tags", "filter", "text"}, [&](const char* name) {
+      return !request.field_or(name, "").empty();
+    });
+  }
+
+  bool accepts(const received_message& message) const {
+    return tags_.accepts(message.tags()) && (!condition_ || condition_->accepts(block_of(message)))
+           && (text_.empty() || message.body().find(text_) != std::string_view::npos);
+  }
+
+private:
+  template <class T>
+  static T parsed(caf::expected<T> outcome) {
+    if (!outcome) throw page_refused(status::bad_request, sentence(outcome.error()));
+    return std::move(*outcome);
+  }
+
+  static std::string block_of(const received_message& message) {
+    std::string block;
+    for (const auto& [name, value] : message.properties())
+      append_property(block, name, value);
+    return block;
+  }
+
+  subscription_expression tags_;
+  std::optional<property_filter> condition_;
+  std::string text_;
+};
+
 std::string list_of(const page_request& request, const std::vector<received_message>& messages) {
+  if (!messages.empty() && std::ranges::none_of(messages, request.may_read))
+    throw unreadable_message();
+  const page_filter filter{request};
   std::vector<std::string> rows;
   for (const auto& message : messages)
-    if (request.may_read(message)) rows.push_back(listed(message));
-  if (rows.empty() && !messages.empty()) throw unreadable_message();
+    if (request.may_read(message) && filter.accepts(message)) rows.push_back(listed(message));
   return json_line{}.raw("messages", json_array(rows)).str();
 }
 
@@ -78,7 +128,58 @@ std::string newest_of(admin& cluster, const page_request& request, const topic_n
   return json_line{}.raw("messages", json_array(rows)).str();
 }
 
-/// By id, by key, by place, or by time; without any of these the newest of the topic.
+std::string text_of_place(const topic_place& place) {
+  return std::to_string(place.stored) + " " + std::to_string(place.queue) + " "
+         + std::to_string(place.offset) + " " + place.broker;
+}
+
+topic_place place_in_text(const std::string& text) {
+  topic_place place;
+  std::istringstream words{text};
+  words >> place.stored >> place.queue >> place.offset;
+  if (!std::getline(words.ignore(), place.broker) || place.stored < 0)
+    throw page_refused(status::bad_request,
+                       "before is \"" + text + "\", but must be the field next of an earlier page");
+  return place;
+}
+
+/// The newest matches. "next" is the "before" of the page with older ones.
+std::string matches_of(page_ground& ground, const page_request& request, const topic_name& topic,
+                       wall_time_ms begin, wall_time_ms end) {
+  const page_filter filter{request};
+  bool has_readable = false;
+  browse_query query{topic,
+                     [&](const received_message& message) -> std::optional<std::string> {
+                       if (!request.may_read(message)) return std::nullopt;
+                       has_readable = true;
+                       if (!filter.accepts(message)) return std::nullopt;
+                       return listed(message);
+                     },
+                     begin};
+  if (end != INT64_MAX) query.before.stored = std::max<wall_time_ms>(end + 1, 0);
+  if (const auto before = request.field_or("before", ""); !before.empty())
+    query.before = std::min(query.before, place_in_text(before));
+  query.broker = request.field_or("broker", "");
+  if (request.fields.contains("queue"))
+    query.queue = static_cast<std::int32_t>(request.number_or("queue", 0));
+  query.first_offset = request.number_or("offset", 0);
+  query.count_max = found_max;
+  const auto found = value_of(browse_topic(ground.watch.link(), query));
+  if (found.examined > 0 && !has_readable) throw unreadable_message();
+  std::vector<std::string> unreachable;
+  unreachable.reserve(found.unreachable.size());
+  for (const auto& one : found.unreachable)
+    unreachable.push_back(one.queues.broker.value);
+  json_line line;
+  if (found.next)
+    line.text("next", text_of_place(*found.next)).number("reached", found.next->stored);
+  return line.raw("messages", json_array(found.selected))
+    .number("examined", found.examined)
+    .texts("unreachable", unreachable)
+    .str();
+}
+
+/// By id, by key, by a filter, by place, or by time; without any of these the newest of the topic.
 std::string find_messages(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
   const topic_name topic{request.field_or("topic", "")};
@@ -88,6 +189,7 @@ std::string find_messages(page_ground& ground, const page_request& request) {
   const auto begin = time_in(request, "begin", 0), end = time_in(request, "end", INT64_MAX);
   if (const auto key = request.field_or("key", ""); !key.empty())
     return list_of(request, value_of(cluster.query_messages(within, key, found_max, begin, end)));
+  if (page_filter::is_in(request)) return matches_of(ground, request, within, begin, end);
   const auto count =
     static_cast<int>(std::clamp<std::int64_t>(request.number_or("count", found_max), 1, found_max));
   if (request.fields.contains("queue"))

@@ -133,7 +133,8 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
                                    const std::shared_ptr<gateway::forwarding_state>& forwarding,
                                    const read_budget& responses,
                                    const std::shared_ptr<gateway::memory_budget>& memory,
-                                   const std::function<log_extent()>& log) {
+                                   const std::function<log_extent()>& log,
+                                   const std::shared_ptr<gateway::client_registry>& clients) {
   gateway::session_facts facts;
   if (!config.controller_addr.empty()) facts.log = log;
   facts.cluster = config.broker_cluster_name;
@@ -151,7 +152,6 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
   facts.creates_topics =
     config.auto_create_topic_enable && (config.broker_permission & permission::write) != 0;
   parse_ipv4(config.broker_ip1, facts.broker_address);
-  const auto clients = std::make_shared<gateway::client_registry>();
   // The port and the tunnel host each have a copy of the maker.
   const auto sessions = std::make_shared<std::atomic<std::uint32_t>>(0);
   return
@@ -315,11 +315,13 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   auto& inside = *parts_;
   auto& system = inside.system;
   const auto& broker = inside.broker.broker();
-  const auto forwarding =
-    config.controller_addr.empty() ? nullptr : std::make_shared<gateway::forwarding_state>();
-  const auto sessions = sessions_of(
-    system, broker, config, inside.port, inside.access, {connector, {}, inside.broker.config()},
-    forwarding, inside.reads.responses, terms.tls->client_memory(), inside.broker.log_reader());
+  const auto forwarding = std::make_shared<gateway::forwarding_state>();
+  forwarding->has_controllers = !config.controller_addr.empty();
+  const auto clients = std::make_shared<gateway::client_registry>();
+  const auto sessions =
+    sessions_of(system, broker, config, inside.port, inside.access,
+                {connector, {}, inside.broker.config()}, forwarding, inside.reads.responses,
+                terms.tls->client_memory(), inside.broker.log_reader(), clients);
   gateway::spawn_tunnel_host(system, {broker,
                                       {config.broker_name},
                                       inside.address,
@@ -328,7 +330,8 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                       sessions,
                                       forwarding,
                                       home_at_sockets(system),
-                                      terms.tls->client_memory()});
+                                      terms.tls->client_memory(),
+                                      clients});
   inside.clients = make_client_port(system, terms.tls, sessions);
   const auto opened = publish(system, broker, config.bind_address, inside.port,
                               {inside.clients.take, terms.link}, broker_capabilities);

@@ -99,6 +99,9 @@ class Stage:
               on_line=lambda _, line: lines.append(parsed(line))).wait(START_SECONDS)
         return {line["brokerName"]: line for line in lines if line.get("duty") == "master"}
 
+    def version(self):
+        return run_to_end([PROGRAM, "--version"], timeout_seconds=START_SECONDS)[0].strip()
+
     def command(self, *words):
         return [PROGRAM, *words, "-n", self.name_servers]
 

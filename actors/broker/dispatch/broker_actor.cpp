@@ -19,6 +19,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/change_text.hpp"
+#include "actors/rules/client_software.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -152,7 +153,9 @@ caf::result<metadata_copy> serve_metadata(pointer self, const copy_metadata& req
 }
 
 caf::result<access_answer> take_access(pointer self, access_request& request) {
-  if (request.code == tunnel_probe_code) return pass_to_tunnel_host(self, request);
+  if (request.code == tunnel_probe_code || request.code == announce_client_code
+      || request.code == query_software_code)
+    return pass_to_tunnel_host(self, request);
   return ask_for_access(self, request);
 }
 

@@ -4,8 +4,10 @@
 #include <memory>
 
 #include "actors/client/remoting/remote_broker_state_actor.hpp"
+#include "actors/rules/client_software.hpp"
 #include "actors/rules/queue_allocation.hpp"
 #include "messages/errors.hpp"
+#include "messages/remoting/sender_software.hpp"
 
 namespace cafmq::remote {
 
@@ -14,13 +16,18 @@ using remoting::request_code;
 
 namespace {
 
+call with_own_version(call request) {
+  request.fields.emplace_back(remoting::own_version_field, own_software().version);
+  return request;
+}
+
 call heartbeat(const remote_broker_state& state) {
   client_doings doings{state.parts->client, {}, {}};
   for (const auto& [group, member] : state.consumers)
     doings.consumers.push_back(member.letter);
   for (const auto& [group, handle] : state.producers)
     doings.producers.push_back(group);
-  return heartbeat_of(doings);
+  return with_own_version(heartbeat_of(doings));
 }
 
 caf::result<group_joined> beat(remote_pointer self, const group_name& group) {
@@ -47,7 +54,8 @@ caf::result<group_left> say_goodbye(remote_pointer self, const char* field,
 caf::result<group_joined> join(remote_pointer self, const join_consumer_group& letter) {
   if (letter.sharing.strategy == popping_strategy) {
     self->state.popping.insert(letter.group);
-    return ask_natively(self, letter);
+    return ask_for<group_joined>(self, with_own_version(native_call(letter)),
+                                 remoting::native_reply_in<group_joined>);
   }
   auto& member = self->state.consumers[letter.group];
   const auto sender = caf::actor_cast<group_member_handle>(self->current_sender());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <caf/exit_reason.hpp>
+#include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -14,6 +15,7 @@
 #include "actors/client/routing/link_table.hpp"
 #include "actors/client/routing/name_server_choice_actor.hpp"
 #include "actors/client/routing/route_cache.hpp"
+#include "actors/rules/client_software.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
@@ -46,6 +48,7 @@ struct client_state {
   connector_handle connector;
   random_source random;
   event_port tell;
+  client_id own_id;
 
   route_cache routes;
   std::map<topic_name, std::map<caf::actor_addr, topic_watcher_handle>> watchers;
@@ -196,8 +199,15 @@ struct client_state {
   void broker_linked(const std::string& address, const broker_handle& handle) {
     links.linked(address, now());
     linked[address] = handle;
+    announce_at(address);
     tell_connected(address);
     show_all();
+  }
+
+  /// Over the remoting protocol, which has no capabilities, the heartbeats say it.
+  void announce_at(const std::string& address) {
+    if (!own_id.value.empty() && takes_announcements(capabilities[address]))
+      caf::anon_send(linked.at(address), announcement_of(own_id, own_software()));
   }
 
   /// Programs hear of masters only: slaves help, and nothing stands still without them.
@@ -364,7 +374,7 @@ struct client_state {
 
 inbox::behavior_type client_actor(client_pointer self, const client_config& config,
                                   const connector_handle& connector, const random_source& random,
-                                  const event_port& tell) {
+                                  const event_port& tell, const client_id& id) {
   make_safe(self);
   auto& state = self->state;
   state.self = self;
@@ -372,6 +382,7 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
   state.connector = connector;
   state.random = random;
   state.tell = tell;
+  state.own_id = id;
   state.names.emplace(self, config, connector, random() % config.namesrv_addr.size(),
                       name_server_choice::events{[self] { self->state.server_linked(); },
                                                  [self] { self->state.show_all(); }});
@@ -399,6 +410,8 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
     },
     [=](const poll_routes& reminder) {
       self->state.poll();
+      for (const auto& link : self->state.linked)
+        self->state.announce_at(link.first);
       self->delayed_send(self, self->state.config.poll_name_server_interval, reminder);
     },
   };
@@ -407,10 +420,11 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
 } // namespace
 
 client_handle spawn_client(caf::actor_system& system, client_config config,
-                           connector_handle connector, random_source random, event_port tell) {
+                           connector_handle connector, random_source random, event_port tell,
+                           client_id id) {
   if (config.namesrv_addr.empty()) config.namesrv_addr = {"127.0.0.1:9876"};
   return system.spawn(client_actor, std::move(config), std::move(connector), std::move(random),
-                      std::move(tell));
+                      std::move(tell), std::move(id));
 }
 
 } // namespace cafmq

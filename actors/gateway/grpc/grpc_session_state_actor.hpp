@@ -139,8 +139,8 @@ struct member {
   /// The processes at which it has no ordered messages but those of `renewals`.
   std::map<std::pair<topic_name, broker_name>, caf::actor_addr> reclaimed;
   pb::ClientType type = pb::CLIENT_TYPE_UNSPECIFIED; ///< as its settings say
-  pb::Language language = pb::LANGUAGE_UNSPECIFIED;  ///< likewise
   std::optional<std::chrono::milliseconds> polling;  ///< likewise
+  client_software software;                          ///< likewise
   lite_topic_set lite_topics;
   std::uint32_t broker_turn = 0;
   std::map<broker_name, time_point> retries_due; ///< when to look at the retry topic again

@@ -102,6 +102,7 @@ void join_at(pointer self, const member_key& key, const relay_attempt& attempt,
     if (attempt.succeed()) done({});
   };
   if (mine == nullptr) return joined();
+  attempt.port().announce(attempt.who(), key.client, mine->software);
   if (key.is_producer()) {
     const auto topic = attempt.queue().topic;
     // It would use up the checks of others, or replace a producer with the same client id. That may
@@ -303,7 +304,7 @@ void apply_settings(pointer self, const call& to, const principal& user,
     is_new_stream = std::exchange(mine.telemetry, to.stream) != to.stream;
     mine.telemetry_from = to.from;
     mine.type = settings->client_type();
-    mine.language = settings->user_agent().language();
+    mine.software = software_of(settings->user_agent());
     mine.polling = polling_of(*settings);
   }
   join(self, to, key, names_in(self->state.members.at(key).topics), [=](const caf::error& why) {

@@ -81,7 +81,8 @@ bool is_push_consumer(const member* who) {
 verdict final_refusal(pointer self, const call& to, const group_name& group, pop_outcome outcome,
                       verdict why = void_handle()) {
   const auto* who = find_member(self, key_of(to, group));
-  if (outcome != pop_outcome::hopeless && !(is_push_consumer(who) && who->language == pb::RUST))
+  if (outcome != pop_outcome::hopeless
+      && !(is_push_consumer(who) && who->software.language == "RUST"))
     return why;
   return {pb::OK, "the call has no effect and need not be repeated: " + why.reason};
 }

@@ -1,6 +1,7 @@
 #include "actors/gateway/grpc/setup_translation.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "actors/gateway/client_limits.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -167,6 +168,16 @@ void complete_for_consumer(pb::Settings& settings, const group_settings& group) 
   const bool has_factor = group.retries.is_exponential && group.retries.exponential;
   backoff.set_multiplier(has_factor ? static_cast<float>(group.retries.exponential->multiplier)
                                     : 2);
+}
+
+client_software software_of(const pb::UA& agent) {
+  // By the numbers of the enum Language in Apache's definition.proto.
+  static constexpr std::array<std::string_view, 13> languages = {
+    "",    "JAVA",    "CPP",  "DOTNET",      "GO",   "RUST",  "PYTHON",
+    "PHP", "NODE_JS", "RUBY", "OBJECTIVE_C", "DART", "KOTLIN"};
+  const auto number = static_cast<std::size_t>(agent.language());
+  return stated_software(number < languages.size() ? languages.at(number) : "OTHER",
+                         agent.version());
 }
 
 } // namespace cafmq::gateway::grpc

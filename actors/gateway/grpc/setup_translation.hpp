@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "actors/gateway/grpc/wire_values.hpp"
+#include "actors/rules/client_software.hpp"
 #include "messages/groups.hpp"
 #include "messages/message_type.hpp"
 #include "messages/topic.hpp"
@@ -29,5 +30,8 @@ verdict check_settings(const pb::Settings& settings);
 
 void complete_for_producer(pb::Settings& settings, std::int32_t body_bytes_max);
 void complete_for_consumer(pb::Settings& settings, const group_settings& group);
+
+/// What an SDK says of itself in its settings.
+client_software software_of(const pb::UA& agent);
 
 } // namespace cafmq::gateway::grpc

@@ -328,7 +328,9 @@ void ask_other_client(session_pointer self, const command& request, const reques
 void show_producers(session_pointer self, const command& request, const request_context& to);
 void show_all_producers(session_pointer self, const command& request, const request_context& to);
 /// Tools find the client by its name, until it has another one.
-void enter_directory(session_pointer self, std::int32_t version);
+void enter_directory(session_pointer self, const command& heartbeat);
+/// What the header of a request says about its client.
+client_software software_of(const command& request);
 caf::result<client_reply> ask_client(session_pointer self, const client_question& question);
 /// The client has answered something.
 void take_client_reply(session_pointer self, const command& reply);

@@ -6,11 +6,13 @@
 
 namespace cafmq::gateway {
 
-/// What the tunnel host of a broker with controllers shares with the broker's sessions.
+/// What the tunnel host of a broker shares with the broker's sessions.
 struct forwarding_state {
   using time_point = std::chrono::steady_clock::time_point;
 
-  caf::actor_addr host; ///< set before there is a session
+  /// Without them, only changes of topics and groups are forwarded. Set before there is a session.
+  bool has_controllers = true;
+  caf::actor_addr host; ///< likewise
   std::atomic<bool> is_following{false};
   /// Of clients that poll their routes.
   std::atomic<time_point> last_request{time_point::min()};

@@ -35,6 +35,13 @@ bool forward_to_master(session_pointer self, const answer_slip& to) {
   return true;
 }
 
+/// Some tools create a topic or a group at every replica.
+bool changes_definitions(remoting::request_code code) {
+  using remoting::request_code;
+  return code == request_code::update_topic || code == request_code::update_topics
+         || code == request_code::update_group || code == request_code::update_groups;
+}
+
 } // namespace
 
 // -- at a former master ---------------------------------------------------------------------------
@@ -45,8 +52,14 @@ bool forward_or_keep(session_pointer self, const command& request, answer_slip& 
   const auto& shared = session.parts->forwarding;
   const auto code = static_cast<request_code>(request.code);
   // CafMQ's clients look for the new master themselves, and so does the sender of a tunnel.
-  if (!shared || to.via || request.is_from_cafmq || repetition_of(code) == repetition::never)
-    return false;
+  if (!shared || to.via || request.is_from_cafmq) return false;
+  if (shared->is_following && changes_definitions(code)) {
+    auto whole = to;
+    whole.frame =
+      std::make_shared<const std::vector<char>>(request.frame.begin(), request.frame.end());
+    return forward_to_master(self, whole);
+  }
+  if (!shared->has_controllers || repetition_of(code) == repetition::never) return false;
   if (code == request_code::heart_beat || code == request_code::unregister_client) {
     shared->last_request = self->clock().now();
     return false;
@@ -63,7 +76,8 @@ bool forward_or_keep(session_pointer self, const command& request, answer_slip& 
 /// Consumers send these to slaves too, so they start no forwarding, and are answered here.
 void forward_membership(session_pointer self, const command& request, const answer_slip& to) {
   auto& session = self->state;
-  if (!session.parts->forwarding || to.via || request.is_from_cafmq) return;
+  const auto& shared = session.parts->forwarding;
+  if (!shared || !shared->has_controllers || to.via || request.is_from_cafmq) return;
   session.memberships.note(request);
   if (session.forwarder)
     pass_to_forwarder(self, {request.frame.begin(), request.frame.end()},

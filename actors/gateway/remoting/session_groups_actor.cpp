@@ -140,7 +140,7 @@ void take_heartbeat(session_pointer self, const command& request, const request_
   }
   for (const auto& one : beat->consumers)
     session.consumers[one.group].style = one.style;
-  enter_directory(self, request.version);
+  enter_directory(self, request);
   for (auto& one : joinings) {
     one.is_replayed = to.is_repeated;
     join(self, open, std::move(one));

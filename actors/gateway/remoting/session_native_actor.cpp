@@ -28,6 +28,7 @@ void serve_native(session_pointer self, const command& request, const request_co
     if (const auto why = broker.authorize(to.who, *message)) return failed(why);
     if (const auto why = count_memberships(self, message->client, {}, {*message}))
       return failed(why);
+    self->state.parts->clients->announce(message->client, software_of(request));
   } else if constexpr (std::is_same_v<Request, leave_consumer_group>) {
     if (const auto why = broker.authorize(to.who, *message)) return failed(why);
     self->state.ledger.leave_consumers(message->client, message->group);

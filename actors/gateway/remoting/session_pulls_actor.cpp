@@ -40,7 +40,8 @@ caf::expected<message_filter> filter_of(const broker_session_state& session,
 /// it sends on each new connection. An error would stop that queue for a second.
 bool awaits_heartbeat(session_pointer self) {
   auto& session = self->state;
-  if (!session.parts->forwarding || !session.client.value.empty()) return false;
+  const auto& shared = session.parts->forwarding;
+  if (!shared || !shared->has_controllers || !session.client.value.empty()) return false;
   const auto now = self->clock().now();
   if (!session.heartbeat_due) session.heartbeat_due = now + heartbeat_limit;
   return now < *session.heartbeat_due;

@@ -11,6 +11,7 @@
 #include "messages/codec/message_id.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/remoting/sender_software.hpp"
 #include "messages/remoting/signature.hpp"
 
 namespace cafmq::gateway {
@@ -98,13 +99,26 @@ void ask_other_client(session_pointer self, const command& request, const reques
   });
 }
 
-void enter_directory(session_pointer self, std::int32_t version) {
+client_software software_of(const command& request) {
+  const auto language = remoting::language_of(request);
+  if (const auto* own = request.find(remoting::own_version_field))
+    return stated_software(language, *own);
+  // Earlier releases of CafMQ's client state a version of RocketMQ.
+  if (request.is_from_cafmq) return stated_software(language, {});
+  return stated_software(language, remoting::release_name(request.version));
+}
+
+void enter_directory(session_pointer self, const command& heartbeat) {
   auto& session = self->state;
   const auto& facts = session.parts->facts;
   std::array<std::uint8_t, 4> address;
   store_big_endian(address.data(), facts.client_address);
-  client_registry::entry now{
-    self->address(), address_text(address) + ":" + std::to_string(facts.client_port), {}, version};
+  client_registry::entry now{self->address(),
+                             address_text(address) + ":" + std::to_string(facts.client_port),
+                             {},
+                             heartbeat.version};
+  now.language = remoting::language_of(heartbeat);
+  now.release = software_of(heartbeat).version;
   for (const auto& known : session.producers)
     now.producers.insert(now.producers.end(), known.first);
   for (const auto& [group, member] : session.consumers)
@@ -157,7 +171,8 @@ std::vector<remoting::producer_client> producers_of(const client_registry& direc
   std::vector<remoting::producer_client> result;
   for (const auto& [client, entry] : directory.all())
     for (const auto& one : entry.producers)
-      if (group.value.empty() || one == group) result.push_back({one, client, entry.address});
+      if (group.value.empty() || one == group)
+        result.push_back({one, client, entry.address, entry.version, entry.language});
   return result;
 }
 

@@ -63,8 +63,7 @@ void change_topic(session_pointer self, const command& request, const request_co
   if (static_cast<remoting::request_code>(request.code)
       == remoting::request_code::update_static_topic)
     return change_static_topic(self, std::move(letter), request.body, to);
-  self->state.broker.update_at_master(
-    to.who, letter, [=](const topic_changed&) { answer(self, to, {}); }, refusal{self, to});
+  ask_broker(self, to, std::move(letter), [=](const topic_changed&) { answer(self, to, {}); });
 }
 
 void remove_topic(session_pointer self, const command& request, const request_context& to) {

@@ -181,7 +181,7 @@ void show_members(session_pointer self, const command& request, const request_co
                     {response_code::consumer_not_online, "the group has no members here"});
     std::map<client_id, remoting::client_facts> clients;
     for (const auto& [client, entry] : self->state.parts->clients->all()) {
-      auto& facts = clients[client] = {entry.address, entry.version};
+      auto& facts = clients[client] = {entry.address, entry.version, {}, entry.language};
       if (const auto style = entry.styles.find(group); style != entry.styles.end())
         facts.style = {style->second.first, style->second.second};
     }

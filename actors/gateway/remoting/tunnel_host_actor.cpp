@@ -177,11 +177,27 @@ void take_role(host_pointer self, const role_changed& news) {
 bool has_clients_with_old_routes(host_pointer self) {
   const auto& host = self->state;
   const auto& shared = host.parts.forwarding;
-  if (!shared || !shared->is_following) return false;
+  if (!shared || !shared->has_controllers || !shared->is_following) return false;
   const auto now = self->clock().now();
   return shared->last_forwarded.load() > now - quiet_time
          || (host.handed_over > now - route_poll_time
              && shared->last_request.load() > host.handed_over - route_poll_time);
+}
+
+access_answer serve_about_clients(host_pointer self, const access_request& request) {
+  if (request.code == tunnel_probe_code)
+    return {0, has_clients_with_old_routes(self) ? tunnel_probe_forwarding : ""};
+  auto& clients = *self->state.parts.clients;
+  if (request.code == announce_client_code) {
+    if (auto announced = announced_in(request))
+      clients.announce(announced->first, std::move(announced->second));
+    return {};
+  }
+  std::vector<client_software> found;
+  found.reserve(request.fields.size());
+  for (const auto& field : request.fields)
+    found.push_back(clients.software_of({field.first}));
+  return software_response(found);
 }
 
 /// A switchover may fail, so this broker can be the master again.
@@ -191,6 +207,21 @@ cluster_info directory_of(const host_state& host) {
   if (host.now.role == broker_duty::following && !host.now.master.empty())
     route.addresses[0] = host.now.master;
   return {{std::move(route)}};
+}
+
+/// Without controllers, a slave learns the address of its master without a change of its role.
+caf::result<cluster_info> find_directory(host_pointer self) {
+  const auto& host = self->state;
+  if (!host.parts.forwarding || host.parts.forwarding->has_controllers) return directory_of(host);
+  auto promise = self->make_response_promise<cluster_info>();
+  make_request(self, host.parts.broker, caf::infinite, get_broker_status{.asks_log = false})
+    .then(
+      [=](const broker_status& own) mutable {
+        self->state.now.master = own.replication.master;
+        promise.deliver(directory_of(self->state));
+      },
+      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
 }
 
 void dial(host_pointer self, const std::string& address) {
@@ -255,11 +286,9 @@ host_inbox::behavior_type tunnel_host(host_pointer self, tunnel_host_parts parts
   self->state.parts = std::move(parts);
   return {
     [=](const open_tunnel& request) { return accept_tunnel(self, request); },
-    [=](const access_request&) {
-      return access_answer{0, has_clients_with_old_routes(self) ? tunnel_probe_forwarding : ""};
-    },
+    [=](const access_request& request) { return serve_about_clients(self, request); },
     [=](const role_changed& news) { take_role(self, news); },
-    [=](const get_cluster_info&) { return directory_of(self->state); },
+    [=](const get_cluster_info&) { return find_directory(self); },
     [=](const subscribe_routes&) { add_forwarder(self); },
     [=](const find_registered_broker& at) { return find_master(self, at.address); },
   };

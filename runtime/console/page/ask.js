@@ -32,7 +32,24 @@ export function ask(name, fields = {}) {
   return answerOf(`/api/${name}${query && `?${query}`}`, {}, longestWait);
 }
 
+const keptFor = 30_000;
+let kept = {};
+
+/// As `ask`, for what costs the brokers much: the same request is repeated only after a while.
+export function askRarely(name, fields) {
+  const of = JSON.stringify([name, fields]);
+  if (kept.of === of && Date.now() < kept.until) return kept.answer;
+  const own = {of, until: Date.now() + keptFor, answer: ask(name, fields)};
+  own.answer.catch(({status}) => status !== 400 && (own.until = 0));
+  kept = own;
+  return own.answer;
+}
+
+/// The next `askRarely` gets a new answer.
+export const forgetAnswer = () => (kept = {});
+
 function post(name, body) {
+  forgetAnswer();
   return answerOf(
     `/api/${name}`,
     {method: 'POST', headers: {'Content-Type': 'application/json', 'X-CafMQ': '1'}, body: JSON.stringify(body)},

@@ -1,12 +1,12 @@
 // Single messages: found, with their life, and dead letters.
 
-import {ask} from './ask.js';
+import {ask, askRarely, forgetAnswer} from './ask.js';
 import * as changes from './changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {action, choice, empty, facts, groupLink, heading, lacking, section, table, tag, topicLink} from './parts.js';
 import {box, localTime, messageBody, messageTable, utcTime} from './message_parts.js';
-import {link} from './route.js';
+import {link, linkHere} from './route.js';
 import {at, bytes, count, counted} from './text.js';
 import {scheduledTable} from './waiting.js';
 
@@ -17,7 +17,7 @@ function addressOf(form) {
   const values = Object.fromEntries(new FormData(form));
   const key = values.key.trim();
   if (isId(key)) return link('message', {id: key, topic: values.topic});
-  const [broker, queue] = values.queue.includes('/') ? values.queue.split('/') : ['plain', values.queue];
+  const [broker, queue] = values.queue.includes('/') ? values.queue.split('/') : ['', values.queue];
   return link('messages', {
     topic: values.topic,
     key,
@@ -26,6 +26,9 @@ function addressOf(form) {
     broker,
     queue,
     offset: queue && (values.offset || '0'),
+    tags: values.tags.trim(),
+    filter: values.filter.trim(),
+    text: values.text,
   });
 }
 
@@ -38,7 +41,10 @@ function searchForm(fields, topics) {
       role: 'search',
       onsubmit: (event) => {
         event.preventDefault();
+        forgetAnswer();
+        const before = location.hash;
         location.hash = addressOf(event.target);
+        if (location.hash === before) window.dispatchEvent(new Event('hashchange'));
       },
     },
     box('topic', 'Topic', {list: 'topics', value: fields.topic ?? ''}),
@@ -48,6 +54,9 @@ function searchForm(fields, topics) {
       topics.map(({topic}) => h('option', {value: topic, key: topic})),
     ),
     box('key', 'Key or message id', {value: fields.key ?? ''}),
+    box('tags', 'Tags', {value: fields.tags ?? '', placeholder: 'paid || shipped'}),
+    box('filter', 'SQL condition', {value: fields.filter ?? '', placeholder: 'price > 10'}),
+    box('text', 'Body contains', {value: fields.text ?? ''}),
     box('begin', 'Stored from', {type: 'datetime-local', step: '1', value: localTime(fields.begin)}),
     box('end', 'until', {type: 'datetime-local', step: '1', value: localTime(fields.end)}),
     box('queue', 'Queue', {value: queue, placeholder: 'broker-a/0'}),
@@ -70,20 +79,51 @@ function others({queue, offset}, {messages}) {
   );
 }
 
+const isFiltered = ({tags, filter, text}) => Boolean(tags || filter || text);
+
+/// A wrong filter is shown below the form, where it can be corrected.
+function find(fields) {
+  if (!isFiltered(fields)) return ask('messages', fields);
+  return askRarely('messages', fields).catch((problem) => {
+    if (problem.status !== 400) throw problem;
+    return {messages: [], problem: problem.message};
+  });
+}
+
+/// How far a search with a filter has come, and the way to go on.
+const progress = ({before}, {examined, next, reached, unreachable}) => [
+  unreachable.map((name) =>
+    h('p', {class: 'notice bad', key: name}, `${name} does not respond; its messages are not searched.`),
+  ),
+  h(
+    'nav',
+    {class: 'pager', 'aria-label': 'More messages'},
+    before && h('a', {href: linkHere({before: ''})}, '← Newest'),
+    h(
+      'span',
+      null,
+      `Searched ${counted(examined, 'message')}`,
+      next ? reached <= Number.MAX_SAFE_INTEGER && [', back to ', at(reached)] : ', back to the beginning',
+    ),
+    next && h('a', {href: linkHere({before: next})}, 'Search older →'),
+  ),
+];
+
 export const messagesPage = {
   title: ({topic}) => (topic ? `Messages of ${topic}` : 'Messages'),
   every: 5_000,
   async load(fields) {
     const [{topics}, found, scheduled] = await Promise.all([
       ask('topics', {sort: 'in'}),
-      fields.topic ? ask('messages', fields) : {messages: []},
+      fields.topic ? find(fields) : {messages: []},
       fields.topic && fields.key ? ask('delayed', {topic: fields.topic, key: fields.key}) : {messages: []},
     ]);
     return {topics, found, scheduled: scheduled.messages};
   },
   draw({topics, found, scheduled}, fields) {
-    const isNewest = !fields.key && !fields.begin && !fields.end && fields.queue === undefined;
+    const isNewest = !fields.key && !fields.begin && !fields.end && fields.queue === undefined && !isFiltered(fields);
     const kind = scheduled.length > 0 ? 'delivered message' : 'message';
+    const none = found.next ? 'No match so far.' : `No ${kind} matches.`;
     return [
       heading(
         'Messages',
@@ -91,17 +131,15 @@ export const messagesPage = {
         change('Send', () => changes.sendMessage(fields.topic)),
       ),
       searchForm(fields, topics),
+      found.problem && h('p', {class: 'notice bad', role: 'alert'}, found.problem),
       fields.topic
-        ? messageTable(
-            found.messages,
-            isNewest ? empty(`${fields.topic} has no messages yet.`) : empty(`No ${kind} matches.`),
-          )
+        ? !found.problem && messageTable(found.messages, empty(isNewest ? `${fields.topic} has no messages yet.` : none))
         : empty(
             'Choose a topic:',
             topics.slice(0, 12).map(({topic}) => [h('a', {href: link('messages', {topic}), key: topic}, topic), ' ']),
           ),
       scheduled.length > 0 && section('Scheduled', scheduledTable(scheduled)),
-      others(fields, found),
+      found.examined === undefined ? others(fields, found) : progress(fields, found),
     ];
   },
 };

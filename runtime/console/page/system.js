@@ -10,6 +10,10 @@ import {counted} from './text.js';
 
 const spaced = (links) => links.map((one) => [one, ' ']);
 
+const languages = {CPP: 'C++', DOTNET: '.NET', NODE_JS: 'Node.js', OBJECTIVE_C: 'Objective-C'};
+const languageText = (name) =>
+  languages[name] ?? (['PHP', 'HTTP', 'OMS'].includes(name) ? name : name[0] + name.slice(1).toLowerCase());
+
 export const clientsPage = {
   title: () => 'Clients',
   load: (fields) => ask('clients', fields),
@@ -22,6 +26,8 @@ export const clientsPage = {
       keyOf: ({client}) => client,
       columns: [
         {title: 'Client', is: 'main', cell: ({client}) => h('span', {title: client}, whoIs(client))},
+        {title: 'Language', cell: ({language}) => (language ? languageText(language) : '–')},
+        {title: 'Version', cell: ({version}) => version || '–'},
         {title: 'Consumer groups', cell: ({consumes}) => spaced(consumes.map(groupLink))},
         {title: 'Producer groups', cell: ({produces}) => spaced(produces.map(groupLink))},
         {title: 'Id', is: 'wide soft', cell: ({client}) => client},

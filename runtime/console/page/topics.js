@@ -1,13 +1,13 @@
 // Topics: how much goes through each, where its queues are, and who consumes it.
 
-import {ask} from './ask.js';
+import {ask, askRarely} from './ask.js';
 import * as changes from './changes.js';
 import {flows} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {choice, empty, figures, filter, groupLink, heading, pager, section, table, tag, topicLink} from './parts.js';
 import {link} from './route.js';
-import {age, ago, count, counted, rate} from './text.js';
+import {age, ago, bytes, count, counted, rate} from './text.js';
 
 export const topicsPage = {
   title: () => 'Topics',
@@ -50,9 +50,24 @@ const stored = ({queues}) => queues.reduce((sum, {minOffset, maxOffset}) => sum 
 
 const allowed = (perm) => ({6: 'send and consume', 4: 'consume only', 2: 'send only'})[perm & 6] ?? 'nothing';
 
+let measured = {};
+
+/// The page does not wait long for the size, which may come from a slow disk or the tier.
+async function loadTopic({topic}) {
+  const one = await ask('topic', {topic});
+  const measuring = askRarely('topic-size', {topic}).then(
+    (size) => (measured = {topic, size}),
+    () => (measured = {}),
+  );
+  await Promise.race([measuring, new Promise((done) => setTimeout(done, 300))]);
+  return {...one, size: measured.topic === topic ? measured.size : null};
+}
+
+const sizeText = (size) => (size ? `${size.isExact ? '' : 'about '}${bytes(size.bytes)}` : '–');
+
 export const topicPage = {
   title: ({topic}) => topic,
-  load: (fields) => ask('topic', fields),
+  load: loadTopic,
   draw(one, {topic}) {
     const messages = stored(one);
     const queuesOfEach = Math.max(0, ...one.queues.map(({queueId}) => queueId + 1));
@@ -73,6 +88,7 @@ export const topicPage = {
         ['In', `${rate(one.in)}/s`],
         ['Out', `${rate(one.out)}/s`],
         ['Stored', count(messages)],
+        ['Size', sizeText(one.size)],
         ['Newest', ago(latest)],
         ['Queues', count(one.queues.length)],
       ),

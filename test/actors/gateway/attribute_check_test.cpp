@@ -19,8 +19,16 @@ TEST_CASE("attribute_check: a topic takes only attributes that the broker obeys"
   CHECK(code_with("unknown", std::nullopt) == errc::none);
   CHECK(code_with("message.type", "odd") == errc::invalid_parameter);
   CHECK(code_with("lite.topic.expiration", "1h") == errc::invalid_parameter);
-  CHECK(code_with("queue.type", "BatchCQ") == errc::invalid_parameter);
+  CHECK(code_with("queue.type", "BatchCQ") == errc::none);
+  CHECK(code_with("queue.type", "odd") == errc::invalid_parameter);
   CHECK(code_with("unknown", "1") == errc::invalid_parameter);
+}
+
+TEST_CASE("attribute_check: queue.type=BatchCQ is not stored") {
+  update_topic request;
+  request.changes = attribute_changes{{"queue.type", "BatchCQ"}, {"message.type", "FIFO"}};
+  gateway::drop_broker_attributes(request);
+  CHECK(*request.changes == attribute_changes{{"message.type", "FIFO"}});
 }
 
 TEST_CASE("L17 attribute_check: a client sets no attribute that the broker reserves") {

@@ -41,4 +41,27 @@ TEST_CASE("client_registry: an entry ends with its registration") {
   CHECK(registry->all().size() == 0);
 }
 
+TEST_CASE("client_registry: a heartbeat says more than an announcement") {
+  gateway::client_registry registry;
+  const client_software announced{"CPP", "CafMQ 1.3.0"};
+  registry.announce({"host@1#77"}, announced);
+  CHECK(registry.software_of({"host@1#77"}) == announced);
+  CHECK(registry.software_of({"host@1#77#2"}) == announced);
+  CHECK(registry.software_of({"host@1#78"}) == client_software{});
+  registry.enter({"host@1#77"}, {{}, {}, {}, 317, {}, "GO", "4.5.2"});
+  CHECK(registry.software_of({"host@1#77"}) == client_software{"GO", "4.5.2"});
+}
+
+TEST_CASE("client_registry: announcements that are not repeated make room for new ones") {
+  gateway::client_registry registry;
+  const client_software java{"JAVA", "5.2.2"};
+  registry.announce({"gone"}, java);
+  for (std::size_t i = 0; i < 2 * gateway::client_registry::announced_max; ++i) {
+    if (i % 10'000 == 0) registry.announce({"alive"}, java);
+    registry.announce({std::to_string(i)}, java);
+  }
+  CHECK(registry.software_of({"alive"}) == java);
+  CHECK(registry.software_of({"gone"}) == client_software{});
+}
+
 } // namespace cafmq::client_registry_test
