@@ -53,6 +53,8 @@ enum class bug : std::uint8_t {
   compact_newest,          ///< compaction drops the newest message of a key
   drop_truncated,          ///< a replica keeps no copy of the records that it truncates
   drain_static_topic,      ///< the drain of a broker with a static topic is accepted
+  keep_tier_garbage,       ///< objects that no catalog lists stay in the bucket
+  commit_beyond_end,       ///< a group keeps an offset that lies behind the end of its queue
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

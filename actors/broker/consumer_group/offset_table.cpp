@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "config/planted_bug.hpp"
+
 namespace cafmq {
 
 offset_table::offset_table(const std::vector<queue_position>& stored, log_past past)
@@ -16,9 +18,9 @@ offset_table::outcome offset_table::commit(const queue_position& position) {
   if (offset < queue_offset{0}) return outcome::kept;
   const auto epoch = past_.epoch_after(history.log_epoch);
   const auto is_from_before = history.log_epoch != 0 && history.log_epoch != epoch;
-  const progress now{past_.settle(queue, offset, history.log_epoch),
-                     {history.topic_created, epoch}};
+  progress now{past_.settle(queue, offset, history.log_epoch), {history.topic_created, epoch}};
   const auto result = now.offset == offset ? outcome::kept : outcome::set_back;
+  if (planted(bug::commit_beyond_end) && offset.value > 0) now.offset = now.offset + 1;
   auto known = offsets_.find(queue);
   if (known == offsets_.end()) {
     if (offsets_.size() >= queues_max) return outcome::no_room;

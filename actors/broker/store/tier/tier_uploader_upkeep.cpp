@@ -5,6 +5,7 @@
 #include "actors/broker/store/tier/tier_survey.hpp"
 #include "actors/broker/store/tier/tier_uploader.hpp"
 #include "actors/support/log.hpp"
+#include "config/planted_bug.hpp"
 
 // How a master keeps the bucket equal to its catalog.
 
@@ -128,6 +129,7 @@ void tier_uploader::compare(const object_listing& all, const std::vector<tier_ca
 
 void tier_uploader::remove_garbage(const std::shared_ptr<std::vector<std::string>>& garbage,
                                    std::size_t done) {
+  if (planted(bug::keep_tier_garbage)) garbage->clear();
   if (done == garbage->size()) session_.surveyed_at = round_.time;
   if (done == garbage->size() || done == removals_per_survey_max || !parts_.has_lease())
     return end_step();
