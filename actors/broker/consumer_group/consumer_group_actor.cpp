@@ -131,7 +131,7 @@ void clear_up(pointer self, const std::vector<group_member>& gone, farewell how)
     state.owners.remove(who, how);
     settle_commit(self, who);
     end_pops_of(self, who.client);
-    if (how == farewell::left) state.lite.subscriptions.remove(who.client);
+    if (how == farewell::left) state.pops.lite.subscriptions.remove(who.client);
     if (how == farewell::left) state.former.end_locks(who.client);
   }
   state.is_deserted = how == farewell::silent;
@@ -368,9 +368,9 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
 void stop(pointer self, caf::error why) {
   save(self);
   save_pops(self, true);
-  lite::refuse_waiting(
-    self, make_error(errc::service_not_available,
-                     "group " + self->state.parts.group.value + " has stopped on this broker"));
+  refuse_pops(self, self->state.pops.lite.topic,
+              make_error(errc::service_not_available,
+                         "group " + self->state.parts.group.value + " has stopped on this broker"));
   self->state.parts.cold_reader = nullptr; // who looks at the group is answered at once
   end_round(self);
   self->state.parts = {}; // the host holds this actor
@@ -440,7 +440,6 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       if (const auto process = hear(self, {}).process) self->state.forwarded.insert(process);
     },
     [=](const choose_queues& wanted) { return choose(self, wanted); },
-    [=](look_at_lite) { lite::serve(self); },
     [=](const sync_lite_topics& request) { return lite::take_sync(self, request); },
     [=](pop_lite& wanted) { return lite::take_pop(self, wanted); },
     [=](const get_unfinished& request) { return unfinished_in(self, request); },

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <caf/actor_addr.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -10,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <variant>
 #include <vector>
 
 #include "actors/broker/consumer_group/broadcast_readers.hpp"
@@ -41,7 +41,6 @@ struct take_overdue {};     ///< some queue is not released in time
 struct save_changes {};     ///< offsets to the metadata store
 struct end_commit_round {}; ///< who looks at the group has waited long enough
 struct save_popped_soon {}; ///< what is popped, to the metadata store
-struct look_at_lite {};     ///< some deliveries of lite topics, or waits for them, are over
 struct look_at_popped {     ///< some deliveries in this topic, or waits for messages, are over
   topic_name topic;
   caf::actor_clock::time_point at;
@@ -56,7 +55,6 @@ CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_changes)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_commit_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_popped_soon)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_popped)
-CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_lite)
 
 namespace cafmq::consumers {
 
@@ -64,7 +62,7 @@ using inbox =
   extended_handle<consumer_group_handle, void(expire_silent), void(rebalance), void(take_overdue),
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
                   void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
-                  void(look_at_lite), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
+                  lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
                   unfinished_messages(get_unfinished), void(prepare_lane), void(member_forwarded),
                   void(read_policy_changed), popped_settled(reclaim_popped)>;
 
@@ -74,12 +72,21 @@ struct group_reset {
   caf::typed_response_promise<offsets_committed> promise;
 };
 
+/// Of a lite group, as of its last request.
+struct lite_state {
+  topic_name topic;   ///< the parent; empty: the group's last pop was an ordinary one
+  topic_name retries; ///< the group's retry topic, which has its resent dead letters
+  std::int32_t retry_queues = 0;
+  std::chrono::milliseconds expiration{0};
+  lite_subscriptions subscriptions;
+};
+
 /// Queues whose messages are popped, and who waits for some.
 struct popped_state {
   enum class reading : std::uint8_t { nothing, what_is_there, news };
 
   struct one_queue {
-    popped_queue content;
+    std::variant<popped_queue, lite_queue> kind;
     std::uint64_t number = 0; ///< another one each time that popping begins
     reading reads = reading::nothing;
     bool is_reading_again = false;
@@ -88,15 +95,30 @@ struct popped_state {
     /// The broker does not let reads wait for news (longPollingEnable): the next one is then.
     popped_queue::time_point rests_until{};
     unsaved_pops unsaved{};
+
+    delivery_queue& content() {
+      return std::visit([](auto& one) -> delivery_queue& { return one; }, kind);
+    }
+    const delivery_queue& content() const {
+      return std::visit([](const auto& one) -> const delivery_queue& { return one; }, kind);
+    }
+    /// One of these two is null.
+    const popped_queue* whole() const { return std::get_if<popped_queue>(&kind); }
+    lite_queue* lite() { return std::get_if<lite_queue>(&kind); }
   };
   struct waiting_pop {
-    using reply = popped_messages;
+    using lite_promise = caf::typed_response_promise<popped_lite>;
     pop_messages wanted;
-    caf::typed_response_promise<popped_messages> promise;
-    popped_queue::time_point until;
+    std::variant<caf::typed_response_promise<popped_messages>, lite_promise> promise;
+    popped_queue::time_point until{};
     std::uint64_t number = 0;
+
+    bool is_lite() const { return std::holds_alternative<lite_promise>(promise); }
+    void respond(popped_messages messages = {});
+    void refuse(const caf::error& why);
   };
 
+  lite_state lite;
   std::map<local_queue, one_queue> queues;
   /// The oldest first.
   std::map<topic_name, std::deque<waiting_pop>> waiting;
@@ -110,39 +132,8 @@ struct popped_state {
   bool is_save_due = false;
   bool has_successor = false; ///< with controllers: the next master may be unable to log its pops
   std::chrono::milliseconds retention{0}; ///< fileReservedTime
-  std::shared_ptr<void> read_ahead;       ///< its charge, also for lite queues
+  std::shared_ptr<void> read_ahead;       ///< its charge
   rate_meter redelivered;
-};
-
-/// The lite topics of a lite group, and the pops that wait for their messages.
-struct lite_state {
-  struct reader {
-    bool is_busy = false;
-    lite_queue::time_point rests_until{};
-  };
-  struct one_queue {
-    lite_queue content;
-    std::uint64_t number = 0;        ///< as in `popped_state`
-    std::array<reader, 3> readers{}; ///< by `lite_queue::reading`
-  };
-  struct waiting_pop {
-    using reply = popped_lite;
-    pop_lite wanted;
-    caf::typed_response_promise<popped_lite> promise;
-    lite_queue::time_point until;
-  };
-
-  // As of the last request.
-  topic_name topic;
-  std::int32_t queue_count = 0;
-  std::int32_t deliveries_max = 0;
-  std::chrono::milliseconds expiration{0};
-
-  lite_subscriptions subscriptions;
-  std::map<local_queue, one_queue> queues;
-  std::deque<waiting_pop> waiting; ///< the oldest first
-  std::int64_t turn = 0;           ///< which queue comes first
-  lite_queue::time_point reminder{};
 };
 
 /// The inside of a consumer group actor. consumer_group_actor.cpp has members, queues and offsets,
@@ -182,8 +173,7 @@ struct consumer_group_state {
   std::set<client_id> joined_since_reset;
   std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;
-  lite_state lite;
-  std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of both
+  std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of pops
   /// Of a lane: the topics whose messages the broker takes for the parent, and since when.
   std::map<topic_name, caf::actor_clock::time_point> handed_over;
   commit_round round;

@@ -21,7 +21,8 @@ delivery_table::terms delivery_table::terms_of(const pop_messages& pop, bool is_
           pop.order,
           pop.attempt,
           true,
-          is_ordered ? key_number(pop.client.value) : 0};
+          is_ordered ? key_number(pop.client.value) : 0,
+          pop.client.value};
 }
 
 popped_messages delivery_table::response::take(const queue_history& history, wall_time_ms since) {

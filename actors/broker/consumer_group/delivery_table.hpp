@@ -40,6 +40,7 @@ public:
     std::uint32_t attempt = 0;
     bool takes_retries = true; ///< false: only messages that nobody had yet
     std::uint32_t holder = 0;  ///< as in `open_message`
+    std::string_view client{};
   };
   static terms terms_of(const pop_messages& pop, bool is_ordered);
   /// The group stores it as a dead letter, and tries again after this invisible time.

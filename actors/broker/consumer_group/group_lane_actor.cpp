@@ -27,8 +27,8 @@ void take_from_members(pointer self, const topic_name& topic, std::chrono::nanos
   }
   for (const auto& [queue, of] : queues_in(state.pops, topic))
     if (is_overdue)
-      of->content.expire_others(handover_attempt, state.membership.members().empty()
-                                                    || waited > ordered_handover_grace);
+      of->content().expire_others(handover_attempt, state.membership.members().empty()
+                                                      || waited > ordered_handover_grace);
 }
 
 void end_handover(pointer self, const topic_name& topic) {

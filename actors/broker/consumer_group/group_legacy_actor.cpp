@@ -72,6 +72,7 @@ void note_pop(pointer self, popped_state::one_queue& of, const popped_messages& 
   constexpr std::chrono::minutes margin{1};
   of.is_changed = true;
   save_soon(self);
+  if (of.lite() != nullptr) return; // retention keeps no messages for lite topics
   const auto oldest = check_record(given.records.span()).record;
   const auto& parts = self->state.parts;
   const std::chrono::milliseconds age{parts.clock() - oldest.store_timestamp};
@@ -106,7 +107,8 @@ void merge(pointer self, const merge_progress& theirs) {
       end_popping(self, position.queue);
     }
     for (const auto& popped : one.popped) {
-      if (state.lite.queues.contains(stored_queue_of(popped.queue))) continue;
+      const auto open = state.pops.queues.find(stored_queue_of(popped.queue));
+      if (open != state.pops.queues.end() && open->second.lite() != nullptr) continue;
       close_popped(self, popped.queue);
       merge_pops(state.parts.popped, popped, theirs.is_newer);
     }

@@ -29,35 +29,42 @@ constexpr std::chrono::milliseconds news_limit{15'000};
 constexpr std::chrono::milliseconds short_polling{1'000};
 constexpr std::size_t waiting_max = 10'000;
 constexpr std::size_t light_queues_max = 10'000;
-
-void serve(pointer self, const topic_name& topic);
+/// A lite pop whose time is over waits this much longer for reads, which may be for other members.
+constexpr std::chrono::milliseconds lite_read_grace{250};
 
 // -- the queues -----------------------------------------------------------------------------------
 
-void note_change(pointer self, popped_state::one_queue& of) {
-  of.is_changed = true;
-  save_soon(self);
+/// Of the pops that get the messages of this one.
+const topic_name& topic_served(const popped_state& pops, const topic_name& stored) {
+  const auto& lite = pops.lite;
+  return !lite.topic.value.empty() && stored == lite.retries ? lite.topic : stored;
 }
 
-/// Null while another member has the queue: it is asked to give it back.
-popped_state::one_queue* open(pointer self, const local_queue& queue, consume_from from) {
+popped_state::one_queue restore_whole(pointer self, const pop_progress& begin) {
   auto& state = self->state;
-  if (!claim_for_pops(self, queue)) return nullptr;
-  if (const auto known = state.pops.queues.find(queue); known != state.pops.queues.end())
-    return &known->second;
-  lite::forget_queue(state, queue); // it may have been a lite group until now
-  const auto begin = progress_in(state, queue, from);
-  auto& made = state.pops.queues
-                 .emplace(queue, popped_state::one_queue{popped_queue{begin, self->clock().now(),
-                                                                      state.parts.clock()},
-                                                         ++state.pops.last_number})
-                 .first->second;
+  popped_state::one_queue result{popped_queue{begin, self->clock().now(), state.parts.clock()}};
   // A new master does not show its newest messages yet, and the former one may have.
   const auto& past = state.parts.past;
-  made.unsaved = {begin, log_epoch_of(state),
-                  past.max ? past.max(queue) : state.parts.bounds(queue).max};
-  note_change(self, made);
-  return &made;
+  result.unsaved = {begin, log_epoch_of(state),
+                    past.max ? past.max(begin.queue) : state.parts.bounds(begin.queue).max};
+  return result;
+}
+
+/// They may have been given back since the last pop.
+void open_for(pointer self, const std::deque<popped_state::waiting_pop>& waiting) {
+  const auto& last = waiting.back().wanted;
+  const bool is_lite = waiting.back().is_lite();
+  const auto is_for_all = [](const auto& one) { return one.wanted.queue.value < 0; };
+  if (const auto any = std::ranges::find_if(waiting, is_for_all); any != waiting.end())
+    for (queue_id id; id.value < last.queues; ++id.value)
+      open_popped(self, {last.topic, id}, any->wanted.from, is_lite);
+  else
+    for (const auto& one : waiting)
+      if (one.wanted.queue.value < last.queues)
+        open_popped(self, {last.topic, one.wanted.queue}, one.wanted.from, is_lite);
+  const auto& lite = self->state.pops.lite;
+  for (queue_id id; is_lite && id.value < lite.retry_queues; ++id.value)
+    open_popped(self, {lite.retries, id}, last.from, true);
 }
 
 /// New messages of these queues are read once the log has recorded that they are popped, or has
@@ -84,7 +91,7 @@ void record_opened(pointer self, const topic_name& topic) {
         of->second.reads = popped_state::reading::nothing;
         if (lacks_lease) of->second.unsaved.record_again();
       }
-    if (!lacks_lease) return serve(self, topic);
+    if (!lacks_lease) return serve_pops(self, topic);
     refuse_pops(self, topic,
                 make_error(errc::service_not_available,
                            "this broker may no longer be the master; try again"));
@@ -99,26 +106,30 @@ void record_opened(pointer self, const topic_name& topic) {
 void bury_all(pointer self, const local_queue& queue, popped_state::one_queue& of,
               std::int32_t deliveries_max) {
   const auto now = self->clock().now();
-  for (auto dead = of.content.give_dead(deliveries_max, now); dead.count > 0;
-       dead = of.content.give_dead(deliveries_max, now))
-    store_dead_letter(self, queue, dead);
+  for (auto dead = of.content().give_dead(deliveries_max, now); dead.count > 0;
+       dead = of.content().give_dead(deliveries_max, now))
+    store_dead_letter(self, queue, dead, of.lite() != nullptr);
 }
 
 // -- reading --------------------------------------------------------------------------------------
 
 pull_messages question(pointer self, const local_queue& queue, const popped_queue::wish& wanted,
                        const char* reader) {
-  const auto& history = self->state.pops.queues.at(queue).content.history();
+  const auto& history = self->state.pops.queues.at(queue).content().history();
   return pull_for_pops(self->state, queue, history, reader, wanted.from, wanted.count);
 }
 
 /// For messages that nobody had yet. Pre: pops wait for them.
 void select_for_pops(popped_state& pops, pull_messages& pull) {
-  const bool is_ordered = std::ranges::any_of(pops.waiting.at(pull.topic), [](const auto& one) {
-    return one.wanted.order != pop_order::none;
-  });
-  pull.filter = pops.filters[pull.topic];
+  const auto& topic = topic_served(pops, pull.topic);
+  const bool is_ordered = std::ranges::any_of(
+    pops.waiting.at(topic), [](const auto& one) { return one.wanted.order != pop_order::none; });
+  pull.filter = pops.filters[topic];
   pull.purpose = is_ordered ? pull_purpose::ordered_pop : pull_purpose::pop;
+}
+
+bool has_other_filter(popped_state& pops, const pull_messages& pull) {
+  return pops.filters[topic_served(pops, pull.topic)] != pull.filter;
 }
 
 /// Calls `use` with what was read, unless the queue was given up meanwhile.
@@ -135,38 +146,38 @@ void read(pointer self, const local_queue& queue, const pull_messages& pull, Use
     [=](const pulled_messages& found, read_end how) {
       auto* of = find();
       if (of == nullptr) return;
-      const auto before = of->content.committed();
+      const auto before = of->content().read_mark();
       use(*of, how == read_end::revoked ? nullptr : &found);
       // Messages that nobody needs any more, or that do not match the filter, are passed.
-      if (of->content.committed() != before) note_change(self, *of);
-      serve(self, queue.topic);
+      if (of->content().read_mark() != before) note_change(self, *of);
+      serve_pops(self, topic_name{topic_served(self->state.pops, queue.topic)});
       if (found.count > 0) limit_read_ahead(self->state);
     },
     [=](const caf::error& why) {
       auto* of = find();
       if (of == nullptr) return;
       use(*of, nullptr);
-      refuse_pops(self, queue.topic, why);
+      refuse_pops(self, topic_served(self->state.pops, queue.topic), why);
     });
 }
 
 void read_again(pointer self, const local_queue& queue, popped_state::one_queue& of) {
-  const auto wanted = of.content.next_again();
+  const auto wanted = of.content().next_again();
   if (of.is_reading_again || !wanted) return;
   of.is_reading_again = true;
   auto pull = question(self, queue, *wanted, reader_of_returned);
   if (wanted->is_backlog) select_for_pops(self->state.pops, pull);
   read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
     mine.is_reading_again = false;
-    if (wanted->is_backlog && self->state.pops.filters[queue.topic] != pull.filter) return;
-    if (found != nullptr) mine.content.take_again(*wanted, *found, self->clock().now());
+    if (wanted->is_backlog && has_other_filter(self->state.pops, pull)) return;
+    if (found != nullptr) mine.content().take_again(*wanted, *found, self->clock().now());
   });
 }
 
 void read_new(pointer self, const local_queue& queue, popped_state::one_queue& of,
               const std::deque<popped_state::waiting_pop>& waiting) {
   using reading = popped_state::reading;
-  const auto wanted = of.content.next_new();
+  const auto wanted = of.content().next_new();
   if (of.reads != reading::nothing || !wanted) return;
   auto& pops = self->state.pops;
   const auto now = self->clock().now();
@@ -187,8 +198,8 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
   const auto number = pops.last_number;
   read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
     mine.reads = reading::nothing;
-    if (found == nullptr || self->state.pops.filters[queue.topic] != pull.filter) return;
-    mine.content.take_new(*wanted, *found, self->clock().now());
+    if (found == nullptr || has_other_filter(self->state.pops, pull)) return;
+    mine.content().take_new(*wanted, *found, self->clock().now());
     if (found->status == pull_status::found || found->next < found->max) return;
     mine.empty_for = number;
     if (pull.suspend.count() > 0) mine.rests_until = now + std::min(pull.suspend, short_polling);
@@ -201,7 +212,7 @@ void read_given_up(pointer self, const local_queue& queue, queue_offset offset) 
   read(self, queue, question(self, queue, wanted, reader_of_returned),
        [=](popped_state::one_queue& mine, const pulled_messages* found) {
          if (found == nullptr) return;
-         mine.content.take_again(wanted, *found, self->clock().now());
+         mine.content().take_again(wanted, *found, self->clock().now());
          bury_all(self, queue, mine, INT32_MAX); // only pops know the limit of deliveries
        });
 }
@@ -210,7 +221,9 @@ void read_given_up(pointer self, const local_queue& queue, queue_offset offset) 
 
 /// Nothing that is read now can help it, and its time is over.
 bool is_over(pointer self, const popped_state::waiting_pop& one) {
-  if (one.until > self->clock().now()) return false;
+  const auto now = self->clock().now();
+  if (one.until > now) return false;
+  if (one.is_lite() && one.until + lite_read_grace <= now) return true;
   return std::ranges::none_of(queues_in(self->state.pops, one.wanted.topic),
                               [](const auto& open) { return is_being_read(*open.second); });
 }
@@ -233,14 +246,41 @@ void remind(pointer self, const topic_name& topic) {
     std::ranges::min_element(waiting->second, {}, &popped_state::waiting_pop::until)->until;
   const auto now = self->clock().now();
   for (const auto& [queue, of] : queues_in(pops, topic)) {
-    if (const auto expiry = of->content.next_expiry()) next = std::min(next, *expiry);
+    if (const auto expiry = of->content().next_expiry()) next = std::min(next, *expiry);
     if (of->rests_until > now) next = std::min(next, of->rests_until);
   }
   remind_by(self, topic, next);
 }
 
-/// Gives those who wait what there is, and reads more for the others.
-void serve(pointer self, const topic_name& topic) {
+} // namespace
+
+void note_change(pointer self, popped_state::one_queue& of) {
+  of.is_changed = true;
+  save_soon(self);
+}
+
+popped_state::one_queue* open_popped(pointer self, const local_queue& queue, consume_from from,
+                                     bool is_lite) {
+  auto& state = self->state;
+  auto& queues = state.pops.queues;
+  if (const auto known = queues.find(queue);
+      known != queues.end() && (known->second.lite() != nullptr) != is_lite) {
+    commit_pops(self);
+    queues.erase(known);
+  }
+  if (!claim_for_pops(self, queue)) return nullptr;
+  if (const auto known = queues.find(queue); known != queues.end()) return &known->second;
+  auto& made = queues
+                 .emplace(queue, is_lite ? popped_state::one_queue{lite::restore(self, queue)}
+                                         : restore_whole(self, progress_in(state, queue, from)))
+                 .first->second;
+  made.number = ++state.pops.last_number;
+  forget_progress(state, queue);
+  note_change(self, made);
+  return &made;
+}
+
+void serve_pops(pointer self, const topic_name& topic) {
   auto& pops = self->state.pops;
   const auto found = pops.waiting.find(topic);
   if (found == pops.waiting.end()) return;
@@ -248,75 +288,93 @@ void serve(pointer self, const topic_name& topic) {
   // What was read ahead must not outlast a pause or a permission.
   end_pops_if(waiting, [](const auto& one) { return !one.wanted.lease.is_valid(); });
   if (waiting.empty()) return static_cast<void>(pops.waiting.erase(found));
-  const auto& last = waiting.back().wanted;
-  const auto is_for_all = [](const auto& one) { return one.wanted.queue.value < 0; };
-  if (const auto any = std::ranges::find_if(waiting, is_for_all); any != waiting.end())
-    for (queue_id id; id.value < last.queues; ++id.value) // it may have been given back
-      open(self, {topic, id}, any->wanted.from);
-  else
-    for (const auto& one : waiting)
-      if (one.wanted.queue.value < last.queues)
-        open(self, {topic, one.wanted.queue}, one.wanted.from);
+  const bool is_lite = waiting.back().is_lite();
+  open_for(self, waiting);
   record_opened(self, topic);
-  for (const auto& [queue, of] : queues_in(pops, topic)) {
-    of->content.expire(self->clock().now());
-    bury_all(self, *queue, *of, last.deliveries_max);
-  }
+  auto queues = queues_in(pops, topic);
+  std::erase_if(queues,
+                [=](const auto& one) { return (one.second->lite() != nullptr) != is_lite; });
+  for (const auto& [queue, of] : queues)
+    of->content().expire(self->clock().now());
+  if (is_lite) lite::offer(pops, waiting);
+  for (const auto& [queue, of] : queues)
+    bury_all(self, *queue, *of, waiting.back().wanted.deliveries_max);
+  const auto count = waiting.size();
   answer_waiting(self, waiting);
-  if (!waiting.empty())
-    for (const auto& [queue, of] : queues_in(pops, topic)) {
-      of->content.make_room();
+  if (!waiting.empty()) {
+    if (is_lite && waiting.size() != count) lite::offer(pops, waiting);
+    for (const auto& [queue, of] : queues) {
+      of->content().make_room();
       read_again(self, *queue, *of);
       read_new(self, *queue, *of, waiting);
     }
-  end_pops_if(waiting, [=](const auto& one) { return is_over(self, one); });
+  }
+  std::erase_if(waiting, [=](auto& one) {
+    if (!is_over(self, one)) return false;
+    const auto why = is_lite ? lite::check_room(self->state) : caf::error{};
+    why ? one.refuse(why) : one.respond();
+    return true;
+  });
   if (waiting.empty())
     pops.waiting.erase(found);
   else
     remind(self, topic);
 }
 
-} // namespace
-
-caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
-  auto& pops = self->state.pops;
+caf::error check_new_pop(const consumer_group_state& state, const pop_messages& wanted) {
   if (auto refused = check_pop(wanted)) return refused;
-  if (!self->state.lite.waiting.empty())
-    lite::refuse_waiting(self,
-                         make_error(errc::invalid_parameter,
-                                    "group " + wanted.group.value + " is no longer a lite group"));
-  if (auto known = answer_without_reading(self->state, wanted)) return std::move(*known);
-  if (wanted.topic.value.starts_with(light_prefix) && pops.filters.size() >= light_queues_max
-      && !pops.filters.contains(wanted.topic))
-    return make_error(errc::system_busy, "group " + wanted.group.value + " pops from "
-                                           + std::to_string(light_queues_max)
-                                           + " light queues, which is the limit");
-  if (pops.waiting[wanted.topic].size() >= waiting_max)
-    return make_error(errc::system_busy, "group " + wanted.group.value + " has "
-                                           + std::to_string(waiting_max)
-                                           + " waiting requests for messages, which is the limit");
+  const auto waiting = state.pops.waiting.find(wanted.topic);
+  if (wanted.purpose == pop_purpose::count_others || waiting == state.pops.waiting.end()
+      || waiting->second.size() < waiting_max)
+    return {};
+  return make_error(errc::system_busy, "group " + wanted.group.value + " has "
+                                         + std::to_string(waiting_max)
+                                         + " waiting requests for messages, which is the limit");
+}
+
+void add_pop(pointer self, popped_state::waiting_pop pop) {
+  auto& pops = self->state.pops;
+  auto& wanted = pop.wanted;
   wanted.count_max = std::min(wanted.count_max, pop_count_limit);
-  pops.last_pop = self->clock().now();
   forget_popped(self, wanted.topic, wanted.queues); // the topic may have lost some
   const bool takes = wanted.purpose == pop_purpose::take;
   if (auto& filter = pops.filters[wanted.topic];
       filter != wanted.filter && (takes || wanted.filter != message_filter{})) {
     filter = wanted.filter;
     for (const auto& [queue, of] : queues_in(pops, wanted.topic))
-      of->content.drop_unused();
+      of->content().drop_unused();
   }
   for (const auto& [queue, of] : queues_in(pops, wanted.topic))
-    if (takes && !wanted.is_handover) of->content.repeat(wanted.attempt);
-  auto promise = self->make_response_promise<popped_messages>();
+    if (takes && !wanted.is_handover) of->content().repeat(wanted.attempt);
   const auto topic = wanted.topic;
-  const auto until = pops.last_pop + std::max(wanted.suspend, std::chrono::milliseconds{0});
+  const auto now = self->clock().now();
+  const auto until = pop.until = now + std::max(wanted.suspend, std::chrono::milliseconds{0});
+  pop.number = ++pops.last_number;
   auto& waiting = pops.waiting[topic];
-  const bool has_turn = waiting.empty() || !are_alike(pops, waiting.back().wanted, wanted);
-  waiting.push_back({std::move(wanted), promise, until, ++pops.last_number});
-  if (!has_turn && until > pops.last_pop)
+  const bool has_turn = waiting.empty() || !are_alike(pops, waiting.back(), pop);
+  waiting.push_back(std::move(pop));
+  if (!has_turn && until > now)
     remind_by(self, topic, until); // behind others
   else
-    serve(self, topic);
+    serve_pops(self, topic);
+}
+
+caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
+  auto& pops = self->state.pops;
+  if (auto refused = check_new_pop(self->state, wanted)) return refused;
+  if (!pops.lite.topic.value.empty())
+    refuse_pops(self, std::exchange(pops.lite.topic, {}),
+                make_error(errc::invalid_parameter,
+                           "group " + wanted.group.value + " is no longer a lite group"));
+  if (auto known = answer_without_reading(self->state, wanted)) return std::move(*known);
+  if (wanted.topic.value.starts_with(light_prefix) && pops.filters.size() >= light_queues_max
+      && !pops.filters.contains(wanted.topic))
+    return make_error(errc::system_busy, "group " + wanted.group.value + " pops from "
+                                           + std::to_string(light_queues_max)
+                                           + " light queues, which is the limit");
+  pops.last_pop = self->clock().now();
+  auto promise = self->make_response_promise<popped_messages>();
+  add_pop(self, {std::move(wanted), promise});
   return promise;
 }
 
@@ -346,13 +404,15 @@ bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_poppe
   if (receipt.queue.topic.value.starts_with(light_prefix)
       && self->state.offsets.find(receipt.queue).offset == no_offset)
     return false; // never popped
-  if (lite::is_lite_receipt(receipt, request)) return lite::settle(self, receipt, request);
-  auto* of = open(self, receipt.queue, consume_from::last_offset);
+  const auto& parent = request.lite_parent;
+  const bool is_lite =
+    !parent.value.empty() && (receipt.queue.topic == parent || is_retry_topic(receipt.queue.topic));
+  auto* of = open_popped(self, receipt.queue, consume_from::last_offset, is_lite);
   if (of != nullptr && request.outcome == pop_outcome::verify)
-    return of->content.is_finished(receipt, is_own_receipt(self->state, receipt));
+    return of->content().is_finished(receipt, is_own_receipt(self->state, receipt));
   if (of == nullptr
-      || !of->content.settle(receipt, request.outcome, std::min(request.after, invisible_limit),
-                             self->clock().now()))
+      || !of->content().settle(receipt, request.outcome, std::min(request.after, invisible_limit),
+                               self->clock().now()))
     return false;
   note_change(self, *of);
   if (request.outcome == pop_outcome::hopeless) read_given_up(self, receipt.queue, receipt.offset);
@@ -367,14 +427,13 @@ caf::result<popped_settled> settle_pops(pointer self, const settle_popped& reque
   std::int32_t at = 0;
   for (const auto& receipt : request.receipts) {
     if (settle_receipt(self, receipt, request))
-      touched.insert(receipt.queue.topic);
+      touched.insert(topic_served(self->state.pops, receipt.queue.topic));
     else
       result.late.push_back(at);
     ++at;
   }
   for (const auto& topic : touched) // others of their groups may be next
-    serve(self, topic);
-  lite::serve(self);
+    serve_pops(self, topic);
   return result;
 }
 
@@ -392,26 +451,18 @@ caf::result<popped_settled> reclaim_pops(pointer self, const reclaim_popped& req
       if (std::ranges::count(*some, holder, &open_message::holder) > 0)
         saved_as_lite.emplace(stored_queue_of(saved.queue), lite_name_in(saved.queue).has_value());
   for (const auto& [queue, is_lite] : saved_as_lite)
-    if (is_meant(queue)
-        && (is_lite ? !state.pops.queues.contains(queue) : state.lite.queues.empty()))
-      is_lite ? lite::open(self, queue)
-              : static_cast<void>(open(self, queue, consume_from::last_offset));
+    if (is_meant(queue)) open_popped(self, queue, consume_from::last_offset, is_lite);
   std::map<local_queue, std::set<queue_offset>> renewed;
   for (const auto& one : request.receipts)
     renewed[one.queue].insert(one.offset);
-  const auto reclaim = [&](auto& queues) {
-    for (auto& [queue, of] : queues)
-      if (is_meant(queue)) of.content.reclaim(holder, renewed[queue]);
-  };
-  reclaim(state.pops.queues);
-  reclaim(state.lite.queues);
+  for (auto& [queue, of] : state.pops.queues)
+    if (is_meant(queue)) of.content().reclaim(holder, renewed[queue]);
   return popped_settled{};
 }
 
 void wake_pops(pointer self) {
   for (const auto& [topic, waiting] : self->state.pops.waiting)
     self->send(self, look_at_popped{topic, self->clock().now()});
-  if (!self->state.lite.waiting.empty()) self->send(self, look_at_lite{});
 }
 
 void look_at_pops(pointer self, const look_at_popped& reminder) {
@@ -419,7 +470,7 @@ void look_at_pops(pointer self, const look_at_popped& reminder) {
   if (const auto last = known.find(reminder.topic);
       last != known.end() && last->second == reminder.at)
     known.erase(last);
-  serve(self, reminder.topic);
+  serve_pops(self, reminder.topic);
 }
 
 } // namespace cafmq::consumers

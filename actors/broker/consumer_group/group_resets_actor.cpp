@@ -5,10 +5,10 @@
 
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
-#include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/rules/confirmation.hpp"
+#include "actors/rules/lite_rules.hpp"
 #include "actors/rules/queue_allocation.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -73,11 +73,12 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
                           + " assigns its queues itself; stop it first, or let it seek");
   for (const auto& position : request.positions)
     state.resets.insert_or_assign(position.queue, position.offset);
-  const auto lite_queues = lite::known_queues(state);
   for (const auto& position : request.positions) {
-    const auto& earlier = state.parts.popped;
-    if (state.pops.queues.contains(position.queue) || lite_queues.contains(position.queue)
-        || std::ranges::find(earlier, position.queue, &pop_progress::queue) != earlier.end())
+    const auto is_here = [&](const auto& one) {
+      return stored_queue_of(one.queue) == position.queue;
+    };
+    if (state.pops.queues.contains(position.queue)
+        || std::ranges::any_of(state.parts.popped, is_here))
       end_popping(self, position.queue);
     // Its member hears of it, and claims the queue again to go on there.
     if (state.resets.contains(position.queue)) tell(self, state.owners.revoke(position.queue));

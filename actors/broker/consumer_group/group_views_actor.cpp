@@ -77,8 +77,9 @@ queue_bounds bounds_for_group(const consumer_group_state& state, const local_que
   if (committed == no_offset || committed >= bounds.min) return bounds;
   const auto& saved = state.parts.popped;
   pop_progress popped;
-  if (const auto open = state.pops.queues.find(queue); open != state.pops.queues.end()) {
-    popped = open->second.content.progress(queue, {}, 0);
+  if (const auto open = state.pops.queues.find(queue);
+      open != state.pops.queues.end() && open->second.whole() != nullptr) {
+    popped = open->second.whole()->progress(queue, {}, 0);
     popped.unsaved_epoch = open->second.unsaved.epoch_for(popped.next, 0);
   } else if (const auto known = std::ranges::find(saved, queue, &pop_progress::queue);
              known != saved.end()) {
@@ -199,8 +200,8 @@ unfinished_messages unfinished_before(const consumer_group_state& state, const l
   if (std::min(std::max(state.offsets.find(queue).offset, bounds.min), bounds.max) >= end)
     return {};
   const auto open = state.pops.queues.find(queue);
-  auto groups =
-    open == state.pops.queues.end() ? std::nullopt : open->second.content.unfinished_before(end);
+  const auto* whole = open == state.pops.queues.end() ? nullptr : open->second.whole();
+  auto groups = whole == nullptr ? std::nullopt : whole->unfinished_before(end);
   return groups ? unfinished_messages{false, std::move(*groups)} : unfinished_messages{true};
 }
 

@@ -13,7 +13,7 @@ namespace cafmq {
 
 lite_queue::entry lite_queue::update(entry known) {
   const auto& [name, one] = *known;
-  if (!one.is_empty() && one.is_wanted && !is_out(one))
+  if (!one.is_empty() && one.is_wanted)
     ready_.insert(name);
   else
     ready_.erase(name);
@@ -21,38 +21,57 @@ lite_queue::entry lite_queue::update(entry known) {
   return one.is_empty() && one.from <= next_ ? backlogs_.erase(known) : std::next(known);
 }
 
-void lite_queue::note_visible(const delivery_table::offsets& messages) {
-  for (const auto offset : messages)
-    update(backlogs_.find(delivered_.at(offset)));
+void lite_queue::note_released(const delivery_table::offsets& messages) {
+  for (const auto offset : messages) {
+    const auto known = backlogs_.find(admitted_.at(offset));
+    if (!open_.contains(offset)) {
+      admitted_.erase(offset);
+      known->second.pending.erase(known->second.pending.begin());
+    }
+    update(known);
+  }
+}
+
+void lite_queue::admit_first(entry known) {
+  const auto first = known->second.pending.front();
+  if (admitted_.emplace(first, known->first).second) open_.restore({first}, {}, 0);
+  if (const auto record = cache_.find(first); record != cache_.end()) again_.insert(*record);
+  awaited_.insert(first);
 }
 
 void lite_queue::forget_delivery(entry known) {
   if (known->second.pending.empty()) return;
-  open_.finish(known->second.pending.front());
-  delivered_.erase(known->second.pending.front());
-}
-
-void lite_queue::drop_first(entry known) {
-  forget_delivery(known);
-  known->second.pending.erase(known->second.pending.begin());
+  const auto first = known->second.pending.front();
+  open_.finish(first);
+  again_.erase(first);
+  admitted_.erase(first);
 }
 
 // -- subscribers ----------------------------------------------------------------------------------
 
-lite_queue::names lite_queue::ready(const std::function<bool(std::string_view)>& has_subscriber) {
-  std::vector<std::pair<queue_offset, std::string_view>> by_age;
+void lite_queue::offer(const subscribers_of& subscribers, const std::set<client_id>& waiting) {
+  awaited_.clear();
+  offers_.clear();
+  gaps_.clear();
   std::erase_if(ready_, [&](std::string_view name) {
-    auto& one = backlogs_.find(name)->second;
-    one.is_wanted = has_subscriber(name);
-    if (one.is_wanted) by_age.emplace_back(one.oldest(), name);
-    return !one.is_wanted;
+    const auto known = backlogs_.find(name);
+    auto& one = known->second;
+    if (is_out(one)) return true;
+    const auto* members = subscribers(name);
+    one.is_wanted = members != nullptr;
+    if (members == nullptr) return true;
+    for (const auto& member : *members) {
+      if (!waiting.contains(member)) continue;
+      if (one.needs_search()) {
+        gaps_.push_back(one.from);
+        break;
+      }
+      admit_first(known);
+      offers_[member.value].insert(one.oldest());
+    }
+    return false;
   });
-  std::ranges::sort(by_age);
-  names result;
-  result.reserve(by_age.size());
-  for (const auto& one : by_age)
-    result.push_back(one.second);
-  return result;
+  std::erase_if(again_, [this](const auto& one) { return !awaited_.contains(one.first); });
 }
 
 void lite_queue::resume(std::string_view name) {
@@ -88,50 +107,21 @@ void lite_queue::seek(const std::string& name, const sync_lite_topics& request,
 
 // -- deliveries -----------------------------------------------------------------------------------
 
-popped_messages lite_queue::give(const names& offered, delivery_table::response to) {
-  for (const auto name : offered) {
-    const auto known = backlogs_.find(name);
-    const auto& one = known->second;
-    const auto record = cache_.find(one.oldest());
-    if (one.pending.empty() || one.needs_search() || is_out(one) || record == cache_.end()
-        || !open_.may_go(to, 0, record->first))
-      continue;
-    if (!to.has_room(record->second.bytes)) break;
-    open_.deliver(to, record->first, record->second.bytes, 0);
-    delivered_.emplace(record->first, known->first);
-    update(known);
-  }
-  auto result = to.take(history_, since_);
-  result.queue = queue_;
-  return result;
+bool lite_queue::can_fill(const response& to) const {
+  const auto theirs = offers_.find(to.wanted.client);
+  return theirs != offers_.end() && std::ranges::any_of(theirs->second, [&](queue_offset one) {
+           return again_.contains(one) && open_.may_go(to, 0, one);
+         });
 }
 
-popped_messages lite_queue::give(const names& offered, const pop_messages& wanted, time_point now) {
-  return give(offered, {delivery_table::terms_of(wanted, true), now});
+void lite_queue::fill(response& to) {
+  if (const auto theirs = offers_.find(to.wanted.client); theirs != offers_.end())
+    for (const auto offset : theirs->second)
+      if (!give_again(to, offset)) return;
 }
 
-std::vector<popped_messages> lite_queue::give_dead(const names& offered,
-                                                   std::int32_t deliveries_max, time_point now) {
-  std::vector<popped_messages> result;
-  for (const auto name : offered)
-    if (open_.is_dead(backlogs_.find(name)->second.oldest(), deliveries_max))
-      if (auto dead = give({name}, {delivery_table::dead_letter_terms(), now}); dead.count > 0)
-        result.push_back(std::move(dead));
-  return result;
-}
-
-bool lite_queue::settle(const pop_receipt& receipt, pop_outcome outcome,
-                        std::chrono::milliseconds after, time_point now) {
-  if (receipt.since < since_ || !open_.settle(receipt, outcome, after, now)) return false;
-  const auto known = backlogs_.find(delivered_.at(receipt.offset));
-  if (outcome == pop_outcome::done) drop_first(known);
-  update(known);
-  return true;
-}
-
-bool lite_queue::is_finished(const pop_receipt& receipt, bool is_own) const {
-  const auto offset = receipt.offset;
-  if (receipt.since < since_ || offset >= next_) return false;
+bool lite_queue::has_passed(queue_offset offset, bool is_own) const {
+  if (offset >= next_) return false;
   return std::ranges::none_of(backlogs_, [&](const auto& known) {
     const auto& one = known.second;
     return std::ranges::binary_search(one.pending, offset)
@@ -142,7 +132,7 @@ bool lite_queue::is_finished(const pop_receipt& receipt, bool is_own) const {
 // -- upkeep ---------------------------------------------------------------------------------------
 
 bool lite_queue::trim(queue_offset first, wall_time_ms idle_before) {
-  drop_cache();
+  drop_unused();
   bool is_changed = false;
   for (auto known = backlogs_.begin(); known != backlogs_.end(); known = update(known)) {
     auto& one = known->second;
@@ -178,7 +168,7 @@ void lite_queue::save(std::vector<pop_progress>& to, time_point now, wall_time_m
 
 lite_queue::lite_queue(const pop_progress& begin, const std::vector<pop_progress>& saved,
                        queue_offset end, time_point now, wall_time_ms wall)
-    : queue_(begin.queue), since_(begin.since), next_(begin.committed()) {
+    : delivery_queue(begin.since, begin.committed()), queue_(begin.queue) {
   const auto offset = next_;
   const auto scan = std::ranges::find(saved, lite_progress_key(queue_, {}), &pop_progress::queue);
   const auto is_ahead = [&](const pop_progress& one) { return one.committed() > offset; };
@@ -206,7 +196,7 @@ void lite_queue::load(std::string_view name, const pop_progress& saved, queue_of
   one.from = std::max(saved.next, committed);
   if (saved.open.empty() || saved.open.front().offset < committed) return;
   const auto& message = saved.open.front();
-  if (!delivered_.emplace(message.offset, known->first).second) { // the replicas had diverged
+  if (!admitted_.emplace(message.offset, known->first).second) { // the replicas had diverged
     one.from = std::min(one.from, message.offset);
     return;
   }

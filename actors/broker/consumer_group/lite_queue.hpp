@@ -7,13 +7,11 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
-#include "actors/broker/consumer_group/delivery_table.hpp"
+#include "actors/broker/consumer_group/delivery_queue.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/lite.hpp"
 #include "messages/replication.hpp"
@@ -22,8 +20,8 @@ namespace cafmq {
 
 /// A lite group's progress in one queue of the parent topic. It scans the queue once, and keeps a
 /// backlog for each lite topic with unfinished messages. A lite topic without one is finished up to
-/// the scan position, so it costs nothing. Only the first message of a backlog is given out, and
-/// is then in the `delivery_table`.
+/// the scan position, so it costs nothing. The first message of a backlog enters the table when
+/// a subscriber waits for it.
 ///
 /// It is saved as several `pop_progress`, under `lite_progress_key`:
 ///
@@ -33,11 +31,10 @@ namespace cafmq {
 ///          given out, or before    newest message            newest message        that is out
 ///
 /// So a union of two replicas' entries, with the higher values of both, loses no message.
-class lite_queue {
+class lite_queue final : public delivery_queue {
 public:
-  using time_point = std::chrono::steady_clock::time_point;
-  /// Views of names in this object. They are valid until a function adds or finishes messages.
-  using names = std::vector<std::string_view>;
+  /// Of a lite topic. Null: it has none.
+  using subscribers_of = std::function<const std::set<client_id>*(std::string_view)>;
 
   /// The scan waits while there are this many backlogs (RocketMQ: maxLmqConsumeQueueNum).
   static constexpr std::size_t backlogs_max = 20'000;
@@ -54,9 +51,9 @@ public:
 
   // -- subscribers --------------------------------------------------------------------------------
 
-  /// Lite topics that have a backlog and no message out, oldest first. One without a subscriber is
-  /// left out from now on, until `resume`.
-  names ready(const std::function<bool(std::string_view)>& has_subscriber);
+  /// Says who waits. Call it before `give` and `next_again`, whenever anything has changed. A lite
+  /// topic without a subscriber is left out from now on, until `resume`.
+  void offer(const subscribers_of& subscribers, const std::set<client_id>& waiting);
   void resume(std::string_view name);
   bool has_room_for(std::size_t backlogs) const;
   /// Pre: `request.start` is not `last`.
@@ -65,47 +62,15 @@ public:
 
   // -- reading ------------------------------------------------------------------------------------
 
-  enum class reading : std::uint8_t {
-    scan,   ///< messages that are new to the group
-    fetch,  ///< first messages of backlogs, whose records are not cached
-    search, ///< for backlogs whose offsets are used up
-  };
-  struct range {
-    queue_offset from;
-    std::int32_t count = 0;
-  };
-  /// `offered`: those of `ready` that a member waits for.
-  std::optional<range> next_read(reading kind, const names& offered);
-  /// False: it has brought no progress.
-  bool take(reading kind, const range& asked, const pulled_messages& found);
-  std::size_t cached_bytes() const { return cached_bytes_; }
-  /// The messages are fetched again when they are needed.
-  void drop_cache() {
-    cache_.clear();
-    cached_bytes_ = 0;
-  }
+  std::optional<wish> next_new() const override;
+  std::optional<wish> next_again() const override;
+  void take_again(const wish& asked, const pulled_messages& found, time_point now) override;
+  std::int64_t read_mark() const override { return reads_; }
+  void drop_unused() override;
+  void drop_blocked() override { drop_cache(); }
   queue_offset scanned() const { return next_; }
   /// The scan waits for a backlog to end.
   bool is_full() const { return is_blocked_ && !has_room_for(1); }
-
-  // -- deliveries ---------------------------------------------------------------------------------
-
-  void repeat(std::uint32_t attempt) { note_visible(open_.repeat(attempt)); }
-  void reclaim(std::uint32_t holder, const std::set<queue_offset>& except) {
-    note_visible(open_.reclaim(holder, except));
-  }
-  popped_messages give(const names& offered, const pop_messages& wanted, time_point now);
-  /// Messages that have used up their deliveries or are hopeless, one in each result.
-  std::vector<popped_messages> give_dead(const names& offered, std::int32_t deliveries_max,
-                                         time_point now);
-  /// False: the message is finished, or somebody else has it by now.
-  bool settle(const pop_receipt& receipt, pop_outcome outcome, std::chrono::milliseconds after,
-              time_point now);
-  /// As in `popped_queue`.
-  bool is_finished(const pop_receipt& receipt, bool is_own) const;
-  /// Messages whose invisible time is over come again.
-  void expire(time_point now) { note_visible(open_.expire(now)); }
-  std::optional<time_point> next_expiry() const { return open_.next_expiry(); }
 
   // -- upkeep -------------------------------------------------------------------------------------
 
@@ -113,9 +78,8 @@ public:
   /// than `idle_before`. False: the progress is the same.
   bool trim(queue_offset first, wall_time_ms idle_before);
   /// The oldest unfinished message of all lite topics.
-  queue_offset committed() const;
+  queue_offset committed() const override;
   void save(std::vector<pop_progress>& to, time_point now, wall_time_ms wall) const;
-  const queue_history& history() const { return history_; }
 
 private:
   /// The unfinished messages of a lite topic: `pending`, then those in `from`..`end`.
@@ -140,43 +104,46 @@ private:
   using backlog_map = std::map<std::string, backlog, std::less<>>;
   using entry = backlog_map::iterator;
 
-  struct cached_record {
-    byte_block block;
-    std::span<const std::uint8_t> bytes; ///< within `block`
-  };
+  void add_new(const pulled_messages& found, time_point now) override;
+  void begin_at(const pulled_messages& found) override;
+  std::size_t buffered_bytes() const override { return cached_bytes_; }
+  bool can_fill(const response& to) const override;
+  void fill(response& to) override;
+  bool has_passed(queue_offset offset, bool is_own) const override;
+  void note_released(const delivery_table::offsets& messages) override;
 
   void load(std::string_view name, const pop_progress& saved, queue_offset committed,
             queue_offset end, time_point now, wall_time_ms wall);
-  std::optional<range> next_fetch(const names& offered) const;
-  std::optional<range> next_search(const names& offered);
   void cache(const pulled_messages& found);
-  void take_scanned(const pulled_messages& found);
-  void take_fetched(const range& asked, const pulled_messages& found);
-  void take_searched(const range& asked, const pulled_messages& found);
-  void restart_at(queue_offset next);
+  void drop_cache() {
+    cache_.clear();
+    cached_bytes_ = 0;
+  }
+  void take_searched(const wish& asked, const pulled_messages& found);
 
   bool is_out(const backlog& one) const {
     return !one.pending.empty() && open_.is_hidden(one.pending.front());
   }
-  popped_messages give(const names& offered, delivery_table::response to);
-  void note_visible(const delivery_table::offsets& messages);
+  void admit_first(entry known);
   void forget_delivery(entry known);
-  void drop_first(entry known);
   /// After each change of a backlog; it may remove it. Returns the next one.
   entry update(entry known);
 
   local_queue queue_;
-  wall_time_ms since_ = 0;
-  queue_offset next_; ///< the scan position
   bool is_blocked_ = false;
-  queue_history history_;
   backlog_map backlogs_;
-  std::set<std::string_view> ready_;
-  delivery_table open_;
-  std::map<queue_offset, std::string_view> delivered_; ///< the lite topics of its messages
-  std::map<queue_offset, cached_record> cache_;
+  std::set<std::string_view> ready_;                  ///< that may have a message for a subscriber
+  std::map<queue_offset, std::string_view> admitted_; ///< the lite topics of the table's messages
+  std::map<queue_offset, pulled_record> cache_;
   std::size_t cached_bytes_ = 0;
+  std::int64_t reads_ = 0;
+  std::uint32_t rereads_ = 0;
   std::uint32_t searches_ = 0;
+
+  // As of the last `offer`.
+  std::set<queue_offset> awaited_;
+  std::map<std::string, std::set<queue_offset>, std::less<>> offers_; ///< by member
+  std::vector<queue_offset> gaps_;
 };
 
 } // namespace cafmq

@@ -11,8 +11,7 @@ namespace cafmq {
 
 namespace {
 
-constexpr std::int32_t lite_read_count = 1'024;
-/// A fetch also brings these neighbours, which are likely to be needed next.
+/// A read of first messages also brings these neighbours, which are likely to be needed next.
 constexpr std::int32_t lite_read_ahead = 32;
 constexpr std::size_t lite_cache_bytes_max = std::size_t{2} * 1024 * 1024;
 
@@ -33,69 +32,49 @@ bool lite_queue::backlog::add(const record_view& record) {
   return true;
 }
 
-std::optional<lite_queue::range> lite_queue::next_read(reading kind, const names& offered) {
-  if (kind == reading::fetch) return next_fetch(offered);
-  if (kind == reading::search) return next_search(offered);
+std::optional<lite_queue::wish> lite_queue::next_new() const {
   if (is_full()) return std::nullopt;
-  return range{next_, lite_read_count};
+  return wish{next_, read_at_once};
 }
 
-std::optional<lite_queue::range> lite_queue::next_fetch(const names& offered) const {
-  std::optional<range> result;
-  for (const auto name : offered) { // ascending
-    const auto& one = backlogs_.find(name)->second;
-    if (one.needs_search() || is_out(one) || cache_.contains(one.oldest())) continue;
-    if (!result) result = range{one.oldest()};
-    const auto distance = one.oldest() - result->from;
-    if (distance >= lite_read_count) break;
-    result->count = static_cast<std::int32_t>(distance) + lite_read_ahead;
-  }
-  return result;
+/// Searches take turns with the reads of first messages. A search from the oldest gap serves all
+/// gaps that it passes. It alternates with one from the newest, so that a replay of the whole queue
+/// does not hold up the other lite topics.
+std::optional<lite_queue::wish> lite_queue::next_again() const {
+  auto first = next_redeliveries(awaited_);
+  if (first) first->count += lite_read_ahead;
+  if (gaps_.empty() || !are_backlogs_readable() || (first && rereads_ % 2 == 0)) return first;
+  return wish{searches_ % 2 == 0 ? std::ranges::min(gaps_) : std::ranges::max(gaps_), read_at_once,
+              true};
 }
 
-/// A search from the oldest gap serves all gaps that it passes. It alternates with one from the
-/// newest, so that a replay of the whole queue does not hold up the other lite topics.
-std::optional<lite_queue::range> lite_queue::next_search(const names& offered) {
-  std::vector<queue_offset> gaps;
-  for (const auto name : offered)
-    if (const auto& one = backlogs_.find(name)->second; one.needs_search())
-      gaps.push_back(one.from);
-  if (gaps.empty()) return std::nullopt;
-  return range{searches_++ % 2 == 0 ? std::ranges::min(gaps) : std::ranges::max(gaps),
-               lite_read_count};
-}
-
-bool lite_queue::take(reading kind, const range& asked, const pulled_messages& found) {
-  const bool is_void = found.status == pull_status::history_changed;
-  if (kind == reading::scan) {
-    history_ = found.history;
-    if (is_void || found.status == pull_status::offset_illegal) {
-      restart_at(found.next);
-      return next_ != asked.from;
-    }
-  }
+void lite_queue::take_again(const wish& asked, const pulled_messages& found, time_point now) {
+  ++rereads_;
   // A new master hides its newest messages until its slaves have confirmed them.
-  if (is_void || found.next <= asked.from) return false;
-  history_ = found.history;
-  cache(found);
-  if (kind == reading::scan) take_scanned(found);
-  if (kind == reading::fetch) take_fetched(asked, found);
-  if (kind == reading::search) take_searched(asked, found);
-  return true;
+  const bool has_progress = found.next > asked.from && found.status != pull_status::history_changed;
+  if (has_progress) cache(found);
+  if (!asked.is_backlog) return take_redeliveries(asked, found, now);
+  ++searches_;
+  has_progress ? take_searched(asked, found) : retry_backlogs_after(now);
 }
 
 void lite_queue::cache(const pulled_messages& found) {
+  ++reads_;
   if (cached_bytes_ + found.records.size() > lite_cache_bytes_max) drop_cache();
   cached_bytes_ += found.records.size();
-  auto rest = found.records.span();
-  for_each_record(found.records.span(), [&](const record_view& record) {
-    const auto size = static_cast<std::size_t>(record.size);
-    cache_.try_emplace(record.offset, cached_record{found.records, rest.first(size)});
-    rest = rest.subspan(size);
+  for_each_pulled(found.records, [this](queue_offset offset, pulled_record record) {
+    cache_.try_emplace(offset, std::move(record));
   });
 }
 
-void lite_queue::take_scanned(const pulled_messages& found) {
+void lite_queue::drop_unused() {
+  drop_cache();
+  again_.clear();
+}
+
+void lite_queue::add_new(const pulled_messages& found, time_point) {
+  if (found.next <= next_) return;
+  cache(found);
   auto next = found.next;
   is_blocked_ = false;
   for_each_record(found.records.span(), [&](const record_view& record) {
@@ -120,23 +99,7 @@ void lite_queue::take_scanned(const pulled_messages& found) {
   next_ = next;
 }
 
-/// What did not come has expired, or the disk has damaged it.
-void lite_queue::take_fetched(const range& asked, const pulled_messages& found) {
-  const auto is_gone = [&](const backlog& one) {
-    return !one.pending.empty() && one.oldest() >= asked.from && one.oldest() < found.next
-           && !cache_.contains(one.oldest());
-  };
-  std::vector<entry> affected;
-  for (const auto name : ready_)
-    if (const auto known = backlogs_.find(name); is_gone(known->second)) affected.push_back(known);
-  for (const auto known : affected) {
-    while (is_gone(known->second))
-      drop_first(known);
-    update(known);
-  }
-}
-
-void lite_queue::take_searched(const range& asked, const pulled_messages& found) {
+void lite_queue::take_searched(const wish& asked, const pulled_messages& found) {
   const auto is_covered = [&](const backlog& one) {
     return one.has_gap() && one.from >= asked.from && one.from < found.next;
   };
@@ -157,11 +120,12 @@ void lite_queue::take_searched(const range& asked, const pulled_messages& found)
   }
 }
 
-/// The queue begins later now, ends earlier, or belongs to another topic.
-void lite_queue::restart_at(queue_offset next) {
+void lite_queue::begin_at(const pulled_messages& found) {
+  const auto next = found.next;
+  ++reads_;
   is_blocked_ = false;
   if (std::exchange(next_, next) < next) return;
-  drop_cache();
+  drop_unused();
   for (auto known = backlogs_.begin(); known != backlogs_.end(); known = update(known)) {
     auto& one = known->second;
     if (one.oldest() >= next) forget_delivery(known);

@@ -11,15 +11,17 @@ namespace cafmq::consumers {
 
 namespace {
 
-auto kind_of(const pop_messages& wanted) {
+auto kind_of(const popped_state::waiting_pop& one) {
+  const auto& wanted = one.wanted;
   const bool takes = wanted.purpose == pop_purpose::take;
-  return std::tuple{wanted.queue, takes, takes ? 0 : wanted.attempt};
+  return std::tuple{wanted.queue, takes, takes ? 0 : wanted.attempt,
+                    one.is_lite() ? wanted.client : client_id{}};
 }
 
 /// Such messages are not for the pop that has waited longest.
 bool has_reserved(popped_state& pops, const topic_name& topic) {
   return std::ranges::any_of(queues_in(pops, topic),
-                             [](const auto& one) { return one.second->content.has_reserved(); });
+                             [](const auto& one) { return one.second->content().has_reserved(); });
 }
 
 popped_messages only_count(std::ptrdiff_t count) {
@@ -46,7 +48,7 @@ open_queues in_order(popped_state& pops, const pop_messages& wanted) {
 bool may_have_more(const consumer_group_state& state, const local_queue& queue,
                    const popped_state::one_queue& of, std::uint64_t pop_number) {
   if (is_being_read(of)) return true;
-  const auto unread = of.content.next_new();
+  const auto unread = of.content().next_new();
   return unread && of.empty_for < pop_number && unread->from < state.parts.bounds(queue).max;
 }
 
@@ -56,16 +58,16 @@ pop_attempt give_from(pointer self, popped_state::waiting_pop& one, const open_q
                       const popped_queue::terms& terms) {
   const auto& wanted = one.wanted;
   for (const auto& [queue, of] : queues) {
-    if (wanted.order == pop_order::in_runs
-        && !of->content.has_run(wanted.count_max, of->empty_for >= one.number))
+    if (wanted.order == pop_order::in_runs && of->whole() != nullptr
+        && !of->whole()->has_run(wanted.count_max, of->empty_for >= one.number))
       continue;
-    auto messages = of->content.give(terms, self->clock().now());
+    auto messages = of->content().give(terms, self->clock().now());
     if (messages.count > 0) {
       messages.queue = *queue;
       note_pop(self, *of, messages);
       const auto repeated = messages.count - std::ranges::count(messages.deliveries, 1);
       if (repeated > 0) self->state.pops.redelivered.add(repeated, self->clock().now());
-      one.promise.deliver(self->state.parts.reads.responses.charged(std::move(messages)));
+      one.respond(self->state.parts.reads.responses.charged(std::move(messages)));
       return pop_attempt::answered;
     }
     if (wanted.is_by_priority && may_have_more(self->state, *queue, *of, one.number))
@@ -77,12 +79,13 @@ pop_attempt give_from(pointer self, popped_state::waiting_pop& one, const open_q
 /// False: there is nothing for it now.
 bool answer_one(pointer self, popped_state::waiting_pop& one) {
   const auto& wanted = one.wanted;
-  auto terms = delivery_table::terms_of(wanted, wanted.order == pop_order::one_by_one);
+  auto terms =
+    delivery_table::terms_of(wanted, wanted.order == pop_order::one_by_one || one.is_lite());
   const auto queues = in_order(self->state.pops, wanted);
   if (wanted.purpose == pop_purpose::look) {
-    const auto is_ready = [&](const auto& open) { return open.second->content.has_ready(terms); };
+    const auto is_ready = [&](const auto& open) { return open.second->content().has_ready(terms); };
     if (std::ranges::none_of(queues, is_ready)) return false;
-    one.promise.deliver(only_count(1));
+    one.respond(only_count(1));
     return true;
   }
   if (wanted.is_by_priority && wanted.takes_retries_last && wanted.order == pop_order::none) {
@@ -101,6 +104,9 @@ open_queues queues_in(popped_state& pops, const topic_name& topic) {
   for (auto i = pops.queues.lower_bound({topic, {0}});
        i != pops.queues.end() && i->first.topic == topic; ++i)
     found.emplace_back(&i->first, &i->second);
+  if (topic != pops.lite.topic || topic == pops.lite.retries) return found;
+  for (const auto& one : queues_in(pops, pops.lite.retries))
+    if (one.second->lite() != nullptr) found.push_back(one);
   return found;
 }
 
@@ -108,8 +114,9 @@ bool is_being_read(const popped_state::one_queue& of) {
   return of.is_reading_again || of.reads == popped_state::reading::what_is_there;
 }
 
-bool are_alike(popped_state& pops, const pop_messages& one, const pop_messages& other) {
-  return kind_of(one) == kind_of(other) && !has_reserved(pops, one.topic);
+bool are_alike(popped_state& pops, const popped_state::waiting_pop& one,
+               const popped_state::waiting_pop& other) {
+  return kind_of(one) == kind_of(other) && !has_reserved(pops, one.wanted.topic);
 }
 
 std::optional<popped_messages> answer_without_reading(const consumer_group_state& state,
@@ -137,9 +144,9 @@ void answer_waiting(pointer self, std::deque<popped_state::waiting_pop>& waiting
     waiting.pop_front();
   if (waiting.empty()) return;
   const bool asks_all = has_reserved(self->state.pops, waiting.front().wanted.topic);
-  std::set exhausted{kind_of(waiting.front().wanted)};
+  std::set exhausted{kind_of(waiting.front())};
   std::erase_if(waiting, [&](auto& one) {
-    const auto kind = kind_of(one.wanted);
+    const auto kind = kind_of(one);
     if (!asks_all && exhausted.contains(kind)) return false;
     if (answer_one(self, one)) return true;
     exhausted.insert(kind);

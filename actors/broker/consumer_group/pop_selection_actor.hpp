@@ -13,13 +13,15 @@ namespace cafmq::consumers {
 
 using open_queues = std::vector<std::pair<const local_queue*, popped_state::one_queue*>>;
 
-/// The queues of a topic that are popped, in their order.
+/// The queues of a topic that are popped, in their order. For lite topics also those of the
+/// retries.
 open_queues queues_in(popped_state& pops, const topic_name& topic);
 
 bool is_being_read(const popped_state::one_queue& of);
 
 /// While there is nothing for one of them, there is nothing for the other.
-bool are_alike(popped_state& pops, const pop_messages& one, const pop_messages& other);
+bool are_alike(popped_state& pops, const popped_state::waiting_pop& one,
+               const popped_state::waiting_pop& other);
 
 /// For requests that take no messages. A look does not decide where a new group starts.
 std::optional<popped_messages> answer_without_reading(const consumer_group_state& state,

@@ -10,8 +10,20 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq::consumers {
+
+void popped_state::waiting_pop::respond(popped_messages messages) {
+  if (auto* of_lite = std::get_if<lite_promise>(&promise))
+    of_lite->deliver(popped_lite{std::move(messages)});
+  else
+    std::get<0>(promise).deliver(std::move(messages));
+}
+
+void popped_state::waiting_pop::refuse(const caf::error& why) {
+  std::visit([&](auto& one) { one.deliver(why); }, promise);
+}
 
 const group_member& popping_members() {
   static const group_member who{{"members that pop"}, 0};
@@ -57,7 +69,7 @@ void commit_popped(pointer self, const local_queue& queue, queue_offset committe
 }
 
 void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
-                       const topic_name& lite_parent) {
+                       bool is_lite) {
   const auto offset = check_record(dead.records.span()).record.offset;
   const auto delivery = dead.deliveries.front();
   return_messages letter;
@@ -66,7 +78,8 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
   letter.failures = delivery - 1; // this delivery is ours
   letter.delay_level = -1;
   settle_popped done{letter.group, {{queue, dead.history, dead.since, offset, delivery}}};
-  done.lite_parent = lite_parent;
+  if (is_lite)
+    done.lite_parent = is_retry_topic(queue.topic) ? self->state.pops.lite.topic : queue.topic;
   make_request(self, self->state.parts.host, caf::infinite, std::move(letter))
     .then([=](const send_receipt&) { settle_pops(self, done); },
           [=](const caf::error& why) {
@@ -117,15 +130,12 @@ void end_pops_of(pointer self, const client_id& client, const topic_name& topic)
   for (auto& [name, waiting] : self->state.pops.waiting)
     end_pops_if(waiting, is_theirs);
   std::erase_if(self->state.pops.waiting, [](const auto& one) { return one.second.empty(); });
-  end_pops_if(self->state.lite.waiting, is_theirs);
 }
 
 void end_waiting_pops(pointer self) {
   for (auto& [topic, waiting] : std::exchange(self->state.pops.waiting, {}))
     for (auto& one : waiting)
-      one.promise.deliver(popped_messages{});
-  for (auto& one : std::exchange(self->state.lite.waiting, {}))
-    one.promise.deliver(popped_lite{});
+      one.respond();
 }
 
 void refuse_pops(pointer self, const topic_name& topic, const caf::error& why) {
@@ -133,7 +143,7 @@ void refuse_pops(pointer self, const topic_name& topic, const caf::error& why) {
   const auto found = waiting.extract(topic);
   if (found.empty()) return;
   for (auto& one : found.mapped())
-    one.promise.deliver(why);
+    one.refuse(why);
 }
 
 } // namespace cafmq::consumers

@@ -5,7 +5,7 @@
 
 namespace cafmq::consumers {
 
-// What pops of whole topics and pops of lite topics have in common.
+// Single steps in serving pops.
 
 /// Members that pop have no queues of their own; they are shown as their owner together.
 const group_member& popping_members();
@@ -29,7 +29,7 @@ inline bool is_own_receipt(const consumer_group_state& state, const pop_receipt&
 
 /// Stores the one message in `dead` with the dead letters, and then settles it.
 void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
-                       const topic_name& lite_parent = {});
+                       bool is_lite);
 
 /// A read of the group for its pops. `history`: of the open queue, which may not know it yet.
 pull_messages pull_for_pops(const consumer_group_state& state, const local_queue& queue,
@@ -42,11 +42,11 @@ void read_for_pops(pointer self, pull_messages pull, const on_read& done,
                    const std::function<void(const caf::error&)>& failed);
 
 /// These waiting pops get an empty response.
-template <class Waiting, class Predicate>
-void end_pops_if(std::deque<Waiting>& waiting, Predicate ends) {
-  std::erase_if(waiting, [&](Waiting& one) {
+template <class Predicate>
+void end_pops_if(std::deque<popped_state::waiting_pop>& waiting, Predicate ends) {
+  std::erase_if(waiting, [&](auto& one) {
     if (!ends(one)) return false;
-    one.promise.deliver(typename Waiting::reply{});
+    one.respond();
     return true;
   });
 }

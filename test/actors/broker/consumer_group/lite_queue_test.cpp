@@ -39,15 +39,37 @@ TEST_CASE("lite_queue: suspending and repeating do not count; failing leads to t
   CHECK(s.pop(7).empty());
   s.now += 5s;
   s.queue.expire(s.now);
-  CHECK(s.queue.give_dead(s.ready(), 1, s.now).empty());
+  s.offer();
+  CHECK(s.queue.give_dead(1, s.now).count == 0);
   CHECK(s.pop() == offsets{0});
   CHECK(s.deliveries.at(0) == 1);
   CHECK(s.settle(0, pop_outcome::again));
-  CHECK(s.queue.give_dead(s.ready(), 2, s.now).empty());
-  CHECK(s.queue.give_dead(s.ready(), 1, s.now).size() == 1);
+  s.offer();
+  CHECK(s.queue.give_dead(2, s.now).count == 0);
+  CHECK(s.queue.give_dead(1, s.now).count == 1);
   CHECK(s.pop().empty());
   CHECK(s.settle(0, pop_outcome::done, 2));
   CHECK(s.pop() == offsets{1});
+}
+
+TEST_CASE("lite_queue: a member gets its own lite topics, whatever was read for others") {
+  parent_stage s{{"a", "b"}};
+  s.catch_up();
+  const std::set<client_id> one{{"one"}}, two{{"two"}};
+  const auto subscribers = [&](std::string_view name) { return name == "a" ? &one : &two; };
+  s.subscribe({"a", "b"});
+  s.queue.offer(subscribers, one);
+  CHECK(s.queue.has_ready({.client = "one"}));
+  CHECK_FALSE(s.queue.has_ready({.client = "two"}));
+  s.queue.set_memory_tight(true);
+  s.queue.drop_blocked();
+  s.queue.offer(subscribers, two);
+  const auto asked = s.queue.next_again();
+  REQUIRE(asked);
+  s.queue.take_again(*asked, s.read(*asked), s.now);
+  CHECK(s.queue.give({.client = "one"}, s.now).count == 0);
+  CHECK(s.queue.give({.client = "two"}, s.now).count == 1);
+  CHECK(s.settle(1));
 }
 
 TEST_CASE("lite_queue: a restart keeps deliveries and backlogs, and does not scan again") {
@@ -99,7 +121,7 @@ TEST_CASE("lite_queue: in any order of steps each message is finished once, in o
       if (action == 2) s.subscribe({name, all[random() % all.size()]});
       if (action == 3) random() % 2 == 0 ? s.restart() : static_cast<void>(s.queue.trim({0}, 0));
       if (action == 4) s.now += 40s;
-      if (action >= 5 && action < 8) s.read_once(static_cast<reading>(action - 5));
+      if (action >= 5 && action < 8) s.read_once(action == 5);
       if (action < 8) continue;
       const auto given = s.give();
       for (std::size_t i = 0; i < given.size(); ++i)

@@ -10,7 +10,6 @@ namespace cafmq::test::lite {
 
 using offsets = std::vector<std::int64_t>;
 using names = std::vector<std::string>;
-using reading = lite_queue::reading;
 
 inline constexpr wall_time_ms wall = 1'000'000;
 
@@ -18,7 +17,7 @@ inline constexpr wall_time_ms wall = 1'000'000;
 struct parent_stage {
   explicit parent_stage(names lite_topics = {}) : topics(std::move(lite_topics)) {}
 
-  pulled_messages read(const lite_queue::range& asked) const {
+  pulled_messages read(const lite_queue::wish& asked) const {
     pulled_messages found;
     found.max = {std::ssize(topics)};
     if (asked.from < first) {
@@ -50,13 +49,23 @@ struct parent_stage {
     return topics.at(static_cast<std::size_t>(offset));
   }
 
-  lite_queue::names ready() {
-    return queue.ready([&](std::string_view name) { return std::ranges::count(wanted, name) > 0; });
+  void offer() {
+    const std::set<client_id> members{{"member"}};
+    queue.offer(
+      [&](std::string_view name) {
+        return std::ranges::count(wanted, name) > 0 ? &members : nullptr;
+      },
+      members);
   }
 
-  bool read_once(reading kind) {
-    const auto asked = queue.next_read(kind, ready());
-    return asked && queue.take(kind, *asked, read(*asked));
+  /// False: it has brought no progress.
+  bool read_once(bool is_new) {
+    offer();
+    const auto asked = is_new ? queue.next_new() : queue.next_again();
+    const auto before = queue.read_mark();
+    if (asked)
+      is_new ? queue.take_new(*asked, read(*asked)) : queue.take_again(*asked, read(*asked), now);
+    return queue.read_mark() != before;
   }
 
   void subscribe(names all) {
@@ -66,16 +75,15 @@ struct parent_stage {
   }
 
   void catch_up() {
-    while (read_once(reading::scan) || read_once(reading::search) || read_once(reading::fetch))
+    while (read_once(true) || read_once(false))
       ++reads;
   }
 
   offsets give(std::uint32_t attempt = 0) {
-    pop_messages terms;
-    terms.attempt = attempt;
     queue.expire(now);
     queue.repeat(attempt);
-    const auto given = queue.give(ready(), terms, now);
+    offer();
+    const auto given = queue.give({.attempt = attempt, .client = "member"}, now);
     deliveries = given.deliveries;
     offsets result;
     for_each_record(given.records.span(),
