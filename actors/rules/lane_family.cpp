@@ -6,6 +6,7 @@
 #include "config/planted_bug.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/filter/filter_token.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -26,16 +27,17 @@ std::int32_t percentile_of(std::string_view lane, std::string_view key) {
 /// order; else by the first key, else by the id.
 std::int32_t percentile_in(const lane_period& period, const group_name& lane, queue_id queue,
                            std::string_view properties) {
-  auto key = find_property(properties, property::sharding_key);
+  std::string_view key, keys, id;
+  for_each_property(properties, [&](std::string_view name, std::string_view value) {
+    if (name == property::sharding_key) key = value;
+    if (name == property::keys) keys = value;
+    if (name == property::unique_key) id = value;
+  });
   // Each step is near the golden ratio, so that few queues are spread evenly.
   if (key.empty() && period.keeps_queues)
     return (percentile_of(lane.value, {}) + queue.value % 100 * 61) % 100;
-  if (key.empty()) {
-    key = find_property(properties, property::keys);
-    key = key.substr(0, key.find(' '));
-  }
-  return percentile_of(lane.value,
-                       key.empty() ? find_property(properties, property::unique_key) : key);
+  if (key.empty()) key = keys.substr(0, keys.find(' '));
+  return percentile_of(lane.value, key.empty() ? id : key);
 }
 
 void parse_filters(lane_family& family) {
@@ -96,6 +98,22 @@ std::string conflict_in_family(const lane_family& family, const group_name& grou
     return "messages from before the last " + std::to_string(lane_family::periods_max)
            + " changes of lanes are unfinished; let the consumers catch up, or close the lane";
   return {};
+}
+
+bool keeps_group_order(const group_settings& group) {
+  return group.consume_orderly || group.observed.is_ordered;
+}
+
+void note_order(lane_family& family, const std::map<group_name, group_settings>& groups) {
+  const auto parent = groups.find(family.parent);
+  family.is_ordered = family.has_ordered_parent =
+    parent != groups.end() && keeps_group_order(parent->second);
+  for (const auto& [lane, definition] : family.lanes) {
+    family.is_ordered |= keeps_group_order(groups.at(lane));
+    if (family.has_ordered_parent && parent->second.observed.is_ordered
+        && !groups.at(lane).observed.is_ordered)
+      family.unordered.insert(lane);
+  }
 }
 
 } // namespace
@@ -176,8 +194,33 @@ const group_name* lane_family::owner_of(const queue_position& place, wall_time_m
   return &parent;
 }
 
+bool lane_family::was_in_handover(const group_name& lane, const queue_position& place) const {
+  const auto id = static_cast<std::size_t>(place.queue.id.value);
+  for (const auto* topics : {&history.topics, &history.retired})
+    if (const auto known = topics->find(place.queue.topic); known != topics->end())
+      if (const auto* period = period_at(known->second.periods, place.queue.id, place.offset)) {
+        const auto starts = period->handed_over.find(lane);
+        return starts != period->handed_over.end() && id < starts->second.size()
+               && starts->second[id] <= place.offset.value;
+      }
+  return false;
+}
+
+bool splits_message_groups(std::string_view filter) {
+  using type = filter_token::type;
+  for (auto read = next_token(filter, 0); read.token.is != type::end;
+       read = next_token(filter, read.next))
+    if (read.token.is == type::wrong
+        || (read.token.is == type::name && read.token.text != property::sharding_key))
+      return true;
+  return false;
+}
+
 lane_period period_for(const lane_history& history, const topic_name& topic, bool is_ordered) {
   lane_period result{history.rules};
+  if (is_ordered)
+    std::erase_if(result.rules,
+                  [](const auto& one) { return splits_message_groups(one.second.filter); });
   if (const auto known = history.subscriptions.find(topic); known != history.subscriptions.end())
     for (const auto& [lane, subscription] : known->second) {
       if (subscription.is_excluded)
@@ -220,14 +263,12 @@ lane_families families_in(const std::map<group_name, group_settings>& groups,
     if (family.lanes.empty() && family.history.rules.empty() && family.history.topics.empty())
       continue;
     family.parent = parent;
-    family.is_ordered = std::ranges::any_of(family.groups(), [&](const group_name& one) {
-      const auto known = groups.find(one);
-      return known != groups.end()
-             && (known->second.consume_orderly || known->second.observed.is_ordered);
-    });
+    note_order(family, groups);
     auto shared = before.contains(parent) ? before.at(parent) : nullptr;
     if (!shared || shared->lanes != family.lanes || shared->history != family.history
-        || shared->is_ordered != family.is_ordered) {
+        || shared->is_ordered != family.is_ordered
+        || shared->has_ordered_parent != family.has_ordered_parent
+        || shared->unordered != family.unordered) {
       parse_filters(family);
       shared = std::make_shared<const lane_family>(std::move(family));
     }
@@ -250,9 +291,13 @@ record_selector selector_for(const family_pointer& family, const topic_config& t
       const auto* period = period_at(periods, queue, offset);
       const auto& owner =
         period == nullptr ? family->parent : family->owner_of(*period, queue, properties);
-      if (period != nullptr && period->finished.contains(owner)) return false;
-      const auto start = groups.find(owner);
-      return start != groups.end() && start->second <= offset;
+      const auto is_for = [&](const group_name& group) {
+        const auto start = groups.find(group);
+        return start != groups.end() && start->second <= offset;
+      };
+      if (period == nullptr) return is_for(owner);
+      return (is_for(owner) && !period->finished.contains(owner))
+             || (period->replays(owner, queue) && is_for(family->parent));
     };
 }
 
@@ -297,6 +342,35 @@ std::string lane_conflict(const lane_families& families,
   if (own && own->parent == group) return "it has lanes, and a lane cannot have lanes";
   const auto family = families.find(lane->parent);
   return family == families.end() ? "" : conflict_in_family(*family->second, group, *lane);
+}
+
+std::string lane_order_conflict(const lane_families& families,
+                                const std::map<group_name, group_settings>& groups,
+                                const group_name& group, const group_settings& wanted) {
+  const auto lane = lane_in(wanted);
+  const auto known = families.find(lane ? lane->parent : group);
+  const auto family = known == families.end() ? nullptr : known->second;
+  const auto is_split = [](const lane_definition& one) {
+    return !one.is_closed && splits_message_groups(one.rule.filter);
+  };
+  const auto reason = "would split the message groups of FIFO and orderly consumers; select by "
+                      "percentage, or only by the property "
+                      + std::string{property::sharding_key};
+  const auto before = groups.find(group);
+  const bool becomes_fifo =
+    wanted.consume_orderly && (before == groups.end() || !before->second.consume_orderly);
+  if (lane && is_split(*lane)) {
+    const auto parent = groups.find(lane->parent);
+    const bool is_ordered = keeps_group_order(wanted) || (family && family->is_ordered)
+                            || (parent != groups.end() && keeps_group_order(parent->second));
+    if (is_ordered && (becomes_fifo || before == groups.end() || lane_in(before->second) != lane))
+      return "its filter " + reason;
+  }
+  if (!becomes_fifo || !family) return {};
+  const auto other = std::ranges::find_if(
+    family->lanes, [&](const auto& one) { return one.first != group && is_split(one.second); });
+  return other == family->lanes.end() ? ""
+                                      : "the filter of lane " + other->first.value + " " + reason;
 }
 
 } // namespace cafmq

@@ -23,7 +23,11 @@ struct lane_family {
   std::map<group_name, lane_definition> lanes{};
   lane_history history{};
   std::map<std::string, property_filter> filters{}; ///< of all periods, by their text
-  bool is_ordered = false; ///< one of its groups is FIFO, or has had ordered consumers
+  bool is_ordered = false;         ///< one of its groups is FIFO, or has had ordered consumers
+  bool has_ordered_parent = false; ///< so its lanes pop in order, too
+  /// Lanes that have never had an ordered consumer, while their parent has. Their pulls get
+  /// nothing.
+  std::set<group_name> unordered{};
 
   /// The lanes, and then the parent.
   std::vector<group_name> groups() const;
@@ -52,11 +56,17 @@ struct lane_family {
   /// The same for any stored message. Null: its period is forgotten.
   const group_name* owner_of(const queue_position& place, wall_time_ms stored,
                              std::string_view properties) const;
+  /// Whether the lane had not committed this message when its handover began.
+  bool was_in_handover(const group_name& lane, const queue_position& place) const;
 };
 using family_pointer = std::shared_ptr<const lane_family>;
 
 /// By the name of the parent, and by that of each lane.
 using lane_families = std::map<group_name, family_pointer>;
+
+/// Whether the filter of a lane can tell apart two messages of one message group. Ordered consumers
+/// would then get them in no common order.
+bool splits_message_groups(std::string_view filter);
 
 /// The rules in force, as they apply to this topic. Without offsets.
 lane_period period_for(const lane_history& history, const topic_name& topic, bool is_ordered);
@@ -90,5 +100,9 @@ std::string lane_usage_conflict(const group_description& group);
 std::string lane_conflict(const lane_families& families,
                           const std::map<group_name, group_settings>& groups,
                           const group_name& group, const group_settings& wanted);
+/// The same for a filter next to ordered consumers. A conflict that exists already is no reason.
+std::string lane_order_conflict(const lane_families& families,
+                                const std::map<group_name, group_settings>& groups,
+                                const group_name& group, const group_settings& wanted);
 
 } // namespace cafmq

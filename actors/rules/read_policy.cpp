@@ -29,7 +29,8 @@ void add_lanes(read_policy& policy, const read_facts& facts, const pull_messages
   if (!is_split_by_lanes(pull.topic, facts.config)) return;
   // A slave can have a message before it has applied the change of lanes that precedes it.
   if (facts.is_following || !family.is_settled(facts.topic)
-      || is_filter_refused(facts, pull.group, pull.filter))
+      || is_filter_refused(facts, pull.group, pull.filter)
+      || (is_for_consumer(pull) && family.unordered.contains(pull.group)))
     policy.is_held = true;
   if (policy.is_held) return;
   group_starts owners{{pull.group, {}}};

@@ -47,12 +47,24 @@ exclusion exclusion_of(const group_summary& group, const stored_place& message,
   if (owner == nullptr) return exclusion::unknown_lane;
   if (*owner != parent && was_handed_over(parent))
     return lane ? exclusion::other_lane : exclusion::none;
+  if ((!lane || *owner == group.group) && family.was_in_handover(*owner, message.position))
+    return exclusion::unknown_lane;
   if (*owner != group.group) return exclusion::other_lane;
   const bool is_skipped = std::ranges::any_of(settings.observed.skipped, [&](const auto& one) {
     return one.topic == queue.topic && one.queue == queue.id && one.from <= offset
            && offset < one.end && message.stored <= one.at;
   });
   return is_skipped ? exclusion::skipped : exclusion::none;
+}
+
+std::optional<group_name> closed_lane_of(const group_name& parent, const group_settings& settings,
+                                         const stored_place& message) {
+  const auto family = family_with(parent, decode_lane_history(settings.lane_history));
+  const auto* owner = family.owner_of(message.position, message.stored, message.properties);
+  if (owner == nullptr || !family.is_inactive(*owner)
+      || family.hands_over(*owner, message.position.queue.topic))
+    return std::nullopt;
+  return *owner;
 }
 
 void add_skipped(std::vector<skipped_range>& ranges, const std::vector<skipped_range>& more) {

@@ -27,7 +27,7 @@ enum class exclusion : std::uint8_t {
   none,
   filtered,
   other_lane,
-  unknown_lane, ///< the history of the lanes no longer has its period
+  unknown_lane, ///< its period is forgotten, or a handover may have passed over it
   skipped,
 };
 
@@ -36,6 +36,11 @@ enum class exclusion : std::uint8_t {
 exclusion exclusion_of(const group_summary& group, const stored_place& message,
                        const std::function<group_settings(const group_name&)>& settings_of,
                        const std::function<bool(const group_name&)>& was_handed_over);
+
+/// The closed lane that has consumed the message or handed it over, if it belongs to one. Such a
+/// lane keeps no offsets.
+std::optional<group_name> closed_lane_of(const group_name& parent, const group_settings& settings,
+                                         const stored_place& message);
 
 /// The group has gone on at the end of each new range. An empty one is a reset to earlier messages.
 void add_skipped(std::vector<skipped_range>& ranges, const std::vector<skipped_range>& more);

@@ -76,6 +76,10 @@ nlohmann::json json_of_periods(const std::map<topic_name, topic_periods>& topics
                          {"finished", json_of_lanes(period.finished)}};
       if (!period.subscriptions.empty()) row["subscriptions"] = json_of_lanes(period.subscriptions);
       if (period.keeps_queues) row["keepsQueues"] = true;
+      for (const auto& [lane, offsets] : period.handed_over)
+        row["handedOver"][lane.value] = offsets;
+      for (const auto& [lane, queues] : period.replayed)
+        row["replayed"][lane.value] = queues;
       entry["periods"].push_back(std::move(row));
     }
   }
@@ -84,6 +88,16 @@ nlohmann::json json_of_periods(const std::map<topic_name, topic_periods>& topics
 
 nlohmann::json optional_lane_entry(const nlohmann::json& all, const char* key) {
   return all.value(key, nlohmann::json::object());
+}
+
+template <class Numbers>
+void read_lane_numbers(const nlohmann::json& all, std::map<group_name, Numbers>& to) {
+  for (const auto& lane : all.items())
+    for (const auto& number : lane.value()) {
+      auto& numbers = to[{lane.key()}];
+      numbers.insert(numbers.end(),
+                     static_cast<typename Numbers::value_type>(lane_number_in(number)));
+    }
 }
 
 std::map<topic_name, topic_periods> lane_periods_in(const nlohmann::json& all) {
@@ -98,8 +112,11 @@ std::map<topic_name, topic_periods> lane_periods_in(const nlohmann::json& all) {
                                lane_names_in(period.at("finished")),
                                lane_subscriptions_in(optional_lane_entry(period, "subscriptions")),
                                period.value("keepsQueues", false)});
+      auto& added = topic.periods.back();
       for (const auto& offset : period.at("offsets"))
-        topic.periods.back().offsets.push_back(lane_number_in(offset));
+        added.offsets.push_back(lane_number_in(offset));
+      read_lane_numbers(optional_lane_entry(period, "handedOver"), added.handed_over);
+      read_lane_numbers(optional_lane_entry(period, "replayed"), added.replayed);
     }
   return result;
 }
@@ -137,6 +154,8 @@ std::string encode_lane_history(const lane_history& history) {
   for (const auto& [topic, lanes] : history.subscriptions)
     all["subscriptions"][topic.value] = json_of_lanes(lanes);
   if (!history.retired.empty()) all["retired"] = json_of_periods(history.retired);
+  for (const auto& [rules, since] : history.earlier)
+    all["earlier"].push_back({{"rules", json_of_lanes(rules)}, {"since", since}});
   constexpr std::size_t repeated_bytes_max = 65'536;
   std::size_t repeated_bytes = 0;
   for_each_lane_filter(all, [&](const nlohmann::json& filter) {
@@ -159,6 +178,8 @@ lane_history decode_lane_history(std::string_view text) try {
   for (const auto& one : subscriptions.items())
     result.subscriptions[{one.key()}] = lane_subscriptions_in(one.value());
   result.retired = lane_periods_in(optional_lane_entry(all, "retired"));
+  for (const auto& one : optional_lane_entry(all, "earlier"))
+    result.earlier.push_back({lane_rules_in(one.at("rules")), lane_number_in(one.at("since"))});
   return result;
 } catch (const nlohmann::json::exception&) {
   return {};

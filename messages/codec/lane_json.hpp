@@ -40,6 +40,10 @@ struct lane_period {
   std::set<group_name> finished{}; ///< lanes that have consumed or handed over all their messages
   lane_subscriptions subscriptions{};
   bool keeps_queues = false; ///< a queue's messages without a message group stay together
+  /// For traces: where each lane was in the queues when its handover began.
+  std::map<group_name, std::vector<std::int64_t>> handed_over{};
+  /// The queues in which the parent was reset, so that it gets this lane's messages, too.
+  std::map<group_name, std::set<std::int32_t>> replayed{};
 
   bool operator==(const lane_period&) const = default;
   queue_offset offset_in(queue_id queue) const {
@@ -48,6 +52,9 @@ struct lane_period {
   }
   bool waits_for(const group_name& lane) const {
     return rules.contains(lane) && !finished.contains(lane);
+  }
+  bool replays(const group_name& lane, queue_id queue) const {
+    return replayed.contains(lane) && replayed.at(lane).contains(queue.value);
   }
 };
 
@@ -59,6 +66,13 @@ struct topic_periods {
   bool operator==(const topic_periods&) const = default;
 };
 
+struct former_lane_rules {
+  lane_rules rules{};
+  wall_time_ms since = 0;
+
+  bool operator==(const former_lane_rules&) const = default;
+};
+
 /// What a broker stores about the lanes of a group.
 struct lane_history {
   lane_rules rules{}; ///< in force
@@ -67,6 +81,8 @@ struct lane_history {
   std::map<topic_name, topic_periods> topics{};
   std::map<topic_name, lane_subscriptions> subscriptions{}; ///< that are to be in force
   std::map<topic_name, topic_periods> retired{}; ///< the last finished periods, for traces
+  /// For topics that the family has not read yet. Oldest first, and only of the lanes in `rules`.
+  std::vector<former_lane_rules> earlier{};
 
   bool operator==(const lane_history&) const = default;
 };

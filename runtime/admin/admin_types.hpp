@@ -166,6 +166,7 @@ struct scheduled_list {
 struct group_overview {
   std::vector<group_summary> groups; ///< sorted by name
   std::vector<unreachable_broker> unreachable;
+  std::vector<lane_status> lanes{}; ///< each parent is followed by its lanes
 
   // Programs written for version 0.1 use it as the vector of groups.
   operator std::vector<group_summary>() const { return groups; }
@@ -195,6 +196,7 @@ struct consumer_group {
   /// If it has lanes or is one: the parent, and then the lanes.
   std::vector<lane_status> lanes{};
   std::int64_t rate_limit = 0; ///< messages per second; 0: none
+  bool is_paused = false;
 
   using position = group_queue; ///< its name in version 0.1
   /// Messages that the group has not consumed yet.
@@ -273,7 +275,7 @@ enum class message_state : std::uint8_t {
   given_up,    ///< it is among the dead letters
   filtered,    ///< the group's subscription excludes it
   other_lane,  ///< the group's parent, or one of its lanes, has it
-  passed,      ///< the group or one of its lanes has consumed it; the broker has forgotten which
+  passed,      ///< the group has passed it; whether a lane or its parent got it is unknown
   skipped,     ///< the group began behind it, or was reset past it
 };
 struct message_mark {

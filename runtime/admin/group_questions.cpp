@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "actors/rules/group_rules.hpp"
+#include "messages/codec/group_json.hpp"
+#include "messages/gateway_requests.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/operation_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
@@ -102,6 +104,18 @@ void add(const group_description& from, const broker_name& broker, consumer_grou
 
 } // namespace
 
+group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
+                           const group_name& group) {
+  const auto routes = cluster.core().routes();
+  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
+  if (!link
+      || (link->handle.node() != routes.node() && !link->capabilities.has(capability::group_flow)))
+    return {};
+  const auto found = cluster.ask<group_config>(caf::actor_cast<gateway_host_handle>(link->handle),
+                                               get_group_config{group});
+  return found ? decode_group_settings(found->json) : group_settings{};
+}
+
 group_overview groups(const cluster_questions& cluster, bool fresh) {
   auto heard = ask_masters<group_list>(cluster, list_groups{fresh});
   std::map<std::pair<group_name, bool>, group_summary> known;
@@ -111,7 +125,8 @@ group_overview groups(const cluster_questions& cluster, bool fresh) {
       auto [entry, is_new] = known.try_emplace({summary.group, summary.consumers}, summary);
       if (!is_new) add(summary, entry->second);
     }
-  group_overview all{{}, std::move(heard.unreachable)};
+  group_overview all{
+    {}, std::move(heard.unreachable), lanes_of(cluster, heard.responders, {}).groups};
   for (auto& [name, summary] : known)
     all.groups.push_back(std::move(summary));
   return all;
@@ -135,6 +150,7 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
   auto flow = lanes_of(cluster, heard.responders, group);
   whole.lanes = std::move(flow.groups);
   whole.rate_limit = flow.rate_limit;
+  whole.is_paused = !settings_at(cluster, heard.responders.front(), group).consume_enable;
   return whole;
 }
 

@@ -8,6 +8,9 @@ namespace cafmq::administration {
 
 group_overview groups(const cluster_questions& cluster, bool fresh);
 consumer_group describe_group(const cluster_questions& cluster, const group_name& group);
+/// The defaults, if the broker is too old to have lanes or does not let the user see them.
+group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
+                           const group_name& group);
 group_settings settings_of(const cluster_questions& cluster, const group_name& group);
 group_settings update_group(const cluster_questions& cluster, const group_name& group,
                             const group_alteration& change);

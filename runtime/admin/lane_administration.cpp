@@ -80,8 +80,11 @@ lane_status update_lane(const cluster_questions& cluster, const group_name& pare
     if (change.action == verb::create)
       if (const auto report = lanes_at(cluster, broker, parent); !report)
         refuse(broker, report.error());
+  // Brokers refuse a group that has lanes or is one, and say so.
+  const bool is_new =
+    change.action == verb::create && lanes_of(cluster, masters, lane).groups.empty();
   for (const auto& broker : masters) // the others would pass the change on to one that refuses it
-    if (change.action == verb::create && known == before.lanes.end())
+    if (is_new)
       if (const auto group =
             cluster.try_broker<group_description>(broker, cafmq::describe_group{lane}))
         if (const auto conflict = lane_usage_conflict(*group); !conflict.empty())

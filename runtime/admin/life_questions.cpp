@@ -1,15 +1,14 @@
 #include "runtime/admin/life_questions.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
 #include "actors/rules/read_selection.hpp"
 #include "messages/codec/delayed_records.hpp"
-#include "messages/codec/group_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
-#include "messages/gateway_requests.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/message_questions.hpp"
@@ -58,36 +57,27 @@ message_mark after_delivery(const cluster_questions& cluster, const broker_info&
   return {group, message_state::consumed, came ? came->failures : 0};
 }
 
-/// The defaults, if the broker is too old to have lanes or does not let the user see them.
-group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
-                           const group_name& group) {
-  const auto routes = cluster.core().routes();
-  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
-  if (!link
-      || (link->handle.node() != routes.node() && !link->capabilities.has(capability::group_flow)))
-    return {};
-  const auto found = cluster.ask<group_config>(caf::actor_cast<gateway_host_handle>(link->handle),
-                                               get_group_config{group});
-  return found ? decode_group_settings(found->json) : group_settings{};
-}
-
-/// Why the group does not get the message. Nothing: it does.
-std::optional<message_state> excluded_state(const cluster_questions& cluster,
-                                            const broker_info& broker, const group_summary& group,
-                                            const received_message& message) {
+stored_place place_of(const received_message& message) {
   stored_place place{
     {{{std::string{message.queue_topic()}}, {message.queue_id()}}, {message.queue_offset()}},
     message.store_timestamp(),
     {}};
   for (const auto& [name, value] : message.properties())
     append_property(place.properties, name, value);
+  return place;
+}
+
+/// Why the group does not get the message. Nothing: it does.
+std::optional<message_state> excluded_state(const cluster_questions& cluster,
+                                            const broker_info& broker, const group_summary& group,
+                                            const received_message& message) {
   const auto stored_settings = [&](const group_name& one) {
     return settings_at(cluster, broker, one);
   };
   const auto has_retry_copy = [&](const group_name& parent) {
     return newest_copy(cluster, broker, retry_topic_of(parent), message.msg_id()).has_value();
   };
-  switch (exclusion_of(group, place, stored_settings, has_retry_copy)) {
+  switch (exclusion_of(group, place_of(message), stored_settings, has_retry_copy)) {
     case exclusion::none: break;
     case exclusion::filtered: return message_state::filtered;
     case exclusion::other_lane: return message_state::other_lane;
@@ -97,12 +87,29 @@ std::optional<message_state> excluded_state(const cluster_questions& cluster,
   return std::nullopt;
 }
 
+/// `has_passed`: the group's offset is behind the message.
+message_mark mark_of(const cluster_questions& cluster, const broker_info& broker,
+                     const group_summary& group, const received_message& message, bool has_passed) {
+  const auto excluded = excluded_state(cluster, broker, group, message);
+  if (!has_passed && (!excluded || excluded == message_state::passed))
+    return {group.group, message_state::waits};
+  if (excluded == message_state::filtered || excluded == message_state::skipped)
+    return {group.group, *excluded};
+  // A lane may have failed on a message before its parent got it as a retry.
+  const auto own = after_delivery(cluster, broker, group.group, message.msg_id());
+  const bool has_had_it =
+    own.state == message_state::given_up || own.state == message_state::comes_again;
+  return !excluded || has_had_it ? own : message_mark{group.group, *excluded};
+}
+
 std::vector<message_mark> marks_of(const cluster_questions& cluster, const broker_info& broker,
                                    const received_message& message) {
   std::vector<message_mark> marks;
-  const local_queue queue{{std::string{message.queue_topic()}}, {message.queue_id()}};
-  const queue_offset offset{message.queue_offset()};
-  for (const auto& known : cluster.ask_broker<group_list>(broker, list_groups{true}).groups) {
+  const auto place = place_of(message);
+  const auto& queue = place.position.queue;
+  const auto groups = cluster.ask_broker<group_list>(broker, list_groups{true}).groups;
+  std::map<group_name, bool> has_passed;
+  for (const auto& known : groups) {
     const auto is_its_topic = [&](const auto& one) { return one.topic == queue.topic; };
     const bool subscribes = std::ranges::any_of(known.subscriptions, is_its_topic);
     // There can be thousands of groups: only those that have to do with the topic are asked.
@@ -110,13 +117,15 @@ std::vector<message_mark> marks_of(const cluster_questions& cluster, const broke
       continue;
     const auto reached = committed_offset(cluster, broker, known.group, queue);
     if (reached == no_offset && !subscribes) continue; // it has not begun in this queue
-    if (const auto excluded = excluded_state(cluster, broker, known, message))
-      marks.push_back({known.group, *excluded});
-    else if (reached > offset)
-      marks.push_back(after_delivery(cluster, broker, known.group, message.msg_id()));
-    else
-      marks.push_back({known.group, message_state::waits});
+    has_passed.try_emplace(known.group, reached > place.position.offset);
+    if (const auto lane =
+          closed_lane_of(known.group, settings_at(cluster, broker, known.group), place))
+      has_passed[*lane] = true;
   }
+  for (const auto& known : groups)
+    if (const auto found = has_passed.find(known.group);
+        known.consumers && found != has_passed.end())
+      marks.push_back(mark_of(cluster, broker, known, message, found->second));
   return marks;
 }
 

@@ -77,4 +77,25 @@ TEST_CASE("message trace: groups whose filter or lane excludes a message have no
   CHECK(said(life, "refunds") == "FILTERED");
 }
 
+TEST_CASE("message trace: a closed lane is named, and does not consume what a handover passes") {
+  cluster nodes;
+  nodes.start_name_server("ns");
+  nodes.start_broker("broker-a");
+  nodes.ask({"topic", "create", "orders", "--queues", "1"});
+  nodes.ask({"group", "set", "billing"});
+  nodes.ask({"group", "lane", "create", "billing", "canary", "--percent", "100"});
+  const auto produce = [&](const char* tag) -> std::string {
+    return nodes.ask({"produce", "orders", "--count", "1", "--tag", tag}).at(0).at("msgId");
+  };
+  const auto consumed = produce("paid");
+  nodes.ask({"consume", "orders", "--group", "canary", "--count", "1"});
+  const auto unwanted = produce("refund");
+  const auto handed_over = produce("paid");
+  nodes.ask({"group", "lane", "close", "billing", "canary"});
+  nodes.ask({"consume", "orders", "--group", "billing", "--tags", "paid", "--count", "1"});
+  CHECK(said(nodes.ask({"message", "trace", consumed}), "canary") == "CONSUMED");
+  CHECK(said(nodes.ask({"message", "trace", unwanted}), "canary") == "PASSED");
+  CHECK(said(nodes.ask({"message", "trace", handed_over}), "canary") == "OTHER_LANE");
+}
+
 } // namespace trace_command_test

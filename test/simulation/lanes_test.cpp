@@ -272,6 +272,112 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered lane with a narrower filter get
   CHECK(pop("billing") == keys{"0", "1"});
 }
 
+TEST_CASE_FIXTURE(lane_stage, "lanes: a filter that can split message groups is refused") {
+  const configure_group fifo{.group = {"billing"}, .consume_orderly = 1};
+  const attributes by_region{{lane_parent_attribute, "billing"},
+                             {lane_filter_attribute, "region = 'eu'"}};
+  set_lane(by_region);
+  const auto refused = ask<group_updated>(fifo);
+  REQUIRE_FALSE(refused);
+  CHECK(sentence(refused.error()).find("the filter of lane canary would split")
+        != std::string::npos);
+  set_lane({{lane_filter_attribute, "__SHARDINGKEY IN ('0', '1')"}});
+  must<group_updated>(fifo);
+  CHECK(refusal("canary", by_region).find("its filter would split") != std::string::npos);
+  CHECK(refusal("other", by_region).find("its filter would split") != std::string::npos);
+  send(3);
+  CHECK(pop("canary") == keys{"0", "1"});
+  CHECK(pop("billing") == keys{"2"});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a filter stops applying when consumers turn out ordered") {
+  set_lane({{lane_filter_attribute, "region = 'eu'"}});
+  send(2);
+  order = pop_order::one_by_one;
+  CHECK(pop("canary").empty());
+  CHECK(pop("billing") == keys{"0", "1"});
+  CHECK(lane().problem.starts_with("it gets nothing, because its filter would split"));
+  close();
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: the lane of an ordered parent pops in order") {
+  order = pop_order::one_by_one;
+  CHECK(pop("billing").empty());
+  order = pop_order::none;
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  send(2);
+  CHECK(pop("canary", "0") == keys{"0", "1", "1"});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: the lane of an ordered parent pulls only with locks") {
+  SUBCASE("an orderly one") { order = pop_order::one_by_one; }
+  SUBCASE("a FIFO group") {
+    must<group_updated>(configure_group{.group = {"billing"}, .consume_orderly = 1});
+  }
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  CHECK(pop("billing").empty());
+  queue_offset from;
+  CHECK(pull("canary", from).empty());
+  CHECK(lane().problem.find("give its consumers the order") != std::string::npos);
+  system.advance(3s);
+  CHECK(pop_handed_over() == keys{"0", "1"});
+  send(1);
+  CHECK(pop("billing") == keys{"0"});
+  must<locked_queues>(lock_queues{{"canary"}, {"test"}, {{{"orders"}, {0}}}});
+  system.advance(3s);
+  send(1);
+  from = {3};
+  CHECK(pull("canary", from) == keys{"0"});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: a reset of the parent replays what a closed lane has got") {
+  const reset_offsets to_first{{"billing"}, {{{{"orders"}, {0}}, {0}}}};
+  set_lane({{lane_filter_attribute, "region = 'eu'"}});
+  send(4);
+  std::string unfinished;
+  SUBCASE("before the parent has passed it") {}
+  SUBCASE("during the handover") { unfinished = "2"; }
+  CHECK(pop("canary", unfinished) == keys{"0", "2"});
+  close();
+  must<offsets_committed>(to_first);
+  system.advance(3s);
+  stop("a");
+  REQUIRE_FALSE(start("a"));
+  system.advance(2s);
+  CHECK(pop("billing") == keys{"0", "1", "2", "3"});
+}
+
+TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered parent is reset only after the handover") {
+  const reset_offsets to_first{{"billing"}, {{{{"orders"}, {0}}, {0}}}};
+  order = pop_order::one_by_one;
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  CHECK(pop("canary", "0") == keys{"0", "1"});
+  close();
+  const auto refused = ask<offsets_committed>(to_first);
+  REQUIRE_FALSE(refused);
+  CHECK(sentence(refused.error()).find("its lane canary is handing over") != std::string::npos);
+  CHECK(pop("billing").empty());
+  system.advance(20s);
+  CHECK(pop_handed_over() == keys{"0"});
+  must<offsets_committed>(to_first);
+  CHECK(pop("billing") == keys{"0", "1"});
+}
+
+TEST_CASE_FIXTURE(lane_stage,
+                  "lanes: each rule applies to its messages, also before a first read") {
+  set_lane({{lane_percent_attribute, "100"}});
+  send(2);
+  set_lane({{lane_percent_attribute, "0"}});
+  send(1);
+  set_lane({{lane_filter_attribute, "region = 'us'"}, {lane_percent_attribute, "100"}});
+  send(4);
+  CHECK(pop("canary") == keys{"0", "1", "1", "3"});
+  CHECK(pop("billing") == keys{"0", "0", "2"});
+}
+
 TEST_CASE_FIXTURE(lane_stage, "lanes: a topic that its consumers ignore goes to the parent") {
   set_lane({{lane_percent_attribute, "100"}});
   join_consumer_group member;

@@ -57,7 +57,7 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
   const auto stored = settings_before(broker, change);
   const auto settings = changed_settings(is_writing ? earlier->second.settings : stored, change);
   if (!settings) return settings.error();
-  if (auto refused = broker.lanes->check_change(change.group, *settings)) return refused;
+  if (auto refused = broker.lanes->check_change(change, *settings)) return refused;
   if (auto examined = self->state.lanes->examine_new_lane(change, *settings))
     return std::move(*examined);
   group_updated answer{*settings, known == nullptr};

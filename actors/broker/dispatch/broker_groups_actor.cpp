@@ -191,6 +191,7 @@ caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& r
 }
 
 caf::result<offsets_committed> take_reset(pointer self, const reset_offsets& request) {
+  if (auto prepared = self->state.lanes->prepare_reset(request)) return std::move(*prepared);
   audit::native_change(self->system(), self->current_sender(), change_text(request));
   const auto& broker = self->state;
   if (auto named = check_name(request.group); !named) return named.error();

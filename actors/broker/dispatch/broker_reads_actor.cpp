@@ -194,10 +194,15 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   static const group_settings usual;
   const auto& group = settings != nullptr ? *settings : usual;
   request.deliveries_max = request.is_handover ? INT32_MAX : deliveries_max_of(group);
-  if (request.order != pop_order::none && !request.is_handover && !group.consume_orderly)
+  const auto family = broker.lanes->family_of(request.group);
+  const bool is_fifo = group.consume_orderly
+                       || (family && family->parent != request.group && family->has_ordered_parent);
+  if (!request.is_handover
+      && (group.consume_orderly ? family && family->parent == request.group
+                                : request.order != pop_order::none))
     note_ordered_consumer(self, request.group);
   if (request.order == pop_order::none
-      && (group.consume_orderly || may_be_fifo_elsewhere(broker, request.topic, group)))
+      && (is_fifo || may_be_fifo_elsewhere(broker, request.topic, group)))
     request.order = pop_order::one_by_one;
   request.is_by_priority = type_of(*topic) == message_type::priority;
   if (request.is_by_priority) {

@@ -14,6 +14,21 @@ lane_state state_of_lane(const lane_family& family, const group_name& lane) {
   return family.history.absent.contains(lane) ? lane_state::absent : lane_state::open;
 }
 
+/// Why an open lane gets less than its rule says. Empty: it does not.
+std::string mismatch_of(const lane_family& family, const group_name& lane) {
+  if (family.is_ordered && splits_message_groups(family.lanes.at(lane).rule.filter))
+    return "it gets nothing, because its filter would split the message groups of FIFO and orderly "
+           "consumers; remove the filter, and select by percentage";
+  const auto& all = family.history.subscriptions;
+  const auto excluded = std::ranges::find_if(all, [&](const auto& one) {
+    return one.second.contains(lane) && one.second.at(lane).is_excluded;
+  });
+  if (excluded == all.end()) return {};
+  return "it gets nothing of topic " + excluded->first.value + "; give its consumers the "
+         + (family.unordered.contains(lane) ? "order and the " : "") + "subscription of group "
+         + family.parent.value;
+}
+
 lane_status status_in(pointer self, const lane_family& family, const group_name& group) {
   lane_status result{family.parent, group};
   const auto& known = state_of(self, family)->groups[group];
@@ -25,10 +40,7 @@ lane_status status_in(pointer self, const lane_family& family, const group_name&
   result.filter = lane.rule.filter;
   result.percent = lane.rule.percent;
   result.absence_ms = lane.absence.count();
-  for (const auto& [topic, lanes] : family.history.subscriptions)
-    if (result.problem.empty() && lanes.contains(group) && lanes.at(group).is_excluded)
-      result.problem = "it gets nothing of topic " + topic.value
-                       + "; give its consumers the subscription of group " + family.parent.value;
+  if (result.problem.empty() && !lane.is_closed) result.problem = mismatch_of(family, group);
   return result;
 }
 
@@ -82,11 +94,15 @@ std::set<group_name> lane_coordinator::refresh() {
   return changed;
 }
 
-caf::error lane_coordinator::check_change(const group_name& group,
+caf::error lane_coordinator::check_change(const update_group& change,
                                           const group_settings& wanted) const {
   auto* const self = state_.get();
+  const auto& group = change.group;
   if (wanted.attributes.empty() && self->families.empty()) return {};
-  const auto conflict = lane_conflict(self->families, self->broker.groups(), group, wanted);
+  auto conflict = lane_conflict(self->families, self->broker.groups(), group, wanted);
+  // A change with a revision was accepted by another broker, which has seen other consumers.
+  if (conflict.empty() && !change.revision)
+    conflict = lane_order_conflict(self->families, self->broker.groups(), group, wanted);
   if (conflict.empty()) return {};
   return make_error(errc::invalid_parameter,
                     "group " + group.value + " was not changed: " + conflict);
@@ -117,6 +133,42 @@ lane_coordinator::examine_new_lane(const update_group& change, const group_setti
   return caf::result<group_updated>{promise};
 }
 
+std::optional<caf::result<offsets_committed>>
+lane_coordinator::prepare_reset(const reset_offsets& request) {
+  auto* const self = state_.get();
+  const auto lanes_to_replay = [=] {
+    const auto family = lanes::family_of(self, request.group);
+    if (!family || family->parent != request.group) return std::set<group_name>{};
+    auto history = family->history;
+    return replay_lanes(history, request.positions);
+  };
+  const auto replayed = lanes_to_replay();
+  if (replayed.empty()) return std::nullopt;
+  const auto refusal = [=](errc code, const std::string& why) {
+    return make_error(code, "group " + request.group.value + " was not reset, because " + why);
+  };
+  const auto family = family_of(request.group);
+  // The parent would get later messages from the queue before earlier ones from the handover.
+  const auto busy =
+    std::ranges::find_if(replayed, [&](const auto& one) { return family->hands_over(one); });
+  if (family->is_ordered && busy != replayed.end())
+    return caf::result<offsets_committed>{refusal(
+      errc::no_permission,
+      "its lane " + busy->value
+        + " is handing over ordered messages; wait until cafmq group show lists it as closed")};
+  auto& resets = state_of(self, *family)->resets;
+  if (self->broker.duty() == broker_duty::leading)
+    resets.insert(resets.end(), request.positions.begin(), request.positions.end());
+  auto promise = self->broker.promise<offsets_committed>();
+  apply(request.group, [=]() mutable {
+    if (lanes_to_replay().empty())
+      promise.delegate(self->broker.handle(), request);
+    else
+      promise.deliver(refusal(errc::service_not_available, "its lanes cannot be updated now"));
+  });
+  return caf::result<offsets_committed>{promise};
+}
+
 caf::error lane_coordinator::check_deletion(const group_name& group) const {
   const auto family = family_of(group);
   if (!family || family->lanes.empty()) return {};
@@ -132,7 +184,8 @@ caf::error lane_coordinator::check_deletion(const group_name& group) const {
   }
   return make_error(errc::no_permission,
                     "group " + group.value + " is a lane of group " + family->parent.value
-                      + "; close it, and wait until cafmq group show lists it as closed");
+                      + (family->lanes.at(group).is_closed ? "; " : "; close it, and ")
+                      + "wait until cafmq group show lists it as closed");
 }
 
 caf::error lane_coordinator::check_member(const group_name& group, bool is_broadcasting) const {

@@ -49,11 +49,14 @@ public:
   void apply(const group_name& group, const std::function<void()>& then);
 
   /// Error: invalid_parameter.
-  caf::error check_change(const group_name& group, const group_settings& wanted) const;
+  caf::error check_change(const update_group& change, const group_settings& wanted) const;
   /// A group that is in other use must not become a lane. Nothing: the change can go on. Else the
   /// group is examined, and the change is refused or repeated.
   std::optional<caf::result<group_updated>> examine_new_lane(const update_group& change,
                                                              const group_settings& wanted);
+  /// A reset of a parent replays what its lanes have finished, too. Nothing: the reset can go on.
+  /// Else the history is changed, and the reset is refused or repeated.
+  std::optional<caf::result<offsets_committed>> prepare_reset(const reset_offsets& request);
   /// Error: no_permission, for a group with lanes, or a lane that has messages.
   caf::error check_deletion(const group_name& group) const;
   /// Error: no_permission, for a broadcasting member of a lane.

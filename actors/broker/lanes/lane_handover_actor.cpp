@@ -138,8 +138,9 @@ void hand_over_lanes(pointer self, const family_pointer& family, const group_des
       !has_finished_before(groups.at(lane), retries, self->broker.readable_ends(retries));
     known.keeps_retries = has_retries && !takes_retries;
     if (known.keeps_retries)
-      known.problem = "its retries wait until group " + family->parent.value
-                      + " has a push or pop consumer, or the lane is reopened";
+      known.problem =
+        "its retries wait until group " + family->parent.value
+        + " has a push or pop consumer, or the lane is reopened with cafmq group lane create";
     else if (has_retries)
       begin_move(self, *family, lane, retries, {});
     for (const auto& [topic, periods] : family->history.topics) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace cafmq {
 
@@ -14,12 +15,23 @@ void keep_retired(lane_history& history, const topic_config& topic, lane_period 
   auto& known = history.retired[topic.topic];
   if (known.topic_created != topic.created) known = {topic.created};
   period.finished.clear();
-  if (!known.periods.empty() && selects_alike(known.periods.back(), period)) return;
+  period.replayed.clear();
+  if (!known.periods.empty() && selects_alike(known.periods.back(), period)
+      && known.periods.back().handed_over.empty() && period.handed_over.empty())
+    return;
   const auto count_max = std::clamp<std::size_t>(
     offsets_max / std::max<std::size_t>(period.offsets.size(), 1), 1, periods_max);
   known.periods.push_back(std::move(period));
   for (; known.periods.size() > count_max; known.is_truncated = true)
     known.periods.erase(known.periods.begin());
+}
+
+void set_order(lane_period& period, bool is_ordered) {
+  const auto is_dropped = [&](const group_name& lane) { return !period.rules.contains(lane); };
+  period.rules = period_for({period.rules}, {}, is_ordered).rules;
+  period.keeps_queues = is_ordered && !period.rules.empty();
+  std::erase_if(period.finished, is_dropped);
+  std::erase_if(period.subscriptions, [&](const auto& one) { return is_dropped(one.first); });
 }
 
 } // namespace
@@ -37,6 +49,49 @@ bool has_finished_before(const group_description& group, const topic_name& topic
     ++queue.id.value;
   }
   return true;
+}
+
+void set_rules(lane_history& history, lane_rules rules, wall_time_ms now) {
+  constexpr std::size_t earlier_max = 16, filter_bytes_max = 16'384;
+  auto& earlier = history.earlier;
+  if (earlier.empty() || earlier.back().rules != history.rules)
+    earlier.push_back({history.rules, history.since});
+  history.rules = std::move(rules);
+  history.since = now;
+  // The parent gets the messages of an inactive lane anyway.
+  std::size_t bytes = 0;
+  auto kept = earlier.end();
+  for (; kept != earlier.begin(); --kept) {
+    auto& one = std::prev(kept)->rules;
+    std::erase_if(one, [&](const auto& lane) { return !history.rules.contains(lane.first); });
+    for (const auto& [lane, rule] : one)
+      bytes += rule.filter.size();
+    if (one.empty() || bytes > filter_bytes_max
+        || std::cmp_equal(earlier.end() - kept, earlier_max))
+      break;
+  }
+  earlier.erase(earlier.begin(), kept);
+}
+
+std::vector<wall_time_ms> rule_times(const lane_history& history) {
+  std::vector<wall_time_ms> result;
+  result.reserve(history.earlier.size() + 1);
+  for (const auto& one : history.earlier)
+    result.push_back(one.since);
+  result.push_back(history.since);
+  return result;
+}
+
+void begin_first_periods(lane_history& history, const topic_config& topic,
+                         const std::vector<std::vector<std::int64_t>>& starts, bool is_ordered) {
+  const auto in_force = history.rules;
+  auto offsets = starts.front();
+  for (std::size_t i = 0; i < starts.size(); ++i) {
+    history.rules = i < history.earlier.size() ? history.earlier[i].rules : in_force;
+    // A clock may have gone back.
+    std::ranges::transform(offsets, starts[i], offsets.begin(), std::ranges::max);
+    begin_period(history, topic, offsets, is_ordered);
+  }
 }
 
 void begin_period(lane_history& history, const topic_config& topic,
@@ -70,11 +125,43 @@ void retire_periods(lane_history& history, const topic_config& topic, const grou
   history.topics.erase(topic.topic);
 }
 
+void note_handovers(lane_history& history, const topic_config& topic,
+                    const group_descriptions& groups) {
+  for (auto& period : history.topics.at(topic.topic).periods)
+    for (const auto& [lane, group] : groups) {
+      if (!period.waits_for(lane) || history.rules.contains(lane)
+          || period.handed_over.contains(lane))
+        continue;
+      for (queue_id id; id.value < topic.read_queues; ++id.value) {
+        const auto* known = queue_in(group, {topic.topic, id});
+        period.handed_over[lane].push_back(known == nullptr ? 0 : known->first_waiting().value);
+      }
+    }
+}
+
+std::set<group_name> replay_lanes(lane_history& history,
+                                  const std::vector<queue_position>& resets) {
+  std::set<group_name> result;
+  for (const auto& reset : resets) {
+    const auto known = history.topics.find(reset.queue.topic);
+    if (known == history.topics.end()) continue;
+    auto& periods = known->second.periods;
+    const auto id = reset.queue.id;
+    for (std::size_t i = 0; i + 1 < periods.size(); ++i)
+      for (const auto& [lane, rule] : periods[i].rules)
+        if (std::max(reset.offset, periods[i].offset_in(id)) < periods[i + 1].offset_in(id)
+            && (periods[i].finished.contains(lane) || !history.rules.contains(lane))
+            && periods[i].replayed[lane].insert(id.value).second)
+          result.insert(lane);
+  }
+  return result;
+}
+
 void revise_periods(lane_history& history, const topic_name& topic, bool is_ordered,
                     const period_usage& usage) {
   const auto wanted = period_for(history, topic, is_ordered);
   for (auto& period : history.topics.at(topic).periods) {
-    if (!usage.has_any_read && !period.rules.empty()) period.keeps_queues = is_ordered;
+    if (!usage.has_any_read) set_order(period, is_ordered);
     for (const auto& [lane, subscription] : wanted.subscriptions)
       for (const auto& filter : subscription.filters)
         if (period.waits_for(lane) && !admits(period, lane, filter)

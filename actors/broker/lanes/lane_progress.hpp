@@ -21,6 +21,13 @@ const group_queue* queue_in(const group_description& group, const local_queue& q
 bool has_finished_before(const group_description& group, const topic_name& topic,
                          const std::vector<std::int64_t>& ends);
 
+/// They apply to the messages that are stored from `now` on.
+void set_rules(lane_history& history, lane_rules rules, wall_time_ms now);
+/// When each of the earlier rules began, and last those in force.
+std::vector<wall_time_ms> rule_times(const lane_history& history);
+/// For a topic that has no period yet. `starts`: its offsets at the `rule_times`.
+void begin_first_periods(lane_history& history, const topic_config& topic,
+                         const std::vector<std::vector<std::int64_t>>& starts, bool is_ordered);
 /// The rules in force apply to the topic from these offsets on.
 void begin_period(lane_history& history, const topic_config& topic,
                   std::vector<std::int64_t> offsets, bool is_ordered = false);
@@ -29,6 +36,13 @@ void begin_period(lane_history& history, const topic_config& topic,
 /// `awaits_retries`: the parent must not overtake what was handed over to it.
 void retire_periods(lane_history& history, const topic_config& topic, const group_name& parent,
                     const group_descriptions& groups, bool awaits_retries);
+
+/// Notes where the lanes are whose handover of this topic begins.
+void note_handovers(lane_history& history, const topic_config& topic,
+                    const group_descriptions& groups);
+/// The parent is reset to these positions. From there on it also gets the messages of past periods
+/// that their lanes have finished or are handing over. Returns the lanes for which that is new.
+std::set<group_name> replay_lanes(lane_history& history, const std::vector<queue_position>& resets);
 
 /// Which groups have relied on the periods of a topic.
 struct period_usage {

@@ -46,8 +46,12 @@ lane_subscription wanted_subscription(pointer self, const lane_family& family,
   const auto& all = family.history.subscriptions;
   const auto stored = all.contains(topic) && all.at(topic).contains(lane) ? all.at(topic).at(lane)
                                                                           : lane_subscription{};
-  auto wanted = state_of(self, family)->groups[lane].subscriptions[topic].wanted().value_or(stored);
+  auto& seen = state_of(self, family)->groups[lane];
+  auto wanted = seen.subscriptions[topic].wanted().value_or(stored);
   if (!family.is_ordered) return wanted;
+  if (family.unordered.contains(lane)
+      && seen.last_pull > self->broker.now() - subscription_watch::filter_memory)
+    return {.is_excluded = true};
   // With a narrower filter, both groups would work on the messages of one key at the same time.
   const auto of_parent = parent_filter(self, family, topic);
   const auto is_narrower = [&](const message_filter& one) { return !covers(one, of_parent); };
@@ -121,6 +125,7 @@ void lane_coordinator::note_read(const lane_family& family, const lane_read& rea
     seen.readers[topic] = {*read.filter, read.pops};
     return;
   }
+  if (!read.pops) own.last_pull = self->broker.now();
   own.subscriptions[topic].note_read(*read.filter, self->broker.now());
   if (!family.is_inactive(read.group) && !family.admits(read.group, read.topic, *read.filter))
     apply_lanes(self, family.parent, {});

@@ -30,8 +30,9 @@ void end_lane_round(pointer self, const round_pointer& round, const caf::error& 
   const auto& parent = round->family->parent;
   seen.has_round = false;
   seen.groups[parent].problem = why ? "its lanes cannot be updated: " + sentence(why) : "";
-  if (!why && !is_current(self, *round)) apply_lanes(self, parent, {});
+  if (!why && (!is_current(self, *round) || !seen.resets.empty())) apply_lanes(self, parent, {});
   if (seen.has_round) return;
+  seen.resets.clear();
   for (const auto& one : std::exchange(seen.waiting, {}))
     one();
 }
@@ -100,8 +101,8 @@ void change_rules(pointer self, const round_pointer& round,
                   const std::vector<topic_config>& topics) {
   const countdown open{topics.size(), [=](const caf::error&) {
                          if (!is_current(self, *round)) return end_lane_round(self, round);
-                         round->history.rules = round->family->wanted_rules();
-                         round->history.since = self->broker.wall_time();
+                         set_rules(round->history, round->family->wanted_rules(),
+                                   self->broker.wall_time());
                          for (const auto& topic : topics)
                            begin_wanted_period(self, *round, topic);
                          store_history(self, round);
@@ -119,26 +120,29 @@ queue_offset where_lanes_began(const lane_round& round, const local_queue& queue
   return result;
 }
 
-/// The family has read nothing of it under these rules, so they apply since their time.
+/// The family has read nothing of it under its rules, so each applies since its time.
 void add_topic(pointer self, const round_pointer& round, const topic_config& topic) {
-  const auto starts =
-    std::make_shared<std::vector<std::int64_t>>(static_cast<std::size_t>(topic.read_queues));
-  const countdown open{starts->size(), [=](const caf::error& why) {
+  const auto times = rule_times(round->history);
+  const auto queues = static_cast<std::size_t>(topic.read_queues);
+  const auto starts = std::make_shared<std::vector<std::vector<std::int64_t>>>(
+    times.size(), std::vector<std::int64_t>(queues));
+  const countdown open{times.size() * queues, [=](const caf::error& why) {
                          if (why) return end_lane_round(self, round, why);
-                         begin_period(round->history, topic, *starts, round->family->is_ordered);
+                         begin_first_periods(round->history, topic, *starts,
+                                             round->family->is_ordered);
                          store_history(self, round);
                        }};
-  for (local_queue queue{topic.topic, {0}}; auto& start : *starts) {
-    self->broker
-      .request(self->broker.handle(), search_offset{queue.topic, queue.id, round->history.since})
-      .then(
-        [=, &start](const found_offset& found) {
-          start = std::max(found.offset, where_lanes_began(*round, queue)).value;
-          open.finish();
-        },
-        open);
-    ++queue.id.value;
-  }
+  for (std::size_t i = 0; i < times.size(); ++i)
+    for (local_queue queue{topic.topic, {0}}; auto& start : (*starts)[i]) {
+      self->broker.request(self->broker.handle(), search_offset{queue.topic, queue.id, times[i]})
+        .then(
+          [=, &start](const found_offset& found) {
+            start = std::max(found.offset, where_lanes_began(*round, queue)).value;
+            open.finish();
+          },
+          open);
+      ++queue.id.value;
+    }
 }
 
 /// The time counts only while the parent has consumers, which could take over.
@@ -205,6 +209,8 @@ void retire_all_periods(pointer self, lane_round& round) {
     end_needless_handovers(round, name);
     retire_periods(round.history, *self->broker.find_topic(name), family.parent, round.groups,
                    has_retries && (family.is_ordered || !round.seen->readers.contains(name)));
+    if (round.history.topics.contains(name))
+      note_handovers(round.history, *self->broker.find_topic(name), round.groups);
   }
 }
 
@@ -219,7 +225,9 @@ void decide_lanes(pointer self, const round_pointer& round) {
     if (family.periods_of(topic).empty()) return add_topic(self, round, topic);
   if (!topics.empty()) return change_rules(self, round, topics);
   round->history.subscriptions = wanted_subscriptions(self, family, round->groups);
+  replay_lanes(round->history, round->seen->resets);
   if (round->history != family.history) return store_history(self, round);
+  if (!std::exchange(round->seen->resets, {}).empty()) return end_lane_round(self, round);
   find_absent_lanes(self, *round);
   if (!planted(bug::keep_closed_lane)) retire_all_periods(self, *round);
   find_unwanted_messages(*round);

@@ -22,6 +22,7 @@ struct family_state {
     std::int64_t handed_over = 0;
     bool keeps_retries = false; ///< an inactive lane has some, which its parent would not read
     std::optional<time_point> last_read;
+    std::optional<time_point> last_pull;
     std::set<topic_name> served; ///< it may have passed messages of these
     std::map<topic_name, subscription_watch> subscriptions; ///< of a lane
     std::string problem;
@@ -34,8 +35,9 @@ struct family_state {
 
   std::map<group_name, group> groups;
   std::map<topic_name, reader> readers;
-  bool reads_retries = false;      ///< as the parent's last members did
-  std::set<topic_name> new_topics; ///< that were pulled and have no period
+  bool reads_retries = false;         ///< as the parent's last members did
+  std::set<topic_name> new_topics;    ///< that were pulled and have no period
+  std::vector<queue_position> resets; ///< of the parent, which wait for the history
   std::map<local_queue, std::shared_ptr<lane_replay>> replays;
 
   bool has_round = false;

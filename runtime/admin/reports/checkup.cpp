@@ -187,8 +187,8 @@ private:
 
   void look_at_groups() {
     for (const auto& group : cluster_.groups.groups)
-      for (const auto& trouble : troubles_of(group, now_))
-        add(state::group_problem, weight::trouble,
+      for (const auto& trouble : troubles_of(group, now_, cluster_.groups.lanes))
+        add(state::group_problem, trouble.is_harmless ? weight::note : weight::trouble,
             "group " + group.group.value + ": " + trouble.sentence, {}, group.group.value);
     for (const auto& [group, waiting, all] : cluster_.dead_letters)
       if (waiting > 0)
@@ -358,6 +358,7 @@ std::vector<symptom> examine_node(const node_figures& node, wall_time_ms now) {
     seen.report.brokers.push_back({own, status});
     seen.report.settings[own.address] = node.broker->settings;
     seen.groups.groups = node.broker->groups;
+    seen.groups.lanes = node.broker->lanes;
   }
   return examination{seen}.of_node(node);
 }

@@ -49,6 +49,12 @@ std::string state_text(const group_summary& group, wall_time_ms now) {
   return group.members == 0 ? "unused" : "ok";
 }
 
+std::string alternative_to_consumer(const lane_status* lane) {
+  if (lane == nullptr) return ", or delete the group with cafmq group delete";
+  if (lane->state == lane_state::handing_over) return " of group " + lane->parent.value;
+  return lane->state == lane_state::open ? ", or close the lane with cafmq group lane close" : "";
+}
+
 std::string heading(const consumer_group& group, wall_time_ms now) {
   const auto& summary = group.summary;
   std::string text = "group " + summary.group.value + ", " + kind_of(summary);
@@ -61,9 +67,10 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   if (summary.waiting_since != 0)
     text +=
       ", the oldest message has waited for " + duration_text(age_of(summary.waiting_since, now));
+  if (group.is_paused) text += ", paused";
   if (group.rate_limit > 0) text += ", limited to " + grouped(group.rate_limit) + " messages/s";
   text += "\n";
-  for (const auto& trouble : troubles_of(summary, now))
+  for (const auto& trouble : troubles_of(summary, now, group.lanes))
     text += "! " + trouble.sentence + "\n";
   return text;
 }
@@ -81,7 +88,9 @@ std::string member_table(const consumer_group& group) {
 std::string queue_table(const consumer_group& group, wall_time_ms now) {
   text_table table{
     {"topic", "broker", "queue", "owner", "committed", "max", "lag", "lag time", "state"}};
+  std::int64_t excluded = -group.summary.lag;
   for (const auto& [queue, known] : group.queues) {
+    excluded += known.lag();
     const bool is_stuck = known.unmoved_ms >= late_after_ms;
     table.add({queue.topic.value, queue.broker.value, std::to_string(queue.id.value),
                known.owner.value.empty() ? "-" : known.owner.value,
@@ -90,12 +99,15 @@ std::string queue_table(const consumer_group& group, wall_time_ms now) {
                waiting_text(known.lag(), known.waiting_since, now),
                is_stuck ? "stuck for " + duration_text(known.unmoved_ms) : "ok"});
   }
-  return table.empty() ? "" : "\n" + table.render();
+  const auto note = "the queues' lag includes " + counted(excluded, "message", "", "s")
+                    + " that the group's filter or lanes exclude\n";
+  return table.empty() ? "" : "\n" + table.render() + (excluded > 0 ? note : "");
 }
 
 } // namespace
 
-std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now) {
+std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now,
+                                       const std::vector<lane_status>& lanes) {
   std::vector<group_trouble> found;
   if (group.subscription_sets > 1)
     found.push_back({"subscriptions differ",
@@ -106,9 +118,13 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
       {counted(group.silent_members, "member", " silent", "s silent"),
        counted(group.silent_members, "member", " does", "s do")
          + " not respond; check whether the process is frozen or its network is down"});
-  if (group.members == 0 && group.lag > 0)
-    found.push_back({"no members", "messages are waiting, and the group has no members; start a "
-                                   "consumer, or delete the group with cafmq group delete"});
+  const auto own = std::ranges::find(lanes, group.group, &lane_status::group);
+  if (own != lanes.end() && !own->problem.empty())
+    found.push_back({"lane", printable_line(own->problem), group.lag == 0});
+  else if (group.members == 0 && group.lag > 0)
+    found.push_back(
+      {"no members", "messages are waiting, and the group has no members; start a consumer"
+                       + alternative_to_consumer(own == lanes.end() ? nullptr : &*own)});
   else if (group.stuck_queues > 0)
     found.push_back({counted(group.stuck_queues, "queue", " stuck", "s stuck"),
                      counted(group.stuck_queues, "queue", " is", "s are")
@@ -147,8 +163,8 @@ std::string group_table(const std::vector<group_summary>& groups, wall_time_ms n
 }
 
 std::string group_report(const consumer_group& group, wall_time_ms now) {
-  return heading(group, now) + "\n" + lane_table(group.lanes) + member_table(group)
-         + queue_table(group, now);
+  return heading(group, now) + "\n" + lane_table(group.lanes, group.summary.group)
+         + member_table(group) + queue_table(group, now);
 }
 
 void group_rates::add(const consumer_group& group, rate_history::time_point now) {

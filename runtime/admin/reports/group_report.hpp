@@ -14,12 +14,14 @@ namespace cafmq {
 
 /// Something that an operator should look into.
 struct group_trouble {
-  std::string words;    ///< for a table: "2 queues stuck"
-  std::string sentence; ///< what it means, and what to do
+  std::string words;        ///< for a table: "2 queues stuck"
+  std::string sentence;     ///< what it means, and what to do
+  bool is_harmless = false; ///< no message waits because of it
 };
 
 /// What is wrong with a group, the worst first. `now`: wall time, as in all functions here.
-std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now);
+std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now,
+                                       const std::vector<lane_status>& lanes = {});
 
 /// Groups in trouble first, those without members behind the others, then the healthy ones, then
 /// producers; each sorted by name.

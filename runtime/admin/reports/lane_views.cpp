@@ -24,14 +24,14 @@ std::string share_text(const lane_status& lane) {
          + (lane.filter.empty() ? "" : " of " + printable_line(lane.filter));
 }
 
-std::string lane_table(const std::vector<lane_status>& groups) {
+std::string lane_table(const std::vector<lane_status>& groups, const group_name& shown) {
   text_table table{{"group", "state", "members", "received/min", "failed/min", "lag", "gets"}};
   std::string problems;
   for (const auto& one : groups) {
     table.add({one.group.value, name_of(one.state), std::to_string(one.members),
                grouped(one.delivered.minute), grouped(one.failed.minute), grouped(one.lag),
                share_text(one)});
-    if (!one.problem.empty())
+    if (!one.problem.empty() && one.group != shown)
       problems += "! " + one.group.value + ": " + printable_line(one.problem) + "\n";
   }
   return table.empty() ? "" : table.render() + problems + "\n";

@@ -10,8 +10,8 @@ namespace cafmq {
 const char* name_of(lane_state state);
 /// Such as `5 % of region = 'eu'`.
 std::string share_text(const lane_status& lane);
-/// With their problems; empty without lanes.
-std::string lane_table(const std::vector<lane_status>& groups);
+/// With their problems, except that of the group that is `shown`; empty without lanes.
+std::string lane_table(const std::vector<lane_status>& groups, const group_name& shown);
 std::string json_of(const lane_status& lane);
 
 } // namespace cafmq

@@ -59,7 +59,8 @@ std::string text_of(const message_mark& mark) {
       return "moved it to the dead-letter topic: cafmq dead-letter show " + mark.group.value;
     case message_state::filtered: return "does not get it: its subscription excludes it";
     case message_state::other_lane: return "does not get it: it went to another lane";
-    case message_state::passed: return "has passed it; which lane got it is no longer known";
+    case message_state::passed:
+      return "has passed it; whether a lane or its parent got it is not known";
     case message_state::skipped: return "has skipped it: it began later, or was reset past it";
   }
   return {};

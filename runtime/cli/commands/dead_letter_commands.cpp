@@ -84,14 +84,25 @@ exit_code show_letter(const letter_options& options) {
                        "group " + options.group + " has no dead letter " + options.id);
 }
 
+/// A lane that is not open hands its retries over.
+std::string receiver_of(admin& cluster, const std::string& name) {
+  if (const auto group = cluster.describe_group({name}))
+    for (const auto& one : group->lanes)
+      if (one.group.value == name && one.state != lane_state::parent
+          && one.state != lane_state::open)
+        return one.parent.value + ", the parent of lane " + name;
+  return name;
+}
+
 exit_code resend_letters(const letter_options& options) {
-  const auto sent = value_or_fail(
-    open_admin(options).resend_dead_letters({options.group}, options.count.value_or(INT64_MAX)));
+  auto cluster = open_admin(options);
+  const auto sent =
+    value_or_fail(cluster.resend_dead_letters({options.group}, options.count.value_or(INT64_MAX)));
   if (options.json)
     print(json_line{}.text("group", options.group).number("resent", sent).str() + "\n");
   else
     print(grouped(sent) + (sent == 1 ? " message was" : " messages were") + " resent to group "
-          + options.group + "\n");
+          + receiver_of(cluster, options.group) + "\n");
   return exit_code::ok;
 }
 

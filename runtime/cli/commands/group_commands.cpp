@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -125,10 +126,14 @@ void confirm_skip(admin& cluster, const group_options& options, const group_targ
   confirm_loss(skipped, "will be skipped", options.yes);
 }
 
-/// A group with members is not deleted, and the deletion says so.
+/// A group with members or lanes is not deleted, nor is a lane that is not closed, and the deletion
+/// says so.
 void confirm_deletion(admin& cluster, const group_options& options) {
   const auto group = value_or_fail(cluster.describe_group({options.group}));
-  if (group.summary.members > 0) return;
+  const auto own = std::ranges::find(group.lanes, group.summary.group, &lane_status::group);
+  if (group.summary.members > 0
+      || (own != group.lanes.end() && (own->state != lane_state::closed || !own->problem.empty())))
+    return;
   if (group.lag() > 0)
     confirm_loss("group " + options.group + " will lose its place before " + grouped(group.lag())
                    + " unread messages and retries",
@@ -319,7 +324,7 @@ void add_group_commands(CLI::App& app, action& chosen) {
   add_yes_flag(*remove, options->yes);
   add_client_options(*remove, *options);
   remove->footer(
-    "The command can be repeated. A later group with this name starts as a new group.");
+    "Repeat it if a broker was unreachable. A later group with this name starts as a new group.");
   remove->callback([&chosen, options] { chosen = [options] { return remove_group(*options); }; });
 }
 

@@ -59,6 +59,9 @@ TEST_CASE("lanes: a history is read as it was written, and a mutated one as some
   history.absent = history.topics.begin()->second.periods.front().finished = {lane};
   history.subscriptions[{"orders"}][lane] = {{{{1, 2}, "a > 1"}}};
   history.topics.begin()->second.periods.push_back(period_for(history, {"orders"}, true));
+  history.topics.begin()->second.periods.front().handed_over[lane] = {12};
+  history.topics.begin()->second.periods.front().replayed[lane] = {0};
+  history.earlier.push_back({history.rules, 7});
   history.retired = history.topics;
   history.retired.begin()->second.is_truncated = true;
   const auto text = encode_lane_history(history);
@@ -71,6 +74,17 @@ TEST_CASE("lanes: a history is read as it was written, and a mutated one as some
     const auto read = decode_lane_history(mutated);
     REQUIRE(decode_lane_history(encode_lane_history(read)).topics == read.topics);
   }
+}
+
+TEST_CASE("lanes: earlier rules are kept only for lanes that have stayed active") {
+  lane_history history;
+  for (std::int32_t percent = 1; percent <= 20; ++percent)
+    set_rules(history, {{lane, {"", percent}}}, percent);
+  CHECK(rule_times(history).size() == 17);
+  CHECK(rule_times(history).front() == 4);
+  set_rules(history, {}, 21);
+  set_rules(history, {{lane, {"", 5}}}, 22);
+  CHECK(rule_times(history) == std::vector<wall_time_ms>{22});
 }
 
 TEST_CASE("lanes: a long history holds each filter once") {

@@ -50,6 +50,26 @@ TEST_CASE("group_report: a busy group is well while its messages wait for second
   CHECK(words(behind("g", 1, 60)) == "late;");
 }
 
+TEST_CASE("group_report: a lane gets the remedy that works for it") {
+  auto group = behind("canary", 5, 600);
+  group.members = 0;
+  lane_status lane{{"billing"}, {"canary"}, lane_state::open};
+  const auto advice = [&] { return troubles_of(group, now, {lane}).at(0).sentence; };
+  CHECK(advice().ends_with("close the lane with cafmq group lane close"));
+  lane.state = lane_state::handing_over;
+  CHECK(advice().ends_with("start a consumer of group billing"));
+  lane.problem = "its retries wait";
+  CHECK(advice() == lane.problem);
+}
+
+TEST_CASE("group_report: it names a pause, and the messages that are not the group's") {
+  auto group = with_queue(2, 6);
+  group.summary.lag = 1;
+  group.is_paused = true;
+  CHECK(group_report(group, now).find("lag 1, paused") != std::string::npos);
+  CHECK(group_report(group, now).find("includes 3 messages that") != std::string::npos);
+}
+
 TEST_CASE("group_report: each trouble has words of its own") {
   auto group = behind("g", 5, 600);
   group.stuck_queues = 2;
