@@ -6,7 +6,7 @@ from typing import Any
 from ledger import Ledger
 from machines import HERE, call, grpc_checks
 
-REMOTING_JARS = grpc_checks.CACHE.parent / "java-5.5.0/lib"
+REMOTING_JARS = grpc_checks.CACHE.parent / "java-5.5.1/lib"
 CLASSES = grpc_checks.CACHE.parent / "availability"
 CLIENTS = {"grpc": ("GrpcTraffic", grpc_checks.CACHE / "sdk"), "remoting": ("RemotingTraffic", REMOTING_JARS)}
 

@@ -39,7 +39,7 @@ def users(p):
             if p.call(label, code, {"username": body["username"]}, body).code == 0:
                 p.call(f"{label} then read", GET_USER, {"username": body["username"]})
                 line = p.connect(user=(body["username"], body["password"] or PASSWORD))
-                p.call(f"{label} then sign in", 35, {"clientID": "c"}, line=line)
+                p.call(f"{label} then sign in", 35, {"clientID": "c", "producerGroup": "g"}, line=line)
                 p.must(DELETE_USER, {"username": body["username"]})
     name = user(p, entry("Topic:a", "Pub"))
     p.vary("getUser", GET_USER, {"username": name}, username=[None, "", "unknown"])
@@ -129,7 +129,7 @@ def client_requests(p, topic, group):
         "max": (30, place), "min": (31, place), "earliest": (32, place), "search": (29, place | {"timestamp": 5}),
         "view": (33, {"topic": topic, "offset": position}),
         "query": (12, {"topic": topic, "key": "k0", "maxNum": 1, "beginTimestamp": 0, "endTimestamp": FAR}),
-        "unregister": (35, {"clientID": "c", "consumerGroup": group})}
+        "unregister": (35, {"clientID": "c", "consumerGroup": group}), "unregisterNothing": (35, {"clientID": "c"})}
 
 
 def tool_requests(topic, group):

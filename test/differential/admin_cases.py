@@ -28,6 +28,9 @@ def topics(p):
         p.call(label, 17, fields)
         if "topic" not in change:
             p.call(f"{label} then read", 351, {"topic": fields["topic"]})
+    p.call("batchQueues then read", 351, {"topic": p.topic(attributes="+queue.type=BatchCQ")})
+    p.call("deleteTopics", 5002, body={"topicList": [p.topic(), p.topic()]})
+    p.call("deleteGroups", 5003, body={"groupNameList": [p.group(), p.group()]})
     topic = p.topic(attributes="+message.type=FIFO")
     for attributes in (None, "+message.type=DELAY", "-message.type"):
         p.call("changeTopic", 17, p.topic_fields(topic, 2) | {"attributes": attributes})

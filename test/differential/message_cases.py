@@ -84,7 +84,7 @@ def pull(p):
 def lookup(p):
     topic = p.topic(2, 4)
     records = p.stored(topic)
-    p.vary("view", 33, {"topic": topic, "offset": records[1]["position"]}, topic=[None], offset=[10**12])
+    p.vary("view", 33, {"topic": topic, "offset": records[1]["position"]}, topic=[None, "another"], offset=[10**12])
     query = {"topic": topic, "key": "k1", "maxNum": 32, "beginTimestamp": 0, "endTimestamp": FAR}
     until(lambda: p.line.ask(12, query | {"key": "k3"}).code == 0)
     p.vary("query", 12, query, topic=["unknown"], key=["none", "all"], maxNum=[1], beginTimestamp=[FAR - 1], endTimestamp=[5],
@@ -229,7 +229,7 @@ def notification(p):
     topic, group = p.topic(2, 1), p.group()
     fields = {"consumerGroup": group, "topic": topic, "queueId": -1, "pollTime": 0, "bornTime": 0}
     p.vary("notification", 200054, fields, consumerGroup=[p.group(consumeEnable=False)], topic=["unknown"], queueId=[0, 1, 9],
-           pollTime=[100], order=[True], attemptId=["x"], exp=["a"], expType=["TAG"])
+           pollTime=[100], order=[True], attemptId=["x"], exp=["a"], expType=["TAG"], clientId=["c"], isLiteConsumer=[True])
     p.pop(topic, group, order=True, attemptId="mine")
     p.vary("notification ordered", 200054, fields | {"order": True}, attemptId=["mine", "other"])
     group = p.group()

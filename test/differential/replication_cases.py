@@ -77,4 +77,15 @@ def slave_requests(p):
         p.call(f"slave {name}", code, fields, body, line=slave)
 
 
-CASES = [slave_requests, replication_status]
+def changes_at_every_replica(p):
+    """As the drivers of the OpenMessaging Benchmark make them. The slave's must not undo the master's."""
+    slave, topic, group = slave_of(p), p.name("topic"), p.name("group")
+    for name, line in (("master", p.line), ("slave", slave)):
+        p.call(f"everywhere {name} topic", UPDATE_TOPIC, p.topic_fields(topic, 3) | {"attributes": "+message.type=FIFO"}, line=line)
+        p.call(f"everywhere {name} group", UPDATE_GROUP, {}, {"groupName": group, "retryMaxTimes": 3, "consumeMessageOrderly": True},
+               line=line)
+    p.call("everywhere then topic", 351, {"topic": topic})
+    p.call("everywhere then group", 352, {"group": group})
+
+
+CASES = [slave_requests, changes_at_every_replica, replication_status]

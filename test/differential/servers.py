@@ -73,7 +73,7 @@ def apache_jars(role="broker"):
     if "ROCKETMQ_LIB" in os.environ:
         return os.environ["ROCKETMQ_LIB"]
     name, project = ("apache-proxy", "test/differential/proxy.xml") if role == "proxy" else ("apache", "test/clients/java/broker.xml")
-    cache = pathlib.Path(os.environ.get("CACHE", pathlib.Path.home() / ".cache/cafmq-clients")) / name
+    cache = pathlib.Path(os.environ.get("CACHE", pathlib.Path.home() / ".cache/cafmq-clients")) / f"{name}-5.5.1"
     if not (cache / "lib").is_dir():
         subprocess.run(["mvn", "-q", "-B", "-f", ROOT / project, "dependency:copy-dependencies", f"-DoutputDirectory={cache}/partial"],
                        check=True)

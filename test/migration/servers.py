@@ -29,7 +29,7 @@ def jars(name, pom):
 
 
 def apache_jars():
-    return os.environ.get("ROCKETMQ_LIB") or jars("apache", HERE.parent / "clients/java/broker.xml")
+    return os.environ.get("ROCKETMQ_LIB") or jars("apache-5.5.1", HERE.parent / "clients/java/broker.xml")
 
 
 def check(condition, problem):
