@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "actors/broker/store/integrity/unit_repair.hpp"
-#include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/log/unit_record.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/codec/crc32.hpp"
 #include "messages/codec/record_checksum.hpp"
 #include "messages/filter/property_filter.hpp"
 
@@ -38,6 +39,11 @@ void prefetch_record(std::span<const std::uint8_t> bytes, std::int64_t at, std::
     if (place >= 0 && place < std::ssize(bytes)) __builtin_prefetch(bytes.data() + place);
 }
 
+bool has_sound_body(const record_view& record) {
+  const auto* body = reinterpret_cast<const std::uint8_t*>(record.body.data());
+  return record.body.empty() || masked_crc32({body, record.body.size()}) == record.body_crc;
+}
+
 /// What stands where a unit points to.
 enum class unit_target : std::uint8_t {
   sound,
@@ -57,29 +63,30 @@ public:
   unit_target add(const queue_unit& unit, queue_offset offset, bool has_wanted_tag,
                   const queue_unit& later) {
     if (contents_.damage.covers(unit.position)) return unit_target::damaged;
-    auto bytes = !run_.empty() && unit.position == run_end_ ? reading_.bytes.subspan(run_.size())
-                                                            : std::span<const std::uint8_t>{};
-    const bool follows = !bytes.empty();
-    stored_bytes other;
-    if (!follows) {
-      other = read_bytes(contents_, unit.position);
-      bytes = other.bytes;
+    if (unit.position != rest_at_ || rest_.empty()) {
+      finish_run();
+      reading_ = read_bytes(contents_, unit.position);
+      rest_ = reading_.bytes;
+      rest_at_ = unit.position;
     }
+    const auto bytes = rest_;
     if (bytes.empty()) return unit_target::gone;
     prefetch_record(bytes, later.position - unit.position, later.size);
+    const auto checked = check_record(bytes, body_check::header);
+    if (!is_record_of(unit, queue_, offset, checked)) return unit_target::damaged;
+    const auto& record = checked.record;
     // Another group of the family checks the body of its own record.
-    if (wanted_.selects != nullptr && is_record_of(unit, queue_, offset, bytes, body_check::header)
-        && !property_check{nullptr, wanted_.selects}.accepts(offset, bytes))
-      return unit_target::refused;
-    if (!is_record_of(unit, queue_, offset, bytes, body_check::crc)) return unit_target::damaged;
-    if (!has_wanted_tag || !property_check{wanted_.condition}.accepts(offset, bytes))
-      return unit_target::refused;
-    if (!follows) {
+    const bool is_own = wanted_.selects == nullptr || (*wanted_.selects)(offset, record.properties);
+    if (is_own && !has_sound_body(record)) return unit_target::damaged;
+    const auto size = static_cast<std::size_t>(unit.size);
+    rest_ = bytes.subspan(size);
+    rest_at_ = unit.position + unit.size;
+    if (!is_own || !has_wanted_tag
+        || (wanted_.condition != nullptr && !wanted_.condition->accepts(record.properties))) {
       finish_run();
-      reading_ = std::move(other);
+      return unit_target::refused;
     }
-    run_ = reading_.bytes.first(run_.size() + static_cast<std::size_t>(unit.size));
-    run_end_ = unit.position + unit.size;
+    run_ = run_.empty() ? bytes.first(size) : std::span{run_.data(), run_.size() + size};
     ++count_;
     return unit_target::sound;
   }
@@ -101,8 +108,9 @@ private:
   property_check wanted_;
   byte_block::bytes bytes_;
   stored_bytes reading_;
-  std::span<const std::uint8_t> run_;
-  log_position run_end_;
+  std::span<const std::uint8_t> run_;  ///< of `reading_`, not copied yet
+  std::span<const std::uint8_t> rest_; ///< what follows the last record that was examined
+  log_position rest_at_;
   std::int32_t count_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "actors/broker/store/log/unit_record.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record_checksum.hpp"
@@ -179,7 +180,11 @@ std::vector<std::uint8_t> restored_record(std::span<const std::uint8_t> bytes, l
 
 bool is_record_of(const queue_unit& unit, const local_queue& queue, queue_offset offset,
                   std::span<const std::uint8_t> bytes, body_check check) {
-  const auto checked = check_record(bytes, check);
+  return is_record_of(unit, queue, offset, check_record(bytes, check));
+}
+
+bool is_record_of(const queue_unit& unit, const local_queue& queue, queue_offset offset,
+                  const checked_record& checked) {
   const auto& record = checked.record;
   if (checked.kind != record_kind::valid || checked.size != unit.size
       || record.position != unit.position || record.born_timestamp == lost_born_time)
