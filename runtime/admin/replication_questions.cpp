@@ -150,23 +150,53 @@ std::vector<member_report>::const_iterator find_member(const std::vector<member_
 
 namespace {
 
-/// As the brokers name them. All that have controllers must have the same.
-std::vector<std::string> controllers_of_brokers(const cluster_questions& cluster, bool must_agree) {
-  std::vector<std::string> found;
+using address_list = std::vector<std::string>;
+
+/// One list for each running broker that has controllers.
+std::vector<address_list> controllers_of_each(const cluster_questions& cluster) {
+  std::vector<address_list> found;
   for (const auto& status :
        cluster.ask_all<broker_status>(cluster.brokers(), get_broker_status{})) {
     if (!status && code_of(status.error()) == errc::no_permission) refuse(status.error());
-    if (!status || status->controllers.empty()) continue;
-    if (!found.empty() && !std::ranges::is_permutation(found, status->controllers)) {
-      if (must_agree)
-        refuse(errc::invalid_parameter,
-               "the brokers name different controllers (broker.controllerAddr); "
-               "make them agree with cafmq config set");
-      return {};
-    }
-    found = status->controllers;
+    if (status && !status->controllers.empty()) found.push_back(status->controllers);
   }
   return found;
+}
+
+/// As the brokers name them; empty if they differ.
+address_list controllers_of_brokers(const cluster_questions& cluster) {
+  const auto all = controllers_of_each(cluster);
+  const auto is_same = [&](const auto& one) {
+    return std::ranges::is_permutation(one, all.front());
+  };
+  return !all.empty() && std::ranges::all_of(all, is_same) ? all.front() : address_list{};
+}
+
+address_list after_change(address_list set, const address_list& added,
+                          const address_list& removed) {
+  std::erase_if(set, [&](const auto& address) { return std::ranges::count(removed, address) > 0; });
+  for (const auto& address : added)
+    if (std::ranges::count(set, address) == 0) set.push_back(address);
+  return set;
+}
+
+/// The brokers must agree, except that some may name the new set already, as those on a machine
+/// that replaces another do.
+address_list controllers_before_change(const cluster_questions& cluster, const address_list& added,
+                                       const address_list& removed) {
+  const auto all = controllers_of_each(cluster);
+  if (all.empty())
+    refuse(errc::invalid_parameter, "no running broker has controllers (broker.controllerAddr)");
+  const auto result = after_change(all.front(), added, removed);
+  auto before = all.front();
+  for (const auto& one : all) {
+    if (!std::ranges::is_permutation(after_change(one, added, removed), result))
+      refuse(errc::invalid_parameter,
+             "the brokers name different controllers (broker.controllerAddr); "
+             "make them agree with cafmq config set");
+    if (!std::ranges::is_permutation(one, result)) before = one;
+  }
+  return before;
 }
 
 /// A replica that `forget_reign` removes while others of its broker name run.
@@ -189,8 +219,7 @@ void await_controllers(const cluster_questions& cluster, const std::vector<std::
     });
   };
   const auto deadline = steady_clock::now() + promotion_limit;
-  while (!std::ranges::is_permutation(controllers_of_brokers(cluster, false), wanted)
-         || !is_led()) {
+  while (!std::ranges::is_permutation(controllers_of_brokers(cluster), wanted) || !is_led()) {
     if (steady_clock::now() > deadline)
       refuse(errc::request_timeout,
              "the controllers have committed the change, but the new set has no leader yet, or a "
@@ -216,7 +245,7 @@ caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
 std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
                                                  const broker_name& name) {
   const bool is_registered = std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;
-  for (const auto& one : controllers(cluster, controllers_of_brokers(cluster, false))) {
+  for (const auto& one : controllers(cluster, controllers_of_brokers(cluster))) {
     if (!one.status || one.status->leader != one.status->id
         || std::ranges::count(one.status->reigns, name, &reign::broker) == 0)
       continue;
@@ -234,9 +263,7 @@ std::optional<std::string> forget_at_controllers(const cluster_questions& cluste
 controller_set change_controller_set(const cluster_questions& cluster,
                                      const std::vector<std::string>& added,
                                      const std::vector<std::string>& removed) {
-  auto wanted = controllers_of_brokers(cluster, true);
-  if (wanted.empty())
-    refuse(errc::invalid_parameter, "no running broker has controllers (broker.controllerAddr)");
+  auto wanted = controllers_before_change(cluster, added, removed);
   // A broker of an earlier release fails here. It would not understand the news of the change.
   change_settings_on(cluster, {.assignments = {}, .only_checks = true}, {});
   const auto leader = caf::actor_cast<controller_set_handle>(leader_of(cluster, wanted).handle);
@@ -248,10 +275,7 @@ controller_set change_controller_set(const cluster_questions& cluster,
       wanted.push_back(one.address);
   }
   const auto before = wanted;
-  std::erase_if(wanted,
-                [&](const auto& address) { return std::ranges::count(removed, address) > 0; });
-  for (const auto& address : added)
-    if (std::ranges::count(wanted, address) == 0) wanted.push_back(address);
+  wanted = after_change(before, added, removed);
   if (wanted == before) return *now;
   const auto kept = std::ranges::count_if(
     before, [&](const auto& one) { return std::ranges::count(wanted, one) > 0; });
