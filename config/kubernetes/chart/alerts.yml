@@ -205,7 +205,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node_id }} cannot use its tier, so its disk fills"
+          summary: "{{ $labels.node_id }} cannot read or write its tier"
           way_out: "Run cafmq doctor for the error, and check the bucket and its credentials."
       - alert: CafmqCertificateExpiring
         expr: cafmq_unhealthy{state="certificate_expiring"} == 1
