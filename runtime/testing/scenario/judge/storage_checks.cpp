@@ -125,6 +125,18 @@ private:
               });
   }
 
+  /// The last tombstone that a drain can have copied over `newest`.
+  const event* copied_tombstone(const event& newest) const {
+    if (!has_step(story_, {deed::drain})) return nullptr;
+    const event* last = nullptr;
+    for (const auto* one : confirmed_)
+      if (one->place.topic == newest.place.topic && one->place.broker != newest.place.broker
+          && deletes_key(number_of(one->message)) && key_in(one->message) == key_in(newest.message)
+          && one->at >= sent_.at(newest.message)->at)
+        last = one;
+    return last;
+  }
+
   void compare(const std::map<queue_key, const event*>& model, const compacted_replica& replica,
                finding& wrong) const {
     const auto report = [&](const std::string& what) {
@@ -152,9 +164,10 @@ private:
       }
       const bool is_deleted =
         deletes_key(number_of(newest->message)) || perhaps_deleted_.contains(key.second);
-      if (!is_deleted
+      const auto* deletion = is_deleted ? newest : copied_tombstone(*newest);
+      if (deletion == nullptr
           || !wrong.excuses(
-            story_, retention_.tombstone_expiry(sent_.at(newest->message)->at, run_.healed)))
+            story_, retention_.tombstone_expiry(sent_.at(deletion->message)->at, run_.healed)))
         report("lacks " + newest->message + ", the newest message of " + key.second);
     }
   }
