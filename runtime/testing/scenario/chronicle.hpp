@@ -14,6 +14,8 @@ namespace cafmq::scenario {
 inline constexpr std::string_view popped_text = "popped";
 /// A `said` event begins with this if a strict scenario has left out a step.
 inline constexpr std::string_view left_out_text = "step left out: ";
+/// What an SDK client says when a `lose_response` step takes effect.
+inline constexpr std::string_view lost_response_text = "a response is lost with its connection";
 /// A `said` event begins with this when all masters have confirmed its step's change of a group.
 inline constexpr std::string_view confirmed_text = "all masters have confirmed: ";
 

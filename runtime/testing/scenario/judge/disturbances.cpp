@@ -10,7 +10,7 @@ namespace {
 bool is_harmless(const step& what) {
   return what.what == deed::create_topic || sets_flow(what.what) || what.what == deed::back_up
          || what.what == deed::configure || what.what == deed::recall || what.what == deed::heal
-         || what.what == deed::free_disk;
+         || what.what == deed::free_disk || what.what == deed::lose_response; // until it happens
 }
 
 bool is_about_links(const step& what) {
@@ -43,6 +43,8 @@ disturbances::disturbances(const story& of, const chronicle& run) : story_(of), 
       add_step(i);
     else if (one.what != happening::started && one.what < happening::thawed)
       add_process_event(i);
+    else if (one.what == happening::said && one.text == lost_response_text)
+      periods_.push_back({one.who, one.at, one.at});
 }
 
 bool disturbances::is_client(std::string_view process) const {

@@ -97,7 +97,7 @@ void grpc_channel::read(connection& from, const std::vector<char>& bytes) {
     const auto& state = from.http.calls.at(stream);
     const auto responses = state.status() == 0 ? state.messages() : std::vector<std::string>{};
     if (is_about_message(from.calls.at(stream).method, responses.size())
-        && std::exchange(host_.loses_response, false))
+        && host_.loses_this_response())
       return host_.close(from.socket);
     if (!state.is_closed) from.http.cancel(stream);
     from.calls.extract(stream).mapped().done(

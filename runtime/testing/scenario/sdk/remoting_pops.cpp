@@ -203,7 +203,7 @@ private:
       if (!frame->is_answer() || asked == from.requests.end()) continue;
       const auto code = asked->second.code;
       if (frame->code == 0 && code != request_code::heart_beat
-          && code != request_code::get_topic_route && std::exchange(host_.loses_response, false))
+          && code != request_code::get_topic_route && host_.loses_this_response())
         return host_.close(from.socket);
       from.requests.extract(asked).mapped().done(call_end::answered, *frame);
     }

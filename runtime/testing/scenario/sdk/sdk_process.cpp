@@ -39,6 +39,12 @@ void process::report(event what) const {
   parts.tell(std::move(what));
 }
 
+bool process::loses_this_response() {
+  if (!std::exchange(loses_response, false)) return false;
+  report({{}, happening::said, {}, {}, {}, std::string{lost_response_text}});
+  return true;
+}
+
 process::socket_id process::connect(const std::string& address, reader read, callback closed) {
   const auto id = ++last_socket_;
   sockets_.emplace(id, socket{std::move(read), std::move(closed)});

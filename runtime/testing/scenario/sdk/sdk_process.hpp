@@ -42,6 +42,8 @@ public:
 
   const sdk_parts parts;
   bool loses_response = false; ///< see `lose_response`
+  /// Whether the response that has just arrived is the one to lose.
+  bool loses_this_response();
 
 private:
   struct socket {
