@@ -33,6 +33,12 @@ wall_time_ms replica_clocks::corrected(wall_time_ms own, time_point now) const {
   return own;
 }
 
+wall_time_ms replica_clocks::store_time(wall_time_ms own, time_point now) const {
+  if (count_ != 1) return corrected(own, now);
+  const auto other = high_ + milliseconds_of(now);
+  return other > own + tolerance_ms ? other : own;
+}
+
 std::optional<wall_time_ms> replica_clocks::confirmed(wall_time_ms own, time_point now) const {
   const std::size_t count = count_;
   const auto high = high_ + milliseconds_of(now);

@@ -27,6 +27,10 @@ public:
   /// This machine's time `own`, unless a majority of the replicas contradicts it: then theirs.
   wall_time_ms corrected(wall_time_ms own, time_point now) const;
 
+  /// The time of new records. While either of two clocks may be the wrong one it is the later, so
+  /// that they expire early by neither.
+  wall_time_ms store_time(wall_time_ms own, time_point now) const;
+
   /// A time that a second clock has reached, too, for deletions. It is nullopt while no other clock
   /// is known, or only one that disagrees: either of the two may be wrong.
   std::optional<wall_time_ms> confirmed(wall_time_ms own, time_point now) const;

@@ -365,6 +365,9 @@ void broker_assembly::use_replica_clocks(caf::actor_system& system, broker_ports
   ports.clock = [clocks = clocks_, own = machine_clock_, steady = &system.clock()] {
     return clocks->corrected(own(), steady->now());
   };
+  record_clock_ = [clocks = clocks_, own = machine_clock_, steady = &system.clock()] {
+    return clocks->store_time(own(), steady->now());
+  };
   confirmed_clock_ = [clocks = clocks_, own = machine_clock_, steady = &system.clock()] {
     return clocks->confirmed(own(), steady->now());
   };
@@ -385,12 +388,12 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   cold_reader_ = spawn_cold_reader(
     system, ports.where, view, counters, config.slow_request, ports.reads.responses,
     {ports.tier, config.store.tiered_store_cache_bytes}, cold_workers(system, ports, *owned_));
-  commit_log_ =
-    spawn_commit_log(system, ports.where, config.store,
-                     {store, counters, ports.clock, ports.local_hour, ports.log, lease,
-                      config.slave_timeout, config.slow_request, config.min_in_sync_replicas, live,
-                      ports.tier, loaded.identity.id + ports.new_store_id,
-                      [view] { return metadata_snapshot(view); }, cold_reader_, confirmed_clock_});
+  commit_log_ = spawn_commit_log(
+    system, ports.where, config.store,
+    {store, counters, ports.clock, ports.local_hour, ports.log, lease, config.slave_timeout,
+     config.slow_request, config.min_in_sync_replicas, live, ports.tier,
+     loaded.identity.id + ports.new_store_id, [view] { return metadata_snapshot(view); },
+     cold_reader_, confirmed_clock_, record_clock_});
   loaded.files = ports.metadata;
   loaded.clock = ports.clock;
   loaded.commit_log = commit_log_;

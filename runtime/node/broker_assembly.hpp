@@ -96,6 +96,7 @@ private:
   std::shared_ptr<replica_clocks> clocks_; ///< null: this machine's clock counts alone
   wall_clock machine_clock_;
   std::function<std::optional<wall_time_ms>()> confirmed_clock_;
+  wall_clock record_clock_;
   std::function<log_extent()> read_extent_;
   caf::actor clock_check_;
   commit_log_handle commit_log_;

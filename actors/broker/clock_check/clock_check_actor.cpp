@@ -28,6 +28,8 @@ namespace {
 
 /// After a start the rounds come quickly, because this replica may be elected at any moment.
 constexpr std::chrono::milliseconds interval_first{50};
+/// Until then a master dates its messages by its own clock alone.
+constexpr std::chrono::milliseconds interval_alone{200};
 constexpr std::chrono::milliseconds interval_incomplete{1'000};
 constexpr std::chrono::milliseconds interval_usual{10'000};
 /// Also the greatest error of a reading.
@@ -106,8 +108,10 @@ void run_round(pointer self) {
     .then([=](const broker_status& status) { ask_peers_of(self, status.replication); },
           [](const caf::error&) {});
   self->delayed_send(self, own.interval, round_due{});
-  own.interval =
-    std::min(2 * own.interval, own.answered.size() < 2 ? interval_incomplete : interval_usual);
+  const auto longest = own.answered.empty()      ? interval_alone
+                       : own.answered.size() < 2 ? interval_incomplete
+                                                 : interval_usual;
+  own.interval = std::min(2 * own.interval, longest);
 }
 
 caf::behavior clock_check_actor(pointer self, const clock_check_parts& parts) {

@@ -54,7 +54,7 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
                         + replica_shortage().value_or("no slave is in sync; start one"));
   // What a crash has left of a batch is completed, so that nothing of it is stored twice.
   auto receipt =
-    store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, parts.clock());
+    store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, record_time());
   if (!receipt) {
     if (batch.was_accepted && code_of(receipt.error()) == errc::message_illegal)
       drop({{store_alert::undeliverable, batch.count, sentence(receipt.error())}});
@@ -91,7 +91,7 @@ caf::result<send_receipt> commit_log_state::confirm(const earlier_send& earlier,
 void commit_log_state::take_unanswered(const send_batch& batch) {
   follow_settings();
   if (!may_store()) return;
-  if (auto receipt = store().append(batch, parts.clock()); !receipt) {
+  if (auto receipt = store().append(batch, record_time()); !receipt) {
     append_failed(receipt.error());
     // While the store refuses, one line says so for all.
     if (!refusing) log::warn("oneway-dropped", sentence(receipt.error()));

@@ -17,7 +17,7 @@ queue_offset commit_log_state::metadata_end() {
 caf::result<metadata_saved> commit_log_state::append_records(const append_metadata& records) {
   follow_settings();
   if (!has_led || !may_store() || metadata_end() != records.first) return not_master();
-  const auto time = parts.clock();
+  const auto time = record_time();
   for (const auto& body : records.bodies)
     if (const auto receipt = store().append(metadata_batch({0}, body, time), time); !receipt) {
       append_failed(receipt.error());

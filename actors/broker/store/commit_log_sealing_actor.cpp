@@ -67,7 +67,7 @@ caf::result<metadata_saved> commit_log_state::append_catalog(const catalog_chang
       || contents->sealed.tier.catalog()->sequence != change.former_sequence)
     return make_error(errc::service_not_available, "the catalog has changed meanwhile");
   close_burst();
-  const auto appended = store().append_catalog(change.encoded.view(), parts.clock());
+  const auto appended = store().append_catalog(change.encoded.view(), record_time());
   const auto end = store().burst_end();
   sync_asked |= config.flush_disk == flush_disk_type::sync_flush;
   close_burst();

@@ -129,6 +129,9 @@ struct commit_log_state {
 
   message_store& store() { return *parts.store; }
   auto now() const { return self->clock().now(); }
+  wall_time_ms record_time() const {
+    return (parts.record_clock ? parts.record_clock : parts.clock)();
+  }
 
   // Everything that the mailbox holds becomes one burst.
   void open_burst();

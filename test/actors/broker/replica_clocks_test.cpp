@@ -21,6 +21,17 @@ TEST_CASE("replica_clocks: a clock that no other has confirmed is used, but dele
   }
 }
 
+TEST_CASE("replica_clocks: of two clocks that disagree, the later one dates new records") {
+  replica_clocks clocks;
+  CHECK(clocks.store_time(noon, start) == noon);
+  clocks.note(2, noon, start);
+  CHECK(clocks.store_time(noon - day, start) == noon);
+  CHECK(clocks.store_time(noon + day, start) == noon + day);
+  CHECK(clocks.store_time(noon - 5'000, start) == noon - 5'000);
+  clocks.note(3, noon, start);
+  CHECK(clocks.store_time(noon + day, start) == noon);
+}
+
 TEST_CASE("replica_clocks: of two clocks that agree, the earlier one deletes") {
   replica_clocks clocks;
   clocks.note(2, noon, start);
