@@ -115,6 +115,7 @@ void reign_course::hear(member_state one, time_point now) {
     name.faulty_since.reset();
   } else if (!name.faulty_since) {
     name.faulty_since = now;
+    name.needs_record = true;
     changed_.insert(report.broker);
   }
 }

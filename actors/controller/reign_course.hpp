@@ -60,7 +60,7 @@ public:
   /// Those that are recorded or have reported, sorted by id.
   std::vector<known_replica> replicas(const broker_name& broker, time_point now) const;
   /// nullopt: the register is up to date.
-  std::optional<replica_record> due_record(const broker_name& broker, time_point now) const;
+  std::optional<replica_record> due_record(const broker_name& broker, time_point now);
   /// Forgets the replicas that are neither running nor in sync. nullopt: there are none.
   std::optional<replica_record> without_stopped(const broker_name& broker, time_point now);
   /// Whether some broker name has a master that is faulty, or that this leader has not heard
@@ -124,6 +124,8 @@ private:
     /// While it is of the agreed epoch, only a new epoch lets replicas follow again.
     epoch_fence fence{};
     std::optional<time_point> faulty_since{}; ///< the master has reported a fault since
+    /// The leader may share the faulty disk. A write now shows that before the election needs one.
+    bool needs_record = false;
   };
   /// Whether a new master is known to have every acknowledged record. The replica set of a quorum
   /// stays in force only then.

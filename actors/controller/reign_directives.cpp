@@ -81,8 +81,7 @@ member_told reign_course::answer(const report_member& report, time_point now) co
 
 std::set<broker_name> reign_course::take_changed() { return std::exchange(changed_, {}); }
 
-std::optional<replica_record> reign_course::due_record(const broker_name& broker,
-                                                       time_point now) const {
+std::optional<replica_record> reign_course::due_record(const broker_name& broker, time_point now) {
   const auto* agreed = agreed_.find(broker);
   const auto name = names_.find(broker);
   if (agreed == nullptr || name == names_.end()) return std::nullopt;
@@ -94,7 +93,8 @@ std::optional<replica_record> reign_course::due_record(const broker_name& broker
   const auto* master = running_master(*agreed, name->second, now);
   if (master != nullptr && master->condition && !master->condition->log_id.empty())
     record.log_id = master->condition->log_id;
-  return record == recorded ? std::nullopt : std::optional{record};
+  const bool is_due = std::exchange(name->second.needs_record, false) || record != recorded;
+  return is_due ? std::optional{record} : std::nullopt;
 }
 
 std::optional<replica_record> reign_course::without_stopped(const broker_name& broker,

@@ -131,6 +131,13 @@ void change(pointer self, metadata_entry entry) {
   schedule_append(self);
 }
 
+void mark_epoch(pointer self) {
+  auto& parts = self->state.parts;
+  if (!parts.history.is_leading()) return;
+  parts.history.note(parts.tables.expiry());
+  schedule_append(self);
+}
+
 void define(pointer self, const metadata_entry& entry, const flush_waiter& then) {
   append(self, {entry}, [=](bool is_logged) {
     auto& parts = self->state.parts;

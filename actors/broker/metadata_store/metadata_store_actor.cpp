@@ -229,6 +229,7 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const merge_progress& theirs) { return merge(self, theirs); },
     [=](const save_members& request) { return keep_members(self, request); },
     [=](const log_completed&) { complete_log(self); },
+    [=](append_epoch_record) { mark_epoch(self); },
     [=](const change_metadata_role& wanted) { return take_role(self, wanted.role); },
     [=](const save_topic_changes& request) { return save_topic_table(self, request.changes); },
     [=](const save_shared_settings& request) { return save_settings(self, request.settings); },

@@ -11,6 +11,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/epoch_record.hpp"
 #include "actors/broker/light_messages.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/legacy/copy_state_actor.hpp"
@@ -38,7 +39,8 @@ using inbox =
   extended_handle<metadata_store_handle::extend_with<metadata_history_handle>, void(write_offsets),
                   void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
                   void(end_topic_wait), retention_facts(get_consumer_positions),
-                  offsets_committed(save_light_offsets), committed_offsets(look_up_offsets)>;
+                  offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
+                  void(append_epoch_record)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;
@@ -87,6 +89,7 @@ inline void answer(saved_promise promise, const caf::error& problem) {
 
 /// Applies a change that nobody waits for, and appends it soon.
 void change(pointer self, metadata_entry entry);
+void mark_epoch(pointer self);
 /// Stores a change of topics or groups, and applies it only then. Error: io_error.
 void define(pointer self, const metadata_entry& entry, const flush_waiter& then);
 /// The tables were changed without an entry, in the progress of these groups.

@@ -8,9 +8,11 @@
 #include <utility>
 
 #include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/epoch_record.hpp"
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
+#include "actors/rules/quorum.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -53,6 +55,16 @@ void change_to(
 
 // -- leading --------------------------------------------------------------------------------------
 
+/// Else a stalled member would hold up the last records of the former master, and their resends.
+void mark_epoch_start(pointer self) {
+  const auto needs_fewer = [](const replica_set& set) {
+    return write_quorum(set) < set.members.size();
+  };
+  using writer = typed_handle<void(append_epoch_record)>;
+  if (std::ranges::any_of(self->state.members.required(), needs_fewer))
+    self->send(caf::actor_cast<writer>(self->state.parts.metadata_store), append_epoch_record{});
+}
+
 void lead_log_now(pointer self) {
   const auto& state = self->state;
   make_request(self, state.parts.commit_log, caf::infinite,
@@ -64,7 +76,10 @@ void lead_log_now(pointer self) {
         self->state.is_verified = true;
         self->send(self->state.parts.metadata_store, log_completed{});
         require_members(self);
-        change_to(self, broker_duty::leading, [=] { settle_members(self); });
+        change_to(self, broker_duty::leading, [=] {
+          mark_epoch_start(self);
+          settle_members(self);
+        });
       },
       [=](const caf::error& why) {
         // It reports no more, so that another member gets the office.
