@@ -18,6 +18,7 @@
 
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/remoting/request_limits.hpp"
+#include "actors/rules/client_cut_off.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -453,7 +454,7 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
       if (self->state.session && self->state.is_grpc.value_or(false))
         self->send(self->state.session, client_input{{}, {}, true});
       else
-        self->quit();
+        self->quit(client_cut_off());
     },
     [=](look_at_client) {
       if (!std::exchange(self->state.is_heard, false)) hang_up(self);

@@ -17,6 +17,7 @@
 #include "actors/broker/consumer_group/group_resets_actor.hpp"
 #include "actors/broker/consumer_group/group_views_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
+#include "actors/rules/client_cut_off.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
@@ -208,9 +209,9 @@ caf::result<group_left> leave(pointer self, const leave_consumer_group& request)
   return group_left{};
 }
 
-void bury(pointer self, const caf::actor_addr& address) {
+void bury(pointer self, const caf::down_msg& down) {
   auto& state = self->state;
-  auto known = state.tickets.find(address);
+  auto known = state.tickets.find(down.source);
   if (known == state.tickets.end()) return;
   const auto process = known->second;
   state.processes.erase(process);
@@ -227,6 +228,7 @@ void bury(pointer self, const caf::actor_addr& address) {
     log::info("member-died", client, " of group ", state.parts.group,
               " died; its queues are reassigned");
   }
+  if (cut_off_or_normal(down.reason)) keep_locks(self, process);
   clear_up(self, gone, farewell::silent);
 }
 
@@ -348,6 +350,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   auto& state = self->state;
   state.broker = {config.broker_name};
   state.heartbeat = heartbeat_of(config);
+  state.lock_time = config.rebalance_lock_max_live_time;
   state.default_mode = {config.default_message_request_mode == request_mode_type::pop,
                         config.default_pop_share_queue_num};
   state.membership = group_membership{config};
@@ -368,6 +371,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
 void stop(pointer self, caf::error why) {
   save(self);
   save_pops(self, true);
+  abandon_resets(self);
   refuse_pops(self, self->state.pops.lite.topic,
               make_error(errc::service_not_available,
                          "group " + self->state.parts.group.value + " has stopped on this broker"));
@@ -382,7 +386,7 @@ void stop(pointer self, caf::error why) {
 inbox::behavior_type consumer_group_actor(pointer self, const broker_config& config,
                                           consumer_group_parts parts) {
   make_safe(self);
-  self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
+  self->set_down_handler([=](caf::down_msg& down) { bury(self, down); });
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
   begin(self, config, parts);
   const auto scan = config.scan_not_active_channel_interval;

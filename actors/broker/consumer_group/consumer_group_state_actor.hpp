@@ -6,6 +6,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <optional>
 #include <set>
@@ -145,6 +146,7 @@ struct consumer_group_state {
   consumer_group_parts parts;
   broker_name broker;
   std::chrono::milliseconds heartbeat{0}; ///< what members are asked for
+  std::chrono::milliseconds lock_time{0}; ///< rebalanceLockMaxLiveTime
   request_mode default_mode;
   bool notifies_members = true; ///< as the settings were at the last heartbeat
   group_membership membership;
@@ -168,8 +170,9 @@ struct consumer_group_state {
   caf::actor_clock::time_point unsaved_since{};
   std::optional<ownership_table::time_point> overdue_check;
   std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
-  std::vector<group_reset> waiting_resets;
-  std::set<local_queue> reset_queues; ///< all that an operator has moved
+  std::list<group_reset> waiting_resets;
+  std::list<group_reset> unconfirmed_resets; ///< the log is asked for them
+  std::set<local_queue> reset_queues;        ///< all that an operator has moved
   std::set<client_id> joined_since_reset;
   std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;

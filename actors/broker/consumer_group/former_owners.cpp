@@ -9,7 +9,7 @@ former_owners::former_owners(const std::vector<queue_owner>& owners, time_limits
     : settled_(now + limits.settling), unlocked_(now + limits.locked) {
   for (const auto& one : owners) {
     queues_.insert_or_assign(one.queue, former{one.client, one.is_locked});
-    if (one.is_locked) locks_.insert_or_assign(one.queue, one.client);
+    if (one.is_locked) locks_.insert_or_assign(one.queue, former_lock{one.client, unlocked_});
   }
 }
 
@@ -22,7 +22,7 @@ former_owners::held_queues former_owners::hold(const std::vector<group_member>& 
     return present.contains(one.second.client);
   });
   const bool is_settling = now < settled_ && !all_are_back;
-  if (now >= unlocked_) locks_.clear();
+  std::erase_if(locks_, [=](const auto& one) { return now >= one.second.until; });
   held_queues held;
   std::erase_if(queues_, [&](const auto& one) {
     const auto& [queue, owner] = one;
@@ -36,6 +36,8 @@ former_owners::held_queues former_owners::hold(const std::vector<group_member>& 
     held.owners.emplace(queue, group_member{});
     return false;
   });
+  for (const auto& [queue, lock] : locks_)
+    if (lock.is_cut_off) held.owners.insert_or_assign(queue, group_member{});
   return held;
 }
 
@@ -45,27 +47,31 @@ void former_owners::forget(const topic_name& topic) {
                 [&](const auto& one) { return one.first.topic == topic && !one.second.is_locked; });
 }
 
+void former_owners::keep_lock(const local_queue& queue, const client_id& client, time_point until) {
+  locks_.insert_or_assign(queue, former_lock{client, until, true});
+}
+
 bool former_owners::is_locked_against(const local_queue& queue, const client_id& client,
                                       time_point now) const {
   const auto lock = locks_.find(queue);
-  return lock != locks_.end() && lock->second != client && now < unlocked_;
+  return lock != locks_.end() && lock->second.client != client && now < lock->second.until;
 }
 
 void former_owners::end_lock(const local_queue& queue, const client_id& client) {
-  if (const auto lock = locks_.find(queue); lock != locks_.end() && lock->second == client)
+  if (const auto lock = locks_.find(queue); lock != locks_.end() && lock->second.client == client)
     locks_.erase(lock);
 }
 
 void former_owners::end_locks(const client_id& client) {
-  std::erase_if(locks_, [&](const auto& one) { return one.second == client; });
+  std::erase_if(locks_, [&](const auto& one) { return one.second.client == client; });
 }
 
 std::vector<queue_owner> former_owners::waiting() const {
   std::vector<queue_owner> result;
   for (const auto& [queue, owner] : queues_)
     result.push_back({queue, owner.client, owner.is_locked});
-  for (const auto& [queue, client] : locks_)
-    if (!queues_.contains(queue)) result.push_back({queue, client, true});
+  for (const auto& [queue, lock] : locks_)
+    if (!queues_.contains(queue)) result.push_back({queue, lock.client, true});
   std::ranges::sort(result, {}, &queue_owner::queue);
   return result;
 }

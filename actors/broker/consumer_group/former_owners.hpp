@@ -40,6 +40,8 @@ public:
   held_queues hold(const std::vector<group_member>& members, time_point now);
   void forget(const topic_name& topic);
 
+  /// The owner of a lock has been cut off. Nobody else gets the queue before `until`.
+  void keep_lock(const local_queue& queue, const client_id& client, time_point until);
   /// O3: whether another client may still work on the queue with a lock from before.
   bool is_locked_against(const local_queue& queue, const client_id& client, time_point now) const;
   /// The client has the queue again, or has given it up.
@@ -56,9 +58,15 @@ private:
     bool is_locked = false;
   };
 
+  struct former_lock {
+    client_id client;
+    time_point until;
+    bool is_cut_off = false;
+  };
+
   std::map<local_queue, former> queues_;
   /// Outlast `queues_`: a remoting consumer is a member again long before it renews its locks.
-  std::map<local_queue, client_id> locks_;
+  std::map<local_queue, former_lock> locks_;
   time_point settled_{};
   time_point unlocked_{};
 };

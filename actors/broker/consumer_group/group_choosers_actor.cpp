@@ -82,10 +82,15 @@ void resume_after_takeover(pointer self, const group_member& who,
 
 void resume_after_reset(pointer self, const group_member& who, const join_consumer_group& joined) {
   auto& state = self->state;
-  if (state.reset_queues.empty() || !joined.is_push_client
+  const bool is_assigned = takes_part(joined.sharing) && !is_choosing(state, who.client);
+  if (state.reset_queues.empty() || !(joined.is_push_client || is_assigned)
       || joined.model != message_model::clustering || state.joined_since_reset.size() >= resumed_max
       || !state.joined_since_reset.insert(who.client).second)
     return;
+  if (is_assigned) // it drops the queues that it had, and gets them again at the stored offsets
+    return self->send(
+      state.processes.at(who.process),
+      queue_assignment{state.parts.group, state.broker, state.owners.next_revision(), {}});
   auto to = stored_positions(state);
   std::erase_if(to.positions,
                 [&](const queue_position& one) { return !state.reset_queues.contains(one.queue); });

@@ -15,6 +15,17 @@ void watch_deadline(pointer self) {
   self->delayed_send(self, *next - self->clock().now(), take_overdue{});
 }
 
+void keep_locks(pointer self, group_membership::process ended) {
+  auto& state = self->state;
+  bool has_locks = false;
+  for (const auto& one : state.owners.owners()) {
+    if (!one.is_locked || state.owners.owner_of(one.queue).process != ended) continue;
+    state.former.keep_lock(one.queue, one.client, self->clock().now() + state.lock_time);
+    has_locks = true;
+  }
+  if (has_locks) self->delayed_send(self, state.lock_time, rebalance{});
+}
+
 group_member direct_member(const consumer_group_state& state, const group_member& who) {
   const auto& members = state.membership.members();
   const auto member = members.find(who.client);
@@ -60,6 +71,9 @@ locked_queues lock(pointer self, const group_member& who, const lock_queues& req
   locked_queues result;
   for (const auto& queue : request.queues) {
     if (chooses && self->state.handed_over.contains(queue.topic)) continue;
+    // It may have got the queue as the next claimant.
+    if (chooses && self->state.former.is_locked_against(queue, who.client, self->clock().now()))
+      continue;
     if (chooses) claim(self, who, queue);
     if (owners.lock(who, queue)) result.queues.push_back(queue);
   }

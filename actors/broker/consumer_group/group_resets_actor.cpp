@@ -37,19 +37,20 @@ caf::result<offsets_committed> move_broadcasters(pointer self, const reset_offse
 void confirm_when_stored(pointer self, caf::typed_response_promise<offsets_committed> promise) {
   tell_offsets(self);
   save_pops(self);
-  const auto respond = [=](const caf::error& why) mutable {
-    why ? promise.deliver(why) : promise.deliver(offsets_committed{});
-  };
+  auto& open = self->state.unconfirmed_resets;
+  const auto respond =
+    [self, one = open.insert(open.end(), {{}, std::move(promise)})](const caf::error& why) {
+      why ? one->promise.deliver(why) : one->promise.deliver(offsets_committed{});
+      self->state.unconfirmed_resets.erase(one);
+    };
   const auto confirm = [=](const metadata_saved&) {
     make_request(self, caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
                  caf::infinite, confirm_metadata{})
-      .then(
-        [respond = respond](const send_receipt& receipt) mutable { respond(refusal_in(receipt)); },
-        respond);
+      .then([=](const send_receipt& receipt) { respond(refusal_in(receipt)); }, respond);
   };
   make_request(self, self->state.parts.metadata_store, caf::infinite, flush_metadata{})
-    .then(confirm, [=](const caf::error& why) mutable {
-      promise.deliver(make_error(
+    .then(confirm, [=](const caf::error& why) {
+      respond(make_error(
         errc::io_error,
         "group " + self->state.parts.group.value
           + " was reset, but a crash would undo the reset until its offsets are written: "
@@ -94,6 +95,15 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
     state.waiting_resets.push_back(std::move(wanted));
   self->send(self, rebalance{});
   return promise;
+}
+
+void abandon_resets(pointer self) {
+  auto& state = self->state;
+  for (auto* resets : {&state.waiting_resets, &state.unconfirmed_resets})
+    for (auto& one : *resets)
+      one.promise.deliver(make_error(
+        errc::outcome_unknown, "group " + state.parts.group.value
+                                 + " has stopped on this broker during the reset; repeat it"));
 }
 
 void keep_from_members(const consumer_group_state& state,

@@ -67,6 +67,8 @@ public:
   news want(const std::vector<group_member>& sharers,
             const std::map<local_queue, group_member>& owners, time_point now);
   assignment assignment_of(const group_member& who) const;
+  /// For an assignment without queues, before a new member's first.
+  std::int64_t next_revision() { return ++last_revision_; }
 
   // -- members that choose -----------------------------------------------------------------------
   struct claim_outcome {

@@ -266,6 +266,7 @@ void queue_consumer::restart(queue_place at, unfinished rest, time_point now,
 void queue_consumer::leave(time_point now, consumer_effects& out) {
   if (is_leaving()) return;
   bool was_leaving = state_ == returning;
+  was_lost_ |= context_.shares_queues() && !confirmed_;
   tries_last_ = state_ == running && !context_.config.orderly && !context_.broadcasting();
   enter(leaving);
   if (was_leaving) return settle(now, out);
@@ -304,7 +305,7 @@ void queue_consumer::settle(time_point now, consumer_effects& out) {
                  out);
   }
   if (state_ != returning) return;
-  if (is_made_again(at)) {
+  if ((std::exchange(was_lost_, false) && at.offset != no_offset) || is_made_again(at)) {
     located_ = false;
     messages_ = process_queue{};
     commits_ = {};

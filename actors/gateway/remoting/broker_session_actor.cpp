@@ -11,6 +11,7 @@
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/request_limits.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
+#include "actors/rules/client_cut_off.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "actors/security/keeper_requests.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -389,9 +390,9 @@ void take_input(session_pointer self, const client_input& input) {
 broker_session_inbox::behavior_type broker_session(session_pointer self,
                                                    broker_session_parts parts) {
   make_safe(self);
-  self->set_down_handler([=](const caf::down_msg&) {
+  self->set_down_handler([=](const caf::down_msg& down) {
     self->state.sends.drain();
-    self->quit();
+    self->quit(cut_off_or_normal(down.reason));
   });
   self->monitor(parts.client);
   self->state.broker = {self, std::exchange(parts.broker, nullptr), parts.facts,

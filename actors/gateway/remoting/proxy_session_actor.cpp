@@ -11,6 +11,7 @@
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_table.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
+#include "actors/rules/client_cut_off.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -319,10 +320,11 @@ proxy_table::tunnel_id tunnel_at(const state& session, const caf::actor_addr& wh
   return 0;
 }
 
-void take_down(pointer self, const caf::actor_addr& who) {
+void take_down(pointer self, const caf::down_msg& down) {
   auto& session = self->state;
-  if (who == session.parts.client.address()) return self->quit();
-  const auto id = tunnel_at(session, who);
+  if (down.source == session.parts.client.address())
+    return self->quit(cut_off_or_normal(down.reason));
+  const auto id = tunnel_at(session, down.source);
   if (session.tunnels.erase(id) == 0) return;
   session.table.closed(id, self->clock().now());
   act(self);
@@ -338,7 +340,7 @@ void take_output(pointer self, const tunnel_output& output) {
 inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
                                    const std::string& address) {
   make_safe(self);
-  self->set_down_handler([=](const caf::down_msg& down) { take_down(self, down.source); });
+  self->set_down_handler([=](const caf::down_msg& down) { take_down(self, down); });
   self->monitor(parts.client);
   if (address.empty())
     self->state.table = proxy_table{std::exchange(parts.memberships, {})};
@@ -352,7 +354,7 @@ inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
     [=](const tunnel_output& output) { take_output(self, output); },
     [=](const topic_route_changed&) { ask_directory(self); },
     [=](const readiness_changed& news) {
-      if (!news.obstacle.empty()) self->quit(); // the client connects to another proxy
+      if (!news.obstacle.empty()) self->quit(client_cut_off()); // it connects to another proxy
     },
     [=](proxy_due) {
       if (self->clock().now() < self->state.reminder) return;

@@ -10,6 +10,7 @@
 
 #include "actors/gateway/broker_terms.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
+#include "actors/rules/client_cut_off.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
@@ -69,7 +70,10 @@ void evict(tunnel_pointer self) {
 tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer) {
   make_safe(self);
   self->state.peer = peer;
-  self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
+  self->set_down_handler([=](const caf::down_msg& down) {
+    const bool is_proxy_lost = down.reason == caf::exit_reason::remote_link_unreachable;
+    self->quit(is_proxy_lost ? client_cut_off() : cut_off_or_normal(down.reason));
+  });
   self->monitor(peer);
   return {
     [](const open_tunnel&) { return tunnel_opened{}; },

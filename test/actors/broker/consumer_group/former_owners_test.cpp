@@ -60,6 +60,18 @@ TEST_CASE_FIXTURE(fixture, "O3 former_owners: a lock holds until its owner ends 
   CHECK(former.waiting().empty());
 }
 
+TEST_CASE_FIXTURE(fixture, "O3 former_owners: an owner that was cut off keeps its lock") {
+  former = {};
+  former.keep_lock(q1, b.client, start + 60s);
+  CHECK(former.hold({a}, start + 59s).owners == owners{{q1, {}}});
+  CHECK(former.is_locked_against(q1, a.client, start + 59s));
+  CHECK_FALSE(former.is_locked_against(q1, b.client, start + 59s));
+  CHECK(former.hold({a}, start + 60s).owners.empty());
+  former.keep_lock(q1, b.client, start + 120s);
+  former.end_lock(q1, b.client);
+  CHECK(former.hold({a}, start + 61s).owners.empty());
+}
+
 TEST_CASE_FIXTURE(fixture, "former_owners: whoever stays away loses its queues") {
   former.forget({"bills"});
   CHECK(former.hold({a}, start + 60s).owners == owners{{q0, a}});
