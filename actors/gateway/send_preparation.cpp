@@ -8,6 +8,7 @@
 #include "actors/rules/property_limit.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -55,7 +56,19 @@ struct envelope {
   unique_key_source& keys;
   wall_time_ms now;
   bool is_batch = false;
+  bool is_key_copy = false;
 };
+
+/// Whether only a broker may set it. A client that forwards a message has it by mistake.
+bool is_reserved(std::string_view name, const envelope& from) {
+  if (name == property::retry_topic || name == property::origin_id) // consumers return them so
+    return !from.common.topic.starts_with(retry_topic_prefix)
+           && !from.common.topic.starts_with(dead_letter_topic_prefix);
+  if (name == key_origin_property) return !from.is_key_copy;
+  return name == receipt_property || name == property::cluster || name == region_property
+         || name == trace_property || name == moved_from_property || name == "__CRC32#"
+         || name == "REAL_TOPIC" || name == "REAL_QID";
+}
 
 /// Appends the draft of one message, with what a broker adds to its properties.
 caf::error add_message(const envelope& from, const decoded_message& one, translated_send& result) {
@@ -65,10 +78,8 @@ caf::error add_message(const envelope& from, const decoded_message& one, transla
   if (const auto delay = wanted.names_delay ? delay_class_of(own, from.now) : not_delayed;
       delay != not_delayed)
     std::get<send_batch>(result.letter).delay = delay;
-  auto properties = properties_without(own, [](std::string_view name) {
-    return name == receipt_property || name == property::cluster || name == region_property
-           || name == trace_property || name == moved_from_property;
-  });
+  auto properties =
+    properties_without(own, [&](std::string_view name) { return is_reserved(name, from); });
   std::string key{wanted.unique_key};
   if (key.empty()) {
     key = from.keys.next(from.now);
@@ -116,7 +127,8 @@ std::string recall_prefix(std::string_view topic, const session_facts& facts) {
 
 caf::expected<translated_send> prepare_send(const decoded_send& request, const session_facts& facts,
                                             unique_key_source& keys, wall_time_ms now) {
-  envelope all{{}, facts, keys, now, !request.batch.empty()};
+  envelope all{
+    {}, facts, keys, now, !request.batch.empty(), request.producer_group == key_copy_group};
   all.common.topic = request.topic;
   all.common.sys_flag = request.sys_flag & ~sys_flag::transaction_mask;
   all.common.born_timestamp = request.born_timestamp;

@@ -7,6 +7,7 @@
 
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/support/log.hpp"
+#include "messages/codec/big_endian.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
@@ -223,6 +224,15 @@ TEST_CASE("commit_log: the disk is not probed into an open burst that has been w
   s.system.kill(s.log);
   s.start(); // after a crash
   CHECK(s.bodies() == numbered(0, 50));
+}
+
+TEST_CASE("commit_log: no client can store the mark of a lost message") {
+  log_stage s{flush_disk_type::async_flush};
+  auto batch = batch_of("orders", 0, {"x"});
+  byte_block::bytes forged{batch.drafts.span().begin(), batch.drafts.span().end()};
+  store_big_endian(forged.data() + record_at::born_time, lost_born_time);
+  batch.drafts = byte_block{std::move(forged)};
+  CHECK(code_of(s.send(batch).error()) == errc::message_illegal);
 }
 
 TEST_CASE("commit_log: a store that refuses says so once, whatever is sent meanwhile") {

@@ -93,6 +93,24 @@ TEST_CASE("send_translation: halves and messages for a retry topic take other wa
   CHECK(letter.retries_max == 16);
 }
 
+TEST_CASE("send_translation: properties that only a broker sets are dropped") {
+  const auto stored = [](std::string_view topic, std::string_view name, std::string_view group) {
+    std::string properties;
+    append_property(properties, name, "forged");
+    auto request = send(topic, properties);
+    request.fields.front().second = group;
+    const auto sent = read(request);
+    REQUIRE(sent);
+    return !find_property(check_record(sent->drafts).record.properties, name).empty();
+  };
+  for (const std::string name : {"REAL_TOPIC", "REAL_QID", "RETRY_TOPIC", "ORIGIN_MESSAGE_ID",
+                                 "__CRC32#", "POP_CK", "CAFMQ_KEY_ORIGIN"})
+    CHECK_MESSAGE(!stored("T", name, "PG"), name);
+  CHECK(stored("T", "colour", "PG"));
+  CHECK(stored("%RETRY%g", "RETRY_TOPIC", "PG"));
+  CHECK(stored("T", "CAFMQ_KEY_ORIGIN", "CID_RMQ_SYS_KEY_COPY"));
+}
+
 TEST_CASE("send_translation: a 4.x client at its retry limit has exhausted its retries") {
   auto request = send("%RETRY%g", "");
   request.fields.emplace_back("j", "2");
