@@ -237,6 +237,8 @@ caf::expected<created_backup> create_backup(const backup_request& request,
   auto index = copy_consistently(request, copier);
   if (!index) return index.error();
   index->begun = begun;
+  for (auto& file : index->files)
+    if (copier.corrupt().contains(file.path)) file.stamp = corrupt_stamp;
   const auto number = names->empty() ? 1 : backup_number(names->back()).value_or(0) + 1;
   named_backup backup{backup_name(number, begun), std::move(*index)};
   if (auto completed = complete(location, backup, *names); !completed) return completed.error();

@@ -83,6 +83,13 @@ std::int64_t backup_index::used_bytes() const {
   return sum;
 }
 
+std::vector<std::string> backup_index::corrupt_files() const {
+  std::vector<std::string> paths;
+  for (const auto& file : files)
+    if (file.stamp == corrupt_stamp) paths.push_back(file.path);
+  return paths;
+}
+
 std::uint64_t checksum(std::string_view bytes) {
   return crc64_ecma_refl(0, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
 }

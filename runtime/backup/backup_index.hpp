@@ -30,6 +30,9 @@ struct chunk {
   bool operator==(const chunk&) const = default;
 };
 
+/// The stamp of a file with a corrupt record. No file has it, so the next backup reads it again.
+inline constexpr const char* corrupt_stamp = "corrupt";
+
 struct indexed_file {
   std::string path; ///< in the store
   std::int64_t size = 0;
@@ -51,6 +54,8 @@ struct backup_index {
   std::vector<indexed_file> files;
 
   std::int64_t used_bytes() const;
+  /// The paths of those that had a corrupt record in the store.
+  std::vector<std::string> corrupt_files() const;
   bool operator==(const backup_index&) const = default;
 };
 

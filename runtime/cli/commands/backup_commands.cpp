@@ -120,7 +120,8 @@ json_line backup_line(const char* kind, const backup::named_backup& one) {
     .text("storeId", one.index.store_id)
     .number("logBegin", one.index.log_begin.value)
     .number("logEnd", one.index.log_end.value)
-    .number("bytes", one.index.used_bytes());
+    .number("bytes", one.index.used_bytes())
+    .number("corruptFiles", std::ssize(one.index.corrupt_files()));
   return line;
 }
 
@@ -131,6 +132,15 @@ std::string backup_text(const backup::named_backup& one) {
 void print_fault(const backup_options& options, const std::string& text) {
   print(options.json ? json_line{}.text("kind", "fault").text("text", text).str() + "\n"
                      : "fault: " + printable_line(text) + "\n");
+}
+
+void warn_of_corrupt_records(const backup::named_backup& one) {
+  for (const auto& path : one.index.corrupt_files())
+    std::fprintf(
+      stderr,
+      "cafmq: backup %s has a corrupt record in %s, as its store had; another backup may "
+      "have that message\n",
+      one.name.c_str(), printable_line(path).c_str());
 }
 
 std::function<void()> offsets_waiter(const backup_options& options, const broker_config& broker) {
@@ -179,7 +189,6 @@ exit_code create(const backup_options& options) {
   if (options.json) {
     print(backup_line("summary", made.backup)
             .number("copiedBytes", made.copied_bytes)
-            .number("corruptFiles", std::ssize(made.corrupt))
             .number("prunedBackups", pruned.backups)
             .number("prunedBytes", pruned.bytes)
             .str()
@@ -212,6 +221,7 @@ exit_code list(const backup_options& options) {
     } else {
       table.add({name, readable_time(one->index.begun), readable_bytes(one->index.used_bytes())});
     }
+    if (one) warn_of_corrupt_records(*one);
   }
   if (!table.empty()) print(table.render());
   return code;
@@ -231,6 +241,8 @@ exit_code verify(const backup_options& options) {
                          backup_text(one)
                            + " is corrupt. Later backups would share the corrupt chunks: delete "
                              "them, and run cafmq backup create again");
+  warn_of_corrupt_records(one);
+  if (!one.index.corrupt_files().empty()) return exit_code::failed;
   if (!options.json) print(backup_text(one) + " is intact\n");
   return exit_code::ok;
 }
@@ -241,6 +253,7 @@ exit_code restore(const backup_options& options) {
   const auto one = checked(backup::load_backup(*location, options.name));
   const auto fetched = checked(backup::restore_backup(
     *location, one, root, progress_of(options, "restored bytes"), system_wall_clock()));
+  warn_of_corrupt_records(one);
   if (options.json)
     print(backup_line("summary", one).number("copiedBytes", fetched).text("store", root).str()
           + "\n");
@@ -329,13 +342,13 @@ void add_backup_commands(CLI::App& app, action& chosen) {
       [&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return *command;
   };
-  const std::string keys = "backup, begun, storeId, logBegin, logEnd, bytes";
+  const std::string keys = "backup, begun, storeId, logBegin, logEnd, bytes, corruptFiles";
   const auto summary =
     "--json prints lines of kind progress (doneBytes, totalBytes), and finally summary: " + keys;
   own::add_create_options(
     add("create", "Back up a running or stopped broker; run it on the broker's machine",
         "It copies only what the location lacks, and can be interrupted and repeated.\n" + summary
-          + ", copiedBytes, corruptFiles, prunedBackups, prunedBytes.\n"
+          + ", copiedBytes, prunedBackups, prunedBytes.\n"
             "Exits with 1 if the store has a corrupt record.",
         own::create),
     *options);

@@ -304,6 +304,12 @@ TEST_CASE_FIXTURE(backup_stage, "backup: a corrupt record is reported with its p
   send_each("orders", 62, 64);
   ++now;
   CHECK(create().corrupt == std::map<std::string, log_position>{{path, at}});
+  now += 3'600'000; // the file has not changed since
+  for (int i = 0; i < 2; ++i) {
+    const auto again = create();
+    CHECK(again.corrupt == std::map<std::string, log_position>{{path, at}});
+    CHECK(load_backup(location, {})->index.corrupt_files() == std::vector{path});
+  }
 }
 
 TEST_CASE_FIXTURE(backup_stage, "backup: an interrupted one is refused, and is then completed") {
