@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <set>
 
+#include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
 #include "actors/broker/store/sealed/retained_log.hpp"
 
@@ -23,11 +24,21 @@ std::set<log_position> retained_starts(const stopped_store& store) {
   return starts;
 }
 
+local_queue queue_of(const retained_file& file, const retained_record& record) {
+  for (const auto& section : file.sections())
+    if (const auto number = file.first_from(section, record.offset);
+        number < section.end && file.entry(number).unit.position == record.unit.position)
+      return section.queue;
+  return {};
+}
+
 } // namespace
 
 void read_retained(const stopped_store& store, findings& found,
-                   const std::function<void(const record_view&)>& visit) {
+                   const std::function<void(const record_view&)>& visit,
+                   const std::function<void(const corrupt_retained&)>& visit_corrupt) {
   log_position covered;
+  wall_time_ms newest = 0;
   for (const auto start : retained_starts(store)) {
     if (start < covered) continue; // merged into the file before it; the next start removes it
     const auto path = store.directory() + "/" + retained_log::path_of(start);
@@ -44,11 +55,20 @@ void read_retained(const stopped_store& store, findings& found,
       const auto one = file->in_log_order(rank);
       if (one.unit.position.value >= store.log().begin()) break; // its segment still exists
       const auto checked = check_record(one.bytes, body_check::crc);
-      if (checked.kind != record_kind::valid)
-        corrupt.add("the pending message of log position " + std::to_string(one.unit.position.value)
-                    + " is corrupt in " + path);
-      else if (!store.deletions().covers(checked.record.topic, one.unit.position))
-        visit(checked.record);
+      if (checked.kind == record_kind::valid) {
+        newest = checked.record.store_timestamp;
+        if (checked.record.born_timestamp != lost_born_time
+            && !store.deletions().covers(checked.record.topic, one.unit.position))
+          visit(checked.record);
+        continue;
+      }
+      const auto queue = queue_of(*file, one);
+      corrupt.add("message " + std::to_string(one.offset.value) + " of queue "
+                  + std::to_string(queue.id.value) + " of topic " + queue.topic.value
+                  + " is corrupt in " + path);
+      if (visit_corrupt)
+        visit_corrupt({retained_log::path_of(start), one.bytes.data() - mapped->bytes().data(),
+                       one.bytes, one.unit.position, queue, one.offset, newest});
     }
   }
 }

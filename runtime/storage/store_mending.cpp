@@ -7,6 +7,7 @@
 #include "actors/broker/store/recovery/log_mending.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/log_cursor.hpp"
+#include "runtime/storage/stopped_retained.hpp"
 #include "runtime/storage/stopped_store.hpp"
 
 namespace cafmq {
@@ -69,13 +70,11 @@ std::vector<damaged_place> divided(const std::vector<damaged_place>& places,
   return result;
 }
 
-std::string sentence_of(const damaged_place& place, const mended_bytes& mended,
-                        const file_run& log) {
-  const auto where = log.place(place.gap.begin.value) + ": ";
-  const auto bytes = std::to_string(place.gap.bytes()) + " bytes";
+std::string sentence_of(const std::string& where, const log_gap& gap, const mended_bytes& mended) {
+  const auto bytes = std::to_string(gap.bytes()) + " bytes";
   switch (mended.what) {
     case mended_as::whole: return where + mended.message + " is restored";
-    case mended_as::lost_message: return where + mended.message + " is lost: its body is corrupt";
+    case mended_as::lost_message: return where + mended.message + " is corrupt, and is lost";
     case mended_as::lost_bytes: return where + bytes + " are lost; their messages are unknown";
     case mended_as::blank: return where + "the end of the file is marked again";
   }
@@ -99,13 +98,28 @@ caf::expected<void> copy_aside(file_directory& directory, const log_gap& gap,
   return directory.write_small(path, {reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
-caf::expected<void> write_mended(file_directory& directory, const file_run& log, const log_gap& gap,
-                                 std::span<const std::uint8_t> bytes) {
-  const auto first = log.part_at(gap.begin.value)->first;
-  auto file = directory.open("commitlog/" + segment_name(first));
+/// Corrupt bytes of a file, and their place in the log.
+struct corrupt_bytes {
+  std::string path; ///< in the store
+  std::int64_t file_offset = 0;
+  log_gap gap;
+  std::span<const std::uint8_t> bytes;
+};
+
+caf::expected<void> replace_bytes(file_directory& directory, const corrupt_bytes& old,
+                                  std::span<const std::uint8_t> bytes) {
+  if (auto copied = copy_aside(directory, old.gap, old.bytes); !copied) return copied;
+  auto file = directory.open(old.path);
   if (!file) return file.error();
-  if (auto written = (*file)->write(gap.begin.value - first, bytes); !written) return written;
+  if (auto written = (*file)->write(old.file_offset, bytes); !written) return written;
   return (*file)->sync();
+}
+
+void count_mended(mending_summary& summary, const log_gap& gap, mended_as what) {
+  const bool is_lost = what == mended_as::lost_message || what == mended_as::lost_bytes;
+  summary.restored += what == mended_as::whole ? 1 : 0;
+  summary.lost += is_lost ? 1 : 0;
+  summary.lost_bytes += is_lost ? gap.bytes() : 0;
 }
 
 } // namespace
@@ -121,23 +135,37 @@ caf::expected<mending_summary> mend_store(const std::string& directory, mending_
     if (auto loaded = known.load(); !loaded) return loaded.error();
   }
   mending_summary summary;
-  const auto& log = store->log();
-  for (const auto& place : divided(find_damage(log), *store)) {
-    const auto size = static_cast<std::size_t>(place.gap.bytes());
-    const auto damaged = log.from(place.gap.begin.value).first(size);
-    const auto mended = mend(damaged, place.gap, place.ends_segment, place.store_time);
-    const bool is_lost =
-      mended.what == mended_as::lost_message || mended.what == mended_as::lost_bytes;
-    summary.restored += mended.what == mended_as::whole ? 1 : 0;
-    summary.lost += is_lost ? 1 : 0;
-    summary.lost_bytes += is_lost ? place.gap.bytes() : 0;
+  caf::expected<void> written = caf::unit;
+  const auto apply = [&](const std::string& where, const corrupt_bytes& old,
+                         const mended_bytes& mended) {
+    if (!written) return;
+    count_mended(summary, old.gap, mended.what);
     summary.copies_directory = directory + "/" + copies_folder;
-    say(sentence_of(place, mended, log));
-    if (mode == mending_mode::dry_run) continue;
-    if (auto copied = copy_aside(files, place.gap, damaged); !copied) return copied.error();
-    if (auto written = write_mended(files, log, place.gap, mended.bytes); !written)
-      return written.error();
+    say(sentence_of(where + ": ", old.gap, mended));
+    if (mode == mending_mode::write) written = replace_bytes(files, old, mended.bytes);
+  };
+  store_summary unused;
+  const inspection_watch nobody;
+  findings ignored{nobody, unused};
+  read_retained(
+    *store, ignored, [](const record_view&) {},
+    [&](const corrupt_retained& one) {
+      apply(directory + "/" + one.path,
+            {one.path,
+             one.file_offset,
+             {one.position, one.position + std::ssize(one.bytes)},
+             one.bytes},
+            mend_record(one.bytes, one.position, one.queue, one.offset, one.store_time));
+    });
+  const auto& log = store->log();
+  for (const auto& [gap, ends_segment, store_time] : divided(find_damage(log), *store)) {
+    const auto damaged = log.from(gap.begin.value).first(static_cast<std::size_t>(gap.bytes()));
+    const auto first = log.part_at(gap.begin.value)->first;
+    apply(log.place(gap.begin.value),
+          {"commitlog/" + segment_name(first), gap.begin.value - first, gap, damaged},
+          mend(damaged, gap, ends_segment, store_time));
   }
+  if (!written) return written.error();
   if (mode == mending_mode::dry_run) return summary;
   known.confine({log.end()}, {log.end()}); // whatever was known is sound now
   if (auto saved = known.save(); !saved) return saved.error();

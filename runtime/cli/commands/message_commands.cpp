@@ -116,12 +116,36 @@ exit_code show_message(const message_options& options) {
   return exit_code::ok;
 }
 
+/// A search leaves out what a broker cannot read. Call it afterwards: it may have found that.
+void warn_of_unreadable(admin& cluster) {
+  const auto brokers = cluster.brokers();
+  if (!brokers) return;
+  for (const auto& broker : *brokers) {
+    if (broker.id != 0) continue;
+    const auto found = cluster.findings(broker);
+    const auto has = [&](store_finding::type kind) {
+      return found && std::ranges::count(*found, kind, &store_finding::kind) > 0;
+    };
+    if (has(store_finding::type::tier))
+      std::fprintf(stderr,
+                   "cafmq: the tier of broker %s has a problem, so older messages may be missing; "
+                   "run cafmq doctor\n",
+                   broker.name.value.c_str());
+    if (has(store_finding::type::damage))
+      std::fprintf(stderr,
+                   "cafmq: broker %s has corrupt messages, which are not shown; run cafmq doctor\n",
+                   broker.name.value.c_str());
+  }
+}
+
 exit_code find_by_offset(const message_options& options) {
   const message_queue queue{{options.topic}, {options.broker}, {options.queue}};
-  return print_found(
-    options, value_or_fail(open_admin(options).messages_at(queue, options.offset, options.count)),
-    "queue " + std::to_string(options.queue) + " has no message at offset "
-      + std::to_string(options.offset));
+  auto cluster = open_admin(options);
+  const auto found = value_or_fail(cluster.messages_at(queue, options.offset, options.count));
+  warn_of_unreadable(cluster);
+  return print_found(options, found,
+                     "queue " + std::to_string(options.queue) + " has no message at offset "
+                       + std::to_string(options.offset));
 }
 
 /// A missing broker may have what is looked for.
@@ -133,19 +157,6 @@ void warn_of_missing(admin& cluster, const message_options& options) {
                    queues.broker.value.c_str(), topic.topic.value.c_str());
 }
 
-/// A broker then returns what its disk has.
-void warn_of_failing_tiers(admin& cluster) {
-  for (const auto& broker : value_or_fail(cluster.brokers())) {
-    if (broker.id != 0) continue;
-    if (const auto found = cluster.findings(broker);
-        found && std::ranges::count(*found, store_finding::type::tier, &store_finding::kind) > 0)
-      std::fprintf(stderr,
-                   "cafmq: the tier of broker %s has a problem, so older messages may be missing; "
-                   "run cafmq doctor\n",
-                   broker.name.value.c_str());
-  }
-}
-
 /// A message that is delivered between the two searches is found by both, and shown once.
 exit_code find_by_key(admin& cluster, const message_options& options, wall_time_ms begin,
                       wall_time_ms end) {
@@ -154,7 +165,7 @@ exit_code find_by_key(admin& cluster, const message_options& options, wall_time_
     {.topic = {options.topic}, .key = key, .count_max = static_cast<std::size_t>(options.count)});
   const auto stored =
     value_or_fail(cluster.query_messages({options.topic}, key, options.count, begin, end));
-  warn_of_failing_tiers(cluster);
+  warn_of_unreadable(cluster);
   if (!listed)
     std::fprintf(stderr, "cafmq: scheduled messages are not searched: %s\n",
                  listed.sentence().c_str());
@@ -186,11 +197,12 @@ exit_code find_messages(const message_options& options) {
   const auto end = time_or(options.end, INT64_MAX, "--end");
   auto cluster = open_admin(options);
   warn_of_missing(cluster, options);
-  if (!by_key)
-    return print_found(
-      options, value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count)),
-      "topic " + options.topic + " has no message in this time range");
-  return find_by_key(cluster, options, begin, end);
+  if (by_key) return find_by_key(cluster, options, begin, end);
+  const auto found =
+    value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count));
+  warn_of_unreadable(cluster);
+  return print_found(options, found,
+                     "topic " + options.topic + " has no message in this time range");
 }
 
 /// Throws command_failed if all masters have responded, and have none.

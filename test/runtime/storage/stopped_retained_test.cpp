@@ -9,6 +9,7 @@
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/stopped_retained.hpp"
 #include "runtime/storage/store_dump.hpp"
+#include "runtime/storage/store_mending.hpp"
 #include "support/child_process.hpp"
 #include "support/store_stage.hpp"
 
@@ -88,6 +89,20 @@ TEST_CASE_FIXTURE(expired_store, "store dump and verify cover the retained recor
   SUBCASE("an empty file") { std::filesystem::resize_file(file, 0); }
   SUBCASE("a missing file") { std::filesystem::remove(file); }
   CHECK(faults().find(file) != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(expired_store, "store repair replaces a corrupt retained record") {
+  std::fstream bytes{file, std::ios::in | std::ios::out | std::ios::binary};
+  const std::string text{std::istreambuf_iterator<char>{bytes}, {}};
+  const auto body = static_cast<std::streamoff>(text.find("first"));
+  SUBCASE("in its body") { bytes.seekp(body) << "FIRST" << std::flush; }
+  SUBCASE("in its header, too") { bytes.seekp(body - 80) << std::string(85, '!') << std::flush; }
+  CHECK(faults().starts_with("message 0 of queue 0 of topic %DLQ%billing is corrupt"));
+  const auto repaired = mend_store(path, mending_mode::write, [](const std::string&) {});
+  REQUIRE(repaired);
+  CHECK(repaired->lost == 1);
+  CHECK(faults().empty());
+  CHECK(dumped() == texts{"second", "yyyyyy"});
 }
 
 } // namespace stopped_retained_test

@@ -43,20 +43,26 @@ bool was_blank(std::span<const std::uint8_t> bytes) {
          && std::none_of(rest.begin(), rest.end(), is_written);
 }
 
-/// A rolled back message: no broker shows it to anybody.
-std::vector<std::uint8_t> nameless_record(std::size_t size, log_position at,
-                                          wall_time_ms store_time) {
-  const std::string body(size - least_bytes, '\0');
+std::vector<std::uint8_t> placeholder(std::size_t size, std::string_view topic,
+                                      const record_stamp& stamp, std::int32_t flags) {
+  const std::string body(size - record_fixed_bytes_v1 - topic.size(), '\0');
   draft d;
-  d.topic = nameless_topic;
+  d.topic = topic;
   d.body = body;
   d.born_timestamp = lost_born_time;
   std::vector<std::uint8_t> bytes;
   encode_draft(bytes, d);
-  stamp_record(bytes, {{0}, {0}, at, store_time, 0x7F000001, 0});
-  store_big_endian(bytes.data() + record_at::sys_flag, sys_flag::transaction_rollback);
+  stamp_record(bytes, stamp);
+  store_big_endian(bytes.data() + record_at::sys_flag, flags);
   write_checksum(bytes, check_record(bytes).record);
   return bytes;
+}
+
+/// A rolled back message: no broker shows it to anybody.
+std::vector<std::uint8_t> nameless_record(std::size_t size, log_position at,
+                                          wall_time_ms store_time) {
+  return placeholder(size, nameless_topic, {{0}, {0}, at, store_time, 0x7F000001, 0},
+                     sys_flag::transaction_rollback);
 }
 
 } // namespace
@@ -82,6 +88,16 @@ mended_bytes mend(std::span<const std::uint8_t> damaged, const log_gap& gap, boo
   write_blank(std::span{bytes}.subspan(at_blank),
               static_cast<std::int32_t>(damaged.size() - at_blank));
   return {what, std::move(bytes), ""};
+}
+
+mended_bytes mend_record(std::span<const std::uint8_t> damaged, log_position at,
+                         const local_queue& queue, queue_offset offset, wall_time_ms store_time) {
+  auto mended = mend(damaged, {at, at + std::ssize(damaged)}, false, store_time);
+  if (mended.what != mended_as::lost_bytes) return mended;
+  auto bytes = placeholder(damaged.size(), queue.topic.value,
+                           {queue.id, offset, at, store_time, 0x7F000001, 0}, 0);
+  auto name = name_of(check_record(bytes).record);
+  return {mended_as::lost_message, std::move(bytes), std::move(name)};
 }
 
 } // namespace cafmq

@@ -31,4 +31,8 @@ struct mended_bytes {
 mended_bytes mend(std::span<const std::uint8_t> damaged, const log_gap& gap, bool ends_segment,
                   wall_time_ms store_time);
 
+/// The same for one record, whose queue and offset an index has kept.
+mended_bytes mend_record(std::span<const std::uint8_t> damaged, log_position at,
+                         const local_queue& queue, queue_offset offset, wall_time_ms store_time);
+
 } // namespace cafmq
