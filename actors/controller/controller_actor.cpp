@@ -159,7 +159,7 @@ caf::result<Response> hear(controller_pointer self, const report_member& report,
   auto& state = self->state;
   look_after(self);
   tell_generation(self, report);
-  state.tally.hear(report.broker, report.member, self->clock().now());
+  state.tally.hear(report, self->clock().now());
   if constexpr (takes_directives)
     if (!whole.gets_responses) state.tally.forget(report.broker, report.member);
   if (state.led_term == 0) return not_leading(state);

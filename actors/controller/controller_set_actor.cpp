@@ -83,7 +83,7 @@ void compare_tallies(controller_pointer self) {
   state.next_comparison = now + lease / 10;
   for (const auto& one : state.generation.members)
     if (one.id != state.config.controller_id)
-      post_tally(self, one.address, state.tally.count(true, lease, now));
+      post_tally(self, one.address, state.tally.count(state.agreed, true, lease, now));
 }
 
 /// A follower answers only if it hears more, and the leader then makes way.
@@ -91,7 +91,7 @@ void take_tally(controller_pointer self, std::uint64_t place, std::uint64_t coun
   auto& state = self->state;
   const auto now = self->clock().now();
   const auto lease = state.config.master_lease;
-  const auto own = state.tally.count(state.led_term != 0, lease, now);
+  const auto own = state.tally.count(state.agreed, state.led_term != 0, lease, now);
   if (state.led_term == 0) {
     if (own > count && place == state.node->leader())
       post_tally(self, state.generation.members[place - 1].address, own);

@@ -90,6 +90,9 @@ public:
   /// Sentences for operators.
   std::vector<std::string> problems(time_point now) const;
 
+  /// It is in sync, and has lost nothing since it was added.
+  static bool is_intact(const registered_reign& agreed, const report_member& one);
+
 private:
   struct member_state {
     report_member report;
@@ -135,8 +138,6 @@ private:
   static replica_set set_of(const registered_reign& agreed) {
     return {agreed.reign.in_sync, agreed.quorum};
   }
-  /// It is in sync, and has lost nothing since it was added.
-  static bool is_intact(const registered_reign& agreed, const report_member& one);
   /// A replica that is not in sync and has another log than the recorded one.
   bool is_unrelated(const member_state& one) const;
   const member_state* longest_related(const name_state& name, time_point now) const;

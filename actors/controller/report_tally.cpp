@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/controller/raft/raft_codec.hpp"
+#include "actors/controller/reign_course.hpp"
 
 namespace cafmq {
 
@@ -14,16 +15,21 @@ constexpr std::size_t heard_max = 10'000;
 
 } // namespace
 
-void report_tally::hear(const broker_name& broker, std::int64_t member, time_point now) {
-  if (heard_.size() < heard_max || heard_.contains({broker, member}))
-    heard_[{broker, member}] = now;
+void report_tally::hear(const report_member& report, time_point now) {
+  if (heard_.size() < heard_max || heard_.contains({report.broker, report.member}))
+    heard_[{report.broker, report.member}] = {report, now};
 }
 
-std::uint64_t report_tally::count(bool as_leader, std::chrono::milliseconds lease, time_point now) {
-  std::erase_if(heard_, [&](const auto& one) { return now - one.second >= lease / 2; });
-  if (as_leader) return heard_.size();
-  return static_cast<std::uint64_t>(std::ranges::count_if(
-    heard_, [&](const auto& one) { return now - one.second < lease * 3 / 8; }));
+std::uint64_t report_tally::count(const reign_register& agreed, bool as_leader,
+                                  std::chrono::milliseconds lease, time_point now) {
+  std::erase_if(heard_, [&](const auto& one) { return now - one.second.at >= lease / 2; });
+  std::uint64_t sum = 0;
+  for (const auto& [key, last] : heard_) {
+    if (!as_leader && now - last.at >= lease * 3 / 8) continue;
+    const auto* registered = agreed.find(key.first);
+    sum += registered != nullptr && reign_course::is_intact(*registered, last.report) ? 2 : 1;
+  }
+  return sum;
 }
 
 std::string write_tally(std::uint64_t count) {
