@@ -161,7 +161,7 @@ void work_off_backlog(pointer self, const step& then) {
         in_turn(
           queues_to_move(all, groups),
           [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-          [=] { copy_keys(self, all, count); });
+          [=] { copy_keys(self, count); });
       });
     });
   });

@@ -105,13 +105,15 @@ void copy_topic_keys(pointer self, const topic_name& topic, const step& then) {
 
 } // namespace
 
-void copy_keys(pointer self, const topic_configs& all, const step& then) {
-  std::vector<topic_name> compacted;
-  for (const auto& one : all.topics)
-    if (is_compacted(one)) compacted.push_back(one.topic);
-  in_turn(
-    std::move(compacted),
-    [=](const topic_name& topic, const step& next) { copy_topic_keys(self, topic, next); }, then);
+void copy_keys(pointer self, const step& then) {
+  ask(self, self->state.host, get_topic_configs{}, [=](const topic_configs& all) {
+    std::vector<topic_name> compacted;
+    for (const auto& one : all.topics)
+      if (is_compacted(one)) compacted.push_back(one.topic);
+    in_turn(
+      std::move(compacted),
+      [=](const topic_name& topic, const step& next) { copy_topic_keys(self, topic, next); }, then);
+  });
 }
 
 } // namespace cafmq::draining
