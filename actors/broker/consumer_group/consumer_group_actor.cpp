@@ -230,6 +230,9 @@ void bury(pointer self, const caf::down_msg& down) {
   }
   if (cut_off_or_normal(down.reason)) keep_locks(self, process);
   clear_up(self, gone, farewell::silent);
+  if (state.pops.queues.empty()) return;
+  for (const auto& who : gone)
+    self->delayed_send(self, std::chrono::milliseconds{10}, end_last_pops{who.client});
 }
 
 void expire(pointer self) {
@@ -439,6 +442,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       save_pops(self);
     },
     [=](const look_at_popped& reminder) { look_at_pops(self, reminder); },
+    [=](const end_last_pops& reminder) { end_pops_of(self, reminder.client); },
     [=](const claim_queue& wanted) { return take_claim(self, wanted); },
     [=](member_forwarded) {
       if (const auto process = hear(self, {}).process) self->state.forwarded.insert(process);

@@ -42,7 +42,10 @@ struct take_overdue {};     ///< some queue is not released in time
 struct save_changes {};     ///< offsets to the metadata store
 struct end_commit_round {}; ///< who looks at the group has waited long enough
 struct save_popped_soon {}; ///< what is popped, to the metadata store
-struct look_at_popped {     ///< some deliveries in this topic, or waits for messages, are over
+struct end_last_pops {      ///< of a member that has died, whose end can overtake them
+  client_id client;
+};
+struct look_at_popped { ///< some deliveries in this topic, or waits for messages, are over
   topic_name topic;
   caf::actor_clock::time_point at;
 };
@@ -56,16 +59,18 @@ CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_changes)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_commit_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_popped_soon)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_popped)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_last_pops)
 
 namespace cafmq::consumers {
 
 using inbox =
   extended_handle<consumer_group_handle, void(expire_silent), void(rebalance), void(take_overdue),
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
-                  void(look_at_popped), queue_claimed(claim_queue), chosen_queues(choose_queues),
-                  lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
-                  unfinished_messages(get_unfinished), void(prepare_lane), void(member_forwarded),
-                  void(read_policy_changed), popped_settled(reclaim_popped)>;
+                  void(look_at_popped), void(end_last_pops), queue_claimed(claim_queue),
+                  chosen_queues(choose_queues), lite_topics_synced(sync_lite_topics),
+                  popped_lite(pop_lite), unfinished_messages(get_unfinished), void(prepare_lane),
+                  void(member_forwarded), void(read_policy_changed),
+                  popped_settled(reclaim_popped)>;
 
 /// An operator waits until the group has been moved in these queues.
 struct group_reset {
@@ -121,6 +126,7 @@ struct popped_state {
 
   lite_state lite;
   std::map<local_queue, one_queue> queues;
+  std::map<local_queue, std::set<queue_offset>> finished_early; ///< in closed queues
   /// The oldest first.
   std::map<topic_name, std::deque<waiting_pop>> waiting;
   std::map<topic_name, message_filter> filters; ///< the last member to ask says them

@@ -11,6 +11,7 @@
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_rules.hpp"
+#include "actors/rules/start_position.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -43,6 +44,8 @@ const topic_name& topic_served(const popped_state& pops, const topic_name& store
 popped_state::one_queue restore_whole(pointer self, const pop_progress& begin) {
   auto& state = self->state;
   popped_state::one_queue result{popped_queue{begin, self->clock().now(), state.parts.clock()}};
+  if (auto kept = state.pops.finished_early.extract(begin.queue))
+    std::get<popped_queue>(result.kind).finished_early() = std::move(kept.mapped());
   // A new master does not show its newest messages yet, and the former one may have.
   const auto& past = state.parts.past;
   result.unsaved = {begin, log_epoch_of(state),
@@ -401,9 +404,13 @@ bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
 /// False: the receipt came too late.
 bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_popped& request) {
   if (!is_sound(self->state, receipt)) return false;
-  if (receipt.queue.topic.value.starts_with(light_prefix)
-      && self->state.offsets.find(receipt.queue).offset == no_offset)
-    return false; // never popped
+  // It was never popped here. Only a pop says whether the group begins at the end.
+  if (const auto& state = self->state;
+      state.offsets.find(receipt.queue).offset == no_offset
+      && (receipt.queue.topic.value.starts_with(light_prefix)
+          || (!state.pops.queues.contains(receipt.queue)
+              && !is_young_queue(first_local(state, receipt.queue)))))
+    return false;
   const auto& parent = request.lite_parent;
   const bool is_lite =
     !parent.value.empty() && (receipt.queue.topic == parent || is_retry_topic(receipt.queue.topic));

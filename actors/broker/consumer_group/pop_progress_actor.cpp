@@ -74,6 +74,7 @@ void save_pops(pointer self, bool is_last) {
 
 void end_popping(pointer self, const local_queue& queue) {
   forget_progress(self->state, queue);
+  self->state.pops.finished_early.erase(queue);
   give_back(self, queue);
 }
 
@@ -117,6 +118,9 @@ void close_popped(pointer self, const local_queue& queue) {
   auto& state = self->state;
   if (!state.pops.queues.contains(queue)) return;
   add_progress(self, queue, state.pops.queues.at(queue), false, state.parts.popped);
+  if (auto* whole = std::get_if<popped_queue>(&state.pops.queues.at(queue).kind);
+      whole != nullptr && !whole->finished_early().empty())
+    state.pops.finished_early[queue] = std::move(whole->finished_early());
   give_back(self, queue);
 }
 

@@ -49,7 +49,8 @@ void popped_queue::add_new(const pulled_messages& found, time_point now) {
   unused_.hold(found.held);
   if (!found.held.empty()) retry_backlogs_after(now);
   for_each_pulled(found.records, [this](queue_offset offset, pulled_record record) {
-    if (early_.erase(offset) == 0) unused_.add(offset, std::move(record));
+    if (early_.erase(offset) == 0) return unused_.add(offset, std::move(record));
+    given_end_ = std::max(given_end_, offset + 1); // so it is not read again with the buffered ones
   });
   next_ = found.next;
   early_.erase(early_.begin(), early_.lower_bound(next_));

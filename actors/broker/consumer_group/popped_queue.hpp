@@ -36,6 +36,8 @@ public:
   std::optional<std::set<std::uint32_t>> unfinished_before(queue_offset end) const;
   /// All that a next leader of the group needs.
   pop_progress progress(const local_queue& queue, time_point now, wall_time_ms wall) const;
+  /// Unread messages that are finished. `progress` lacks them.
+  std::set<queue_offset>& finished_early() { return early_; }
 
 private:
   void add_new(const pulled_messages& found, time_point now) override;

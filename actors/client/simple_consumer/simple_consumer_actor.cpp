@@ -101,6 +101,11 @@ void join(pointer self, const broker_name& broker, const broker_handle& link) {
           });
 }
 
+bool is_linked_to(const state& state, const broker_name& broker, const broker_handle& link) {
+  const auto known = state.links.find(broker);
+  return known != state.links.end() && known->second == link;
+}
+
 void show(pointer self, const topic_view& view) {
   auto& state = self->state;
   state.views[view.topic] = view;
@@ -108,9 +113,13 @@ void show(pointer self, const topic_view& view) {
   for (const auto& [topic, one] : state.views)
     links.insert(one.readers.begin(), one.readers.end());
   for (const auto& [broker, link] : links)
-    if (const auto known = state.links.find(broker);
-        known == state.links.end() || known->second != link)
-      join(self, broker, link);
+    if (!is_linked_to(state, broker, link)) join(self, broker, link);
+  // A former master may not respond for a long time.
+  for (auto& [number, call] : state.calls)
+    for (const auto& one : std::vector{call.course.open()})
+      if (const auto now = links.find(one.broker);
+          now == links.end() || !is_linked_to(state, one.broker, now->second))
+        call.course.failed(one, {}, self->clock().now());
   state.links = std::move(links);
   go_on(self);
 }
@@ -189,8 +198,9 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
   request.suspend = question.suspend;
   if (is_retry_topic(request.topic)) request.from = consume_from::first_offset;
   request.filter = state.expressions.at(question.to.topic).filter();
-  make_request(self, state.links.at(question.to.broker),
-               question.suspend + state.parts.request_limit, std::move(request))
+  const auto link = state.links.at(question.to.broker);
+  const auto is_given_up = [=] { return !is_linked_to(self->state, question.to.broker, link); };
+  make_request(self, link, question.suspend + state.parts.request_limit, std::move(request))
     .then(
       [=](const popped_messages& content) {
         auto& calls = self->state.calls;
@@ -205,12 +215,12 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
           calls.erase(call);
           return;
         }
-        call->second.course.came_empty(question.to);
+        if (!is_given_up()) call->second.course.came_empty(question.to);
         go_on(self);
       },
       [=](const caf::error& why) {
         const auto call = self->state.calls.find(number);
-        if (call == self->state.calls.end()) return;
+        if (call == self->state.calls.end() || is_given_up()) return;
         call->second.course.failed(question.to, why, self->clock().now());
         go_on(self);
       });
