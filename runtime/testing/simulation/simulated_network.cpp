@@ -69,6 +69,8 @@ public:
     time_point last_arrival{};
     std::deque<std::pair<caf::strong_actor_ptr, caf::mailbox_element_ptr>> waiting{}; // while cut
     std::vector<caf::strong_actor_ptr> unheard{}; // stand-ins of those that ended while it was cut
+    std::vector<std::pair<caf::strong_actor_ptr, caf::error>>
+      exited{}; // likewise, of single actors
     std::int64_t cuts = 0;
   };
   using direction = std::pair<process_number, process_number>;
@@ -149,7 +151,8 @@ public:
     auto who = std::move(found->second);
     open->second.stand_ins.erase(found);
     auto& line = wire_of(home, owner);
-    if (line.state.is_cut) { // it will see the connection end instead
+    if (line.state.is_cut) { // it hears of it after the repair, or sees the connection end
+      line.exited.emplace_back(who, why);
       open->second.stand_ins.emplace(std::pair{owner, id}, std::move(who));
       return;
     }
@@ -171,6 +174,7 @@ public:
     for (const auto& end : {direction{x, y}, direction{y, x}}) {
       auto& line = wire_of(end.first, end.second);
       line.waiting.clear();
+      line.exited.clear();
       const bool is_heard = how == ending::noticed || !line.state.is_cut;
       const auto wait =
         is_heard ? std::max(after, line.last_arrival - system_.now()) : owner_.silence_max;
@@ -229,6 +233,10 @@ public:
   void flush(wire& line) {
     for (auto& [target, letter] : std::exchange(line.waiting, {}))
       send(line, target, std::move(letter));
+    for (auto& one : std::exchange(line.exited, {}))
+      system_.later(arrival(line) - system_.now(), [one = std::move(one)] {
+        static_cast<stand_in*>(one.first->get())->die(one.second);
+      });
     for (const auto& who : std::exchange(line.unheard, {}))
       lose(who, line.state.latency);
   }
