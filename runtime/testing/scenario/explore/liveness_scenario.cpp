@@ -18,6 +18,8 @@ using node_names = std::vector<std::string>;
 /// What docs/guarantees.md promises, beyond the check interval of a load balancer.
 constexpr auto promised_pause = 5s;
 
+constexpr std::chrono::seconds boot_time{2};
+
 class liveness_generator {
 public:
   explicit liveness_generator(std::uint64_t seed) : random_(seed * 47) {
@@ -108,6 +110,8 @@ private:
       add_fault();
       const auto longest = random_.one_of({300, 3'000, 8'000});
       now_ += milliseconds{random_.between(longest / 2, longest)};
+      // It has no vote after that, so an election needs both others.
+      if (std::exchange(is_powered_off_, false)) now_ += boot_time;
       repair();
       now_ += milliseconds{random_.between(0, random_.one_of({40, 500, 3'000}))};
       machine_ = (machine_ + random_.one_of<std::size_t>({1, 2})) % liveness_machines;
@@ -158,6 +162,7 @@ private:
   void interrupt(deed how) {
     auto victims = processes_on(story_, machine_);
     if (how == deed::power_cut) {
+      is_powered_off_ = true;
       add({.what = deed::kill, .who = {story_.name_servers[machine_]}}, deed::start);
       add({.what = how, .who = {replica(machine_), controller(machine_)}}, deed::start);
       if (random_.chance(30))
@@ -241,6 +246,7 @@ private:
   }
 
   dice random_;
+  bool is_powered_off_ = false;
   story story_;
   protocol usual_ = protocol::native;
   milliseconds now_{0};

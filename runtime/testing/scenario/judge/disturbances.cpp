@@ -65,7 +65,13 @@ void disturbances::add_process_event(std::size_t index) {
            && (one.what == happening::started || one.what == happening::thawed);
   });
   const bool hits_client = is_client(fault.who);
-  periods_.push_back({hits_client ? std::string_view{fault.who} : "", fault.at,
+  // A server that stops lets its clients go before it has ended.
+  const auto number = static_cast<std::size_t>(fault.step);
+  const auto* cause = number < story_.steps.size() ? &story_.steps[number] : nullptr;
+  const bool is_stop =
+    cause != nullptr && cause->what == deed::stop && !cause->point && !hits_client;
+  periods_.push_back({hits_client ? std::string_view{fault.who} : "",
+                      is_stop ? std::min(cause->at, fault.at) : fault.at,
                       back == later.end() ? run_.healed : back->at,
                       hits_client && fault.what == happening::stopped});
 }

@@ -23,6 +23,7 @@ caf::error virtual_performance::create_lanes() {
 /// their groups get offsets beforehand, also for the queues that the scenario adds.
 caf::error virtual_performance::set_first_offsets() {
   if (!has_tier(story_) && !has_step(story_, {deed::skip})) return {};
+  bool has_committed = false;
   for (const auto& client : story_.clients) {
     const auto* member = std::get_if<member_role>(&client.does);
     if (member == nullptr || !uses_grpc(client) || !member->lane_of.empty()) continue;
@@ -39,7 +40,9 @@ caf::error virtual_performance::set_first_offsets() {
               cluster_.broker(master), first, std::chrono::seconds{5});
             !done)
           return done.error();
+    has_committed = true;
   }
+  if (has_committed) cluster_.system.advance(std::chrono::milliseconds{200}); // until replicated
   return {};
 }
 

@@ -110,7 +110,11 @@ void virtual_performance::tell(event what) {
   if (what.what == happening::acknowledged && what.position >= 0)
     what.member = duties_.acknowledged_by(what.place.broker, what.position);
   if (what.step < 0) what.step = step_;
+  const bool has_exited = what.what == happening::killed || what.what == happening::lost_power;
+  const auto who = what.who;
   events_.push_back(std::move(what));
+  while (has_exited && open_resets_.contains(who))
+    tell(std::move(open_resets_.extract(who).mapped()));
 }
 
 // -- beginning ------------------------------------------------------------------------------------

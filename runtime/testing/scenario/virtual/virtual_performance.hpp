@@ -202,6 +202,8 @@ private:
   std::vector<event> events_;
   caf::actor_clock::time_point begun_{}; ///< moves on with the time that is skipped
   int step_ = -1;
+  /// By the master that has not responded yet: what to tell if it exits first.
+  std::multimap<std::string, event> open_resets_;
   std::string not_started_;
   record_watch records_{cluster_, story_, [this] { return now(); }};
   store_steps stores_{cluster_, story_};

@@ -191,13 +191,22 @@ void virtual_performance::replay(const std::string& group) {
     if (!master.empty())
       stats = cluster_.system.await<topic_stats>(cluster_.broker(master), get_topic_stats{{topic}},
                                                  std::chrono::seconds{1});
-    const auto note = [this, group, broker, index = step_](const auto& result) {
-      if (result) return;
-      const auto text = "the reset on " + broker + ", because " + sentence(result.error());
-      tell({{}, happening::said, group, {}, {}, std::string{left_out_text} + text, index});
+    const auto left_out = [group, broker, index = step_](const std::string& why) {
+      const auto text = std::string{left_out_text} + "the reset on " + broker + ", because " + why;
+      return event{{}, happening::said, group, {}, {}, text, index};
     };
-    note(stats);
-    if (!stats) continue;
+    if (!stats) {
+      tell(left_out(sentence(stats.error())));
+      continue;
+    }
+    open_resets_.emplace(master, left_out("its master has exited"));
+    const auto note = [this, left_out, index = step_,
+                       master](const caf::expected<offsets_committed>& result) {
+      std::erase_if(open_resets_, [&](const auto& one) {
+        return one.first == master && one.second.step == index;
+      });
+      if (!result) tell(left_out(sentence(result.error())));
+    };
     reset_offsets back{{group}, {}};
     for (const auto& [id, bounds] : stats->queues)
       back.positions.push_back({local_queue{{topic}, id}, bounds.min, {}});
