@@ -100,6 +100,15 @@ TEST_CASE_FIXTURE(folders, "cluster init: a replacement keeps all secrets and ed
   CHECK(node(a, "broker-a")["broker"]["controllerAddr"].back() == d + ":9878");
 }
 
+TEST_CASE_FIXTURE(folders, "cluster init: a replacement gets the settings of its predecessor") {
+  REQUIRE(init({"--hosts", three}) == 0);
+  auto edited = node(a, "broker-a");
+  edited["store"]["storePathRootDir"] = "/srv/store";
+  std::ofstream{fs::path{root} / a / "broker-a.json"} << edited;
+  REQUIRE_MESSAGE(init({"--hosts", d + "," + b + "," + c}) == 0, said);
+  CHECK(node(d, "broker-a")["store"]["storePathRootDir"] == "/srv/store");
+}
+
 TEST_CASE_FIXTURE(folders, "cluster init: a new broker name goes to the emptiest machines") {
   REQUIRE(init({"--hosts", three, "--tier", "s3://bucket/mq"}) == 0);
   REQUIRE_MESSAGE(init({"--hosts", three + "," + d, "--brokers", "broker-b"}) == 0, said);
@@ -117,21 +126,26 @@ TEST_CASE_FIXTURE(folders, "cluster init: a mistake is named, and changes nothin
   REQUIRE(init({"--hosts", three, "--tier", "/shared"}) == 0);
   const auto before = files();
   const auto with_repeat = a + "," + b + "," + a;
-  for (const auto& [options, reason] :
-       std::map<words, std::string>{{{"--hosts", with_repeat}, "named twice"},
-                                    {{"--hosts", three + ",../x"}, "is not a DNS name"},
-                                    {{"--hosts", three + ",it's"}, "is not a DNS name"},
-                                    {{"--hosts", three + ",192.0.2.300"}, "is not a DNS name"},
-                                    {{"--hosts", three + ":9876"}, "without a port"},
-                                    {{"--hosts", a + ",192.0.2.8,192.0.2.9"}, "one at a time"},
-                                    {{"--hosts", three, "--zones", "x,y"}, "one zone for each"},
-                                    {{"--brokers", "name-server"}, "cannot be a broker name"},
-                                    {{"--balancer", a}, "a name of its own"},
-                                    {{"--tier", "/other"}, "already uses"}}) {
+  for (const auto& [options, reason] : std::map<words, std::string>{
+         {{"--hosts", with_repeat}, "named twice"},
+         {{"--hosts", three + ",../x"}, "is not a DNS name"},
+         {{"--hosts", three + ",it's"}, "is not a DNS name"},
+         {{"--hosts", three + ",192.0.2.300"}, "is not a DNS name"},
+         {{"--hosts", three + ":9876"}, "without a port"},
+         {{"--hosts", a + ",192.0.2.8,192.0.2.9"}, "one at a time"},
+         {{"--hosts", three, "--zones", "x,y"}, "one zone for each"},
+         {{"--brokers", "name-server"}, "cannot be a broker name"},
+         {{"--brokers", "controller"}, "is reserved"},
+         {{"--hosts", three + ",localhost,127.0.0.1"}, "the same machine"},
+         {{"--tier", "shared"}, "an absolute path"},
+         {{"--balancer", a}, "a name of its own"},
+         {{"--tier", "/other"}, "already uses"}}) {
     CHECK(init(options) == 2);
     CHECK_MESSAGE(says(reason), said);
   }
   CHECK(files() == before);
+  fs::remove(fs::path{root} / "operator/security/admin-password");
+  CHECK((init({}) == 2 && says("admin-password is missing")));
   fs::remove(fs::path{root} / "operator/layout.json");
   CHECK(init({"--hosts", three}) == 2);
 }

@@ -72,11 +72,15 @@ cluster_layout stored_layout(const init_options& options) {
   return {std::to_string(random()) + std::to_string(random())};
 }
 
-/// A new replica gets the settings that an operator has given to the others.
+/// A new replica gets the settings that an operator has given to its predecessor, or to the others.
 std::string former_text(const init_options& options, const cluster_layout& before,
-                        const layout_machine& machine, const std::string& node) {
+                        const cluster_layout& layout, const layout_machine& machine,
+                        const std::string& node) {
   auto file = options.file_of(machine.host, node);
-  for (const auto& other : before.machines)
+  auto sources = before.machines; // the last one counts
+  std::ranges::stable_partition(
+    sources, [&](const auto& one) { return layout.machine(one.host) != nullptr; });
+  for (const auto& other : sources)
     if (before.machine(machine.host) == nullptr || !fs::exists(file))
       if (const auto same = options.file_of(other.host, node); fs::exists(same)) file = same;
   if (!fs::exists(file)) return "{}";
@@ -91,7 +95,8 @@ std::vector<planned_node> plan_nodes(const init_options& options, const cluster_
   for (const auto& machine : layout.machines)
     for (const auto& node : nodes_on(layout, machine)) {
       const auto path = options.file_of(machine.host, node);
-      auto text = node_text(layout, machine, node, former_text(options, before, machine, node));
+      auto text =
+        node_text(layout, machine, node, former_text(options, before, layout, machine, node));
       text = secured_text(text, read_settings(text, path).values,
                           node_paths(installed_security_folder, machine.host), choice);
       result.push_back({path, text, usable(read_settings(text, path))});
@@ -176,6 +181,15 @@ std::string steps_text(const init_options& options, const cluster_layout& before
          + " off the machines, and save it: it has the authority's key.\n";
 }
 
+void check_distinct(const cluster_layout& layout) {
+  for (const auto& one : layout.machines)
+    if (const auto first =
+          std::ranges::find(layout.machines, one.address, &layout_machine::address);
+        !one.address.empty() && first->host != one.host)
+      throw command_failed(exit_code::wrong_use, "--hosts: " + first->host + " and " + one.host
+                                                   + " are the same machine, " + one.address);
+}
+
 /// Checks everything before it writes anything. A repeated command completes an interrupted one.
 exit_code init_cluster(const init_options& options) {
   const auto before = stored_layout(options);
@@ -187,7 +201,13 @@ exit_code init_cluster(const init_options& options) {
       notes += "note: " + one.host + " has no IPv4 address here. Check the name; all machines and "
                + "clients must resolve it.\n";
   }
+  check_distinct(layout);
   security_folder keys{options.own_folder(), std::chrono::days{options.days}, std::nullopt};
+  if (!fs::exists(keys.path() + "/admin-password") && fs::exists(keys.path() + "/admin.json"))
+    throw command_failed(exit_code::wrong_use,
+                         keys.path()
+                           + "/admin-password is missing; write the admin's password into it, "
+                             "which admin.json there has as secretKey");
   const security_choice choice{.admin = "admin:" + keys.admin_password()};
   const auto nodes = plan_nodes(options, before, layout, choice);
   make_private_folder(options.own_folder());

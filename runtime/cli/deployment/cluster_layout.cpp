@@ -35,9 +35,10 @@ bool is_plain_word(std::string_view word, std::string_view punctuation, std::siz
 }
 
 void check_host(const std::string& option, const std::string& host) {
+  if (host == "operator") refuse_layout(option + ": the name operator is reserved for a folder");
   const bool is_numeric = host.find_first_not_of("0123456789.") == std::string::npos;
   if (!is_plain_word(host, ".-", 253) || (is_numeric && !is_ip_address(host)) || host == "0.0.0.0"
-      || host == "operator" || host.find("..") != std::string::npos)
+      || host.find("..") != std::string::npos)
     refuse_layout(option + ": '" + host
                   + "' is not a DNS name or an IPv4 address of a machine; give it without a port");
 }
@@ -55,7 +56,9 @@ void check_hosts(const std::vector<std::string>& hosts) {
 }
 
 void check_broker_name(const std::string& name) {
-  if (!is_plain_word(name, "-_", 64) || name == "name-server" || name == "standalone")
+  if (name == "name-server" || name == "standalone" || name == "controller")
+    refuse_layout("--brokers: '" + name + "' cannot be a broker name, because it is reserved");
+  if (!is_plain_word(name, "-_", 64))
     refuse_layout("--brokers: '" + name
                   + "' cannot be a broker name; use up to 64 letters, digits, "
                   + "- and _, such as broker-b");
@@ -173,6 +176,9 @@ cluster_layout updated(cluster_layout layout, const layout_request& request) {
       std::ranges::find(layout.machines, host, &layout_machine::host)->controller_id = ++id;
   }
   if (!request.balancer.empty()) layout.balancer = request.balancer;
+  if (!request.tier.empty() && !request.tier.starts_with('/')
+      && request.tier.find("://") == std::string::npos)
+    refuse_layout("--tier: give an absolute path that all machines share, or s3://BUCKET/PREFIX");
   if (!layout.tier.empty() && !request.tier.empty() && request.tier != layout.tier)
     refuse_layout("--tier: the cluster already uses " + layout.tier
                   + "; docs/storage.md says how to move a tier");

@@ -1,7 +1,8 @@
 #include "runtime/cli/deployment/production_review.hpp"
 
+#include "actors/rules/definition_rules.hpp"
 #include "config/config_check.hpp"
-#include "config/config_reader.hpp"
+#include "messages/codec/delayed_records.hpp"
 
 namespace cafmq::program {
 
@@ -24,6 +25,23 @@ void review_broker(const broker_config& broker, std::vector<symptom>& found) {
   if (broker.store.clean_file_forcibly_enable)
     found.push_back({note, who + " deletes unexpired messages when its disk is nearly full",
                      "cafmq config set cleanFileForciblyEnable=false"});
+}
+
+/// The lines as a whole are no valid configuration: they lack the node's section and the secrets.
+broker_config reviewed_part_of(const broker_settings& running) {
+  const auto value = [&](const char* key) { return setting_in(running, key).value_or(""); };
+  broker_config broker;
+  broker.broker_name = value("broker.brokerName");
+  broker.bind_address = value("broker.bindAddress");
+  if (const auto controllers = value("broker.controllerAddr"); !controllers.empty())
+    broker.controller_addr = {controllers};
+  if (value("broker.brokerRole") == "SYNC_MASTER")
+    broker.broker_role = broker_role_type::sync_master;
+  broker.min_in_sync_replicas =
+    static_cast<std::int32_t>(positive_number(value("broker.minInSyncReplicas")));
+  broker.auto_create_topic_enable = value("broker.autoCreateTopicEnable") == "true";
+  broker.store.clean_file_forcibly_enable = value("store.cleanFileForciblyEnable") == "true";
+  return broker;
 }
 
 } // namespace
@@ -53,7 +71,7 @@ std::vector<symptom> review_for_production(const settings& node, bool is_clock_s
 std::vector<symptom> review_for_production(const cluster_report& cluster) {
   std::vector<symptom> found;
   for (const auto& [address, known] : cluster.settings)
-    review_broker(override_settings({}, known.lines).values.broker, found);
+    review_broker(reviewed_part_of(known), found);
   return found;
 }
 
