@@ -81,8 +81,8 @@ void delivery_queue::take_redeliveries(const wish& asked, const pulled_messages&
       open_.postpone(offset, now + between_reads);
     return;
   }
-  for_each_pulled(found.records, [this](queue_offset offset, pulled_record record) {
-    if (open_.visible().contains(offset)) again_.try_emplace(offset, std::move(record));
+  for_each_pulled(found.records, [this](queue_offset offset, const pulled_record& record) {
+    if (open_.visible().contains(offset)) again_.try_emplace(offset, record);
   });
   // What did not come is not there any more: its file has expired, or the disk has damaged it.
   const auto gone = unread_in(asked.from, std::max(found.next, asked.from + 1));

@@ -62,8 +62,8 @@ void lite_queue::cache(const pulled_messages& found) {
   ++reads_;
   if (cached_bytes_ + found.records.size() > lite_cache_bytes_max) drop_cache();
   cached_bytes_ += found.records.size();
-  for_each_pulled(found.records, [this](queue_offset offset, pulled_record record) {
-    cache_.try_emplace(offset, std::move(record));
+  for_each_pulled(found.records, [this](queue_offset offset, const pulled_record& record) {
+    cache_.try_emplace(offset, record);
   });
 }
 
