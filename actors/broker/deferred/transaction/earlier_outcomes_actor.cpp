@@ -1,10 +1,8 @@
-#include <caf/actor_cast.hpp>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
-#include "actors/broker/metadata_messages.hpp"
 #include "actors/rules/same_write.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -50,44 +48,7 @@ void search_on(pointer self, const std::shared_ptr<search>& open) {
       [=](const caf::error&) { open->then(std::nullopt); });
 }
 
-void settle_next(pointer self) {
-  auto& inherited = self->state.inherited;
-  if (inherited.empty()) return;
-  const auto at = inherited.front();
-  inherited.pop_front();
-  const auto go_on = [=] { self->send(self, recovery_step{[=] { settle_next(self); }}); };
-  const auto is_read = std::make_shared<bool>(false);
-  const auto look_up = [=](const record_view& half) {
-    *is_read = true;
-    find_earlier_outcome(self, half, transaction_state::rollback,
-                         [=, first = facts_of(half).first](std::optional<transaction_end> earlier) {
-                           auto& table = self->state.table;
-                           // Who holds it finds the outcome itself.
-                           if (const auto now = table.find(first);
-                               earlier && earlier != transaction_end::open
-                               && now.end == transaction_end::open && !now.is_held) {
-                             table.hold(now.at);
-                             table.end(now.at, first, *earlier);
-                             note_soon(self);
-                           }
-                           go_on();
-                         });
-  };
-  read(self, {half_topic, {at}, look_up, [=](bool) {
-                if (!*is_read) go_on();
-              }});
-}
-
 } // namespace
-
-void settle_inherited(pointer self) {
-  if (self->state.inherited.empty()) return;
-  // Searches show the end of the log only when it is confirmed.
-  make_request(self, caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
-               caf::infinite, confirm_metadata{})
-    .then([=](const send_receipt&) { settle_next(self); },
-          [=](const caf::error&) { settle_next(self); });
-}
 
 void find_earlier_outcome(pointer self, const record_view& half, transaction_state wanted,
                           std::function<void(std::optional<transaction_end>)> then) {

@@ -272,17 +272,12 @@ void read_open(pointer self) {
   std::erase_if(wanted, [&](queue_offset one) { return one >= state.parts.former_end; });
   if (wanted.empty()) {
     state.has_begun = true;
-    settle_inherited(self);
     note_soon(self);
     look_later(self);
     return;
   }
   read_step(self,
-            {half_topic, wanted,
-             [=](const record_view& half) {
-               self->state.table.learn(half);
-               self->state.inherited.push_back(half.offset);
-             },
+            {half_topic, wanted, [=](const record_view& half) { self->state.table.learn(half); },
              [=](bool all_tried) {
                if (!all_tried) return begin_later(self);
                self->state.table.pass(wanted,
@@ -362,7 +357,6 @@ void begin_behind(pointer self, queue_offset notes_end) {
 void begin(pointer self) {
   auto& state = self->state;
   state.table = transaction_table{state.config};
-  state.inherited.clear();
   if (state.parts.end(half_topic).value > 0)
     return begin_behind(self, state.parts.end(half_ends_topic));
   state.has_begun = true;

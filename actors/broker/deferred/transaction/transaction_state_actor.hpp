@@ -71,9 +71,8 @@ struct state {
   broker_config config;
   transaction_parts parts;
   transaction_table table;
-  bool has_begun = false;             ///< it is known what the former master has settled
-  bool has_failed = false;            ///< to find that out, and tries again
-  std::deque<queue_offset> inherited; ///< open by the notes, and not looked up in the log yet
+  bool has_begun = false;  ///< it is known what the former master has settled
+  bool has_failed = false; ///< to find that out, and tries again
   note_progress notes;
   std::optional<caf::actor_clock::time_point> woken; ///< the next look is then
   /// They came while their half messages were being stored again, or ended by others.
@@ -108,10 +107,6 @@ void confirm(pointer self, const std::shared_ptr<decisions>& all);
 /// failed.
 void find_earlier_outcome(pointer self, const record_view& half, transaction_state wanted,
                           std::function<void(std::optional<transaction_end>)> then);
-
-/// Ends the `inherited` ones that the former master has ended without a note. Their outcome may
-/// leave the log before anybody asks for it.
-void settle_inherited(pointer self);
 
 /// Stores an operator's decision about a parked message, after which that may expire.
 caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request);
