@@ -78,8 +78,8 @@ std::string former_text(const init_options& options, const cluster_layout& befor
                         const std::string& node) {
   auto file = options.file_of(machine.host, node);
   auto sources = before.machines; // the last one counts
-  std::ranges::stable_partition(
-    sources, [&](const auto& one) { return layout.machine(one.host) != nullptr; });
+  std::stable_partition(sources.begin(), sources.end(),
+                        [&](const auto& one) { return layout.machine(one.host) != nullptr; });
   for (const auto& other : sources)
     if (before.machine(machine.host) == nullptr || !fs::exists(file))
       if (const auto same = options.file_of(other.host, node); fs::exists(same)) file = same;

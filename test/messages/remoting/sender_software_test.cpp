@@ -28,7 +28,8 @@ TEST_CASE("sender_software: a binary header has the code of its language") {
 TEST_CASE("sender_software: a JSON header has the name of its language") {
   const auto with = [](std::string_view value) {
     auto frame = test::json_frame;
-    std::ranges::copy(value, std::ranges::search(frame, std::string_view{R"("JAVA")"}).begin());
+    const std::string_view java = R"("JAVA")";
+    std::ranges::copy(value, std::search(frame.begin(), frame.end(), java.begin(), java.end()));
     return language_in(frame);
   };
   CHECK(with(R"("JAVA")") == "JAVA");
