@@ -17,7 +17,8 @@ void delivery_queue::retry_backlogs_after(time_point now) {
   if (!backlogs_readable_at_) backlogs_readable_at_ = now + between_reads;
 }
 
-void delivery_queue::take_new(const wish& asked, const pulled_messages& found, time_point now) {
+void delivery_queue::take_new(const read_range& asked, const pulled_messages& found,
+                              time_point now) {
   if (asked.from != next_) return; // the queue goes on elsewhere meanwhile
   history_ = found.history;
   if (found.status == pull_status::offset_illegal || found.status == pull_status::history_changed)
@@ -64,16 +65,16 @@ delivery_queue::first_redelivery(const std::set<queue_offset>& wanted) const {
   return std::nullopt;
 }
 
-std::optional<delivery_queue::wish>
+std::optional<delivery_queue::read_range>
 delivery_queue::next_redeliveries(const std::set<queue_offset>& wanted) const {
   const auto first = first_redelivery(wanted);
   if (!first) return std::nullopt;
   // Neighbours come together, with those between them that nobody needs.
   const auto last = unread_in(*first, *first + (again_.size() < again_max ? read_at_once : 1));
-  return wish{*first, static_cast<std::int32_t>(last.back() - *first) + 1};
+  return read_range{*first, static_cast<std::int32_t>(last.back() - *first) + 1};
 }
 
-void delivery_queue::take_redeliveries(const wish& asked, const pulled_messages& found,
+void delivery_queue::take_redeliveries(const read_range& asked, const pulled_messages& found,
                                        time_point now) {
   // A new master hides its newest messages until its slaves have confirmed them.
   if (found.status == pull_status::no_new_message) {

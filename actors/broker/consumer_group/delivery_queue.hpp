@@ -27,7 +27,7 @@ public:
 
   // -- reading ------------------------------------------------------------------------------------
 
-  struct wish {
+  struct read_range {
     queue_offset from;
     std::int32_t count = 0;
     bool is_backlog = false; ///< nobody had these, so the filter applies
@@ -35,11 +35,12 @@ public:
   /// Call it before reading for pops that wait: blocked message groups must not hold up others.
   virtual void make_room() {}
   /// Messages that are new to the group; nothing while there are enough.
-  virtual std::optional<wish> next_new() const = 0;
-  void take_new(const wish& asked, const pulled_messages& found, time_point now = {});
+  virtual std::optional<read_range> next_new() const = 0;
+  void take_new(const read_range& asked, const pulled_messages& found, time_point now = {});
   /// Messages that are given out again are read once more, and not kept meanwhile. So are backlogs.
-  virtual std::optional<wish> next_again() const = 0;
-  virtual void take_again(const wish& asked, const pulled_messages& found, time_point now) = 0;
+  virtual std::optional<read_range> next_again() const = 0;
+  virtual void take_again(const read_range& asked, const pulled_messages& found,
+                          time_point now) = 0;
   /// It changes when a read has made progress that is to be saved.
   virtual std::int64_t read_mark() const = 0;
   /// What was read and not given out is read again, by other rules or much later.
@@ -121,8 +122,8 @@ protected:
   /// Adds a message of `again_` if it may go. False: the response has no room for it.
   bool give_again(response& to, queue_offset offset);
   /// `wanted`: messages of the table, with all of `again_`.
-  std::optional<wish> next_redeliveries(const std::set<queue_offset>& wanted) const;
-  void take_redeliveries(const wish& asked, const pulled_messages& found, time_point now);
+  std::optional<read_range> next_redeliveries(const std::set<queue_offset>& wanted) const;
+  void take_redeliveries(const read_range& asked, const pulled_messages& found, time_point now);
   void retry_backlogs_after(time_point now);
   bool are_backlogs_readable() const { return !backlogs_readable_at_; }
 

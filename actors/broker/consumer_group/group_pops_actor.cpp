@@ -116,8 +116,8 @@ void bury_all(pointer self, const local_queue& queue, popped_state::one_queue& o
 
 // -- reading --------------------------------------------------------------------------------------
 
-pull_messages question(pointer self, const local_queue& queue, const popped_queue::wish& wanted,
-                       const char* reader) {
+pull_messages question(pointer self, const local_queue& queue,
+                       const popped_queue::read_range& wanted, const char* reader) {
   const auto& history = self->state.pops.queues.at(queue).content().history();
   return pull_for_pops(self->state, queue, history, reader, wanted.from, wanted.count);
 }
@@ -211,7 +211,7 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
 
 /// A message that a consumer has given up becomes a dead letter even if nobody pops again.
 void read_given_up(pointer self, const local_queue& queue, queue_offset offset) {
-  const popped_queue::wish wanted{offset, 1};
+  const popped_queue::read_range wanted{offset, 1};
   read(self, queue, question(self, queue, wanted, reader_of_returned),
        [=](popped_state::one_queue& mine, const pulled_messages* found) {
          if (found == nullptr) return;

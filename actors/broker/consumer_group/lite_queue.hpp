@@ -62,9 +62,9 @@ public:
 
   // -- reading ------------------------------------------------------------------------------------
 
-  std::optional<wish> next_new() const override;
-  std::optional<wish> next_again() const override;
-  void take_again(const wish& asked, const pulled_messages& found, time_point now) override;
+  std::optional<read_range> next_new() const override;
+  std::optional<read_range> next_again() const override;
+  void take_again(const read_range& asked, const pulled_messages& found, time_point now) override;
   std::int64_t read_mark() const override { return reads_; }
   void drop_unused() override;
   void drop_blocked() override { drop_cache(); }
@@ -119,7 +119,7 @@ private:
     cache_.clear();
     cached_bytes_ = 0;
   }
-  void take_searched(const wish& asked, const pulled_messages& found);
+  void take_searched(const read_range& asked, const pulled_messages& found);
 
   bool is_out(const backlog& one) const {
     return !one.pending.empty() && open_.is_hidden(one.pending.front());

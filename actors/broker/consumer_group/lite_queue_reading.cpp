@@ -32,23 +32,23 @@ bool lite_queue::backlog::add(const record_view& record) {
   return true;
 }
 
-std::optional<lite_queue::wish> lite_queue::next_new() const {
+std::optional<lite_queue::read_range> lite_queue::next_new() const {
   if (is_full()) return std::nullopt;
-  return wish{next_, read_at_once};
+  return read_range{next_, read_at_once};
 }
 
 /// Searches take turns with the reads of first messages. A search from the oldest gap serves all
 /// gaps that it passes. It alternates with one from the newest, so that a replay of the whole queue
 /// does not hold up the other lite topics.
-std::optional<lite_queue::wish> lite_queue::next_again() const {
+std::optional<lite_queue::read_range> lite_queue::next_again() const {
   auto first = next_redeliveries(awaited_);
   if (first) first->count += lite_read_ahead;
   if (gaps_.empty() || !are_backlogs_readable() || (first && rereads_ % 2 == 0)) return first;
-  return wish{searches_ % 2 == 0 ? std::ranges::min(gaps_) : std::ranges::max(gaps_), read_at_once,
-              true};
+  return read_range{searches_ % 2 == 0 ? std::ranges::min(gaps_) : std::ranges::max(gaps_),
+                    read_at_once, true};
 }
 
-void lite_queue::take_again(const wish& asked, const pulled_messages& found, time_point now) {
+void lite_queue::take_again(const read_range& asked, const pulled_messages& found, time_point now) {
   ++rereads_;
   // A new master hides its newest messages until its slaves have confirmed them.
   const bool has_progress = found.next > asked.from && found.status != pull_status::history_changed;
@@ -99,7 +99,7 @@ void lite_queue::add_new(const pulled_messages& found, time_point) {
   next_ = next;
 }
 
-void lite_queue::take_searched(const wish& asked, const pulled_messages& found) {
+void lite_queue::take_searched(const read_range& asked, const pulled_messages& found) {
   const auto is_covered = [&](const backlog& one) {
     return one.has_gap() && one.from >= asked.from && one.from < found.next;
   };

@@ -26,10 +26,10 @@ void popped_queue::make_room() {
   if (!open_.orders().empty()) unused_.make_room(is_blocked());
 }
 
-std::optional<popped_queue::wish> popped_queue::next_new() const {
+std::optional<popped_queue::read_range> popped_queue::next_new() const {
   if (unused_.is_full() || std::max(open_.size(), unused_.backlog_count()) >= open_max)
     return std::nullopt;
-  return wish{next_, read_at_once};
+  return read_range{next_, read_at_once};
 }
 
 void popped_queue::begin_at(const pulled_messages& found) {
@@ -56,14 +56,15 @@ void popped_queue::add_new(const pulled_messages& found, time_point now) {
   early_.erase(early_.begin(), early_.lower_bound(next_));
 }
 
-std::optional<popped_queue::wish> popped_queue::next_again() const {
+std::optional<popped_queue::read_range> popped_queue::next_again() const {
   if (const auto redeliveries = next_redeliveries(open_.visible())) return redeliveries;
   const auto from = unused_.needed_backlog(is_blocked());
   if (!from) return std::nullopt;
-  return wish{*from, unused_.was_held_at(*from) ? 1 : read_at_once, true};
+  return read_range{*from, unused_.was_held_at(*from) ? 1 : read_at_once, true};
 }
 
-void popped_queue::take_again(const wish& asked, const pulled_messages& found, time_point now) {
+void popped_queue::take_again(const read_range& asked, const pulled_messages& found,
+                              time_point now) {
   if (!asked.is_backlog) return take_redeliveries(asked, found, now);
   if (found.next <= asked.from || !found.held.empty()) retry_backlogs_after(now);
   if (found.next <= asked.from) return unused_.defer_at(asked.from);

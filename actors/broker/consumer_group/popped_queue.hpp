@@ -19,9 +19,9 @@ public:
   popped_queue(const pop_progress& known, time_point now, wall_time_ms wall);
 
   void make_room() override;
-  std::optional<wish> next_new() const override;
-  std::optional<wish> next_again() const override;
-  void take_again(const wish& asked, const pulled_messages& found, time_point now) override;
+  std::optional<read_range> next_new() const override;
+  std::optional<read_range> next_again() const override;
+  void take_again(const read_range& asked, const pulled_messages& found, time_point now) override;
   std::int64_t read_mark() const override { return committed().value; }
   /// Whether all that is there was read, or more than is wanted. What lies behind a run has to wait
   /// until that is done, so the run should be whole. `is_at_end`: nothing new is behind.

@@ -17,7 +17,7 @@ inline constexpr wall_time_ms wall = 1'000'000;
 struct parent_stage {
   explicit parent_stage(names lite_topics = {}) : topics(std::move(lite_topics)) {}
 
-  pulled_messages read(const lite_queue::wish& asked) const {
+  pulled_messages read(const lite_queue::read_range& asked) const {
     pulled_messages found;
     found.max = {std::ssize(topics)};
     if (asked.from < first) {

@@ -18,7 +18,7 @@ struct queue_stage {
   explicit queue_stage(std::vector<std::string> message_groups, const pop_progress& known = {})
       : groups(std::move(message_groups)), queue(known, start, wall) {}
 
-  pulled_messages read(const popped_queue::wish& wanted) const {
+  pulled_messages read(const popped_queue::read_range& wanted) const {
     std::vector<std::uint8_t> records;
     pulled_messages found;
     found.max = {std::ssize(groups)};
