@@ -100,10 +100,13 @@ void reign_course::hear(member_state one, time_point now) {
   const auto known = name.members.find(report.member);
   if (known != name.members.end() && known->second.report.life == report.life)
     one.since = known->second.since;
+  // A new leader has missed the beginning of a fault, and all that it hears is news. So it leaves
+  // only the time for the probes.
+  const auto noticed = now - began_ < rules_.lease / 2 ? now - rules_.lease / 4 : now;
   // When a replica or a link returns, the master gets the time to notice it, too.
   if (name.faulty_since && known != name.members.end() && known->second.condition
       && !std::ranges::includes(known->second.condition->reachable, condition.reachable))
-    name.faulty_since = std::max(*name.faulty_since, now);
+    name.faulty_since = std::max(*name.faulty_since, noticed);
   name.members.insert_or_assign(report.member, std::move(one));
   const auto* agreed = agreed_.find(report.broker);
   if (agreed == nullptr) return;
@@ -114,7 +117,7 @@ void reign_course::hear(member_state one, time_point now) {
   if (condition.fault == replica_fault::none) {
     name.faulty_since.reset();
   } else if (!name.faulty_since) {
-    name.faulty_since = now;
+    name.faulty_since = noticed;
     name.needs_record = true;
     changed_.insert(report.broker);
   }

@@ -87,9 +87,12 @@ TEST_CASE_FIXTURE(quorum_stage, "D30 voting: the new epoch is beyond all that th
 }
 
 TEST_CASE_FIXTURE(quorum_stage, "D31 voting: a faulty master is replaced after a second") {
+  auto wait = 1'000ms;
+  SUBCASE("by a leader that saw the fault begin") { now += 1s; }
+  SUBCASE("by a new leader, which has missed some of it") { wait = 500ms; }
   hear_all(replica_fault::disk_refuses);
   CHECK(course.directive_for(member(2), now).wants_probes);
-  now += 900ms;
+  now += wait - 100ms;
   hear_all(replica_fault::disk_refuses);
   CHECK(settle() == 0);
   CHECK_FALSE(is_fenced());
