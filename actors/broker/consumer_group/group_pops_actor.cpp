@@ -297,8 +297,11 @@ void serve_pops(pointer self, const topic_name& topic) {
   auto queues = queues_in(pops, topic);
   std::erase_if(queues,
                 [=](const auto& one) { return (one.second->lite() != nullptr) != is_lite; });
-  for (const auto& [queue, of] : queues)
+  for (const auto& [queue, of] : queues) {
     of->content().expire(self->clock().now());
+    if (auto* whole = std::get_if<popped_queue>(&of->kind); whole != nullptr && whole->has_unused())
+      whole->drop_expired(self->state.parts.bounds(*queue).min);
+  }
   if (is_lite) lite::offer(pops, waiting);
   for (const auto& [queue, of] : queues)
     bury_all(self, *queue, *of, waiting.back().wanted.deliveries_max);

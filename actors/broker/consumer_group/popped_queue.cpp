@@ -1,6 +1,7 @@
 #include "actors/broker/consumer_group/popped_queue.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace cafmq {
 
@@ -86,6 +87,11 @@ std::optional<queue_offset> popped_queue::end_without_backlogs() const {
   if (buffered.front().offset >= given_end_) return buffered.front().offset;
   if (open_.size() + buffered.size() > again_max) return std::nullopt;
   return given_end_;
+}
+
+void popped_queue::drop_expired(queue_offset min) {
+  if (std::exchange(checked_min_, min) != min && unused_.messages().front().offset < min)
+    unused_.reset(unused_.as_backlogs());
 }
 
 void popped_queue::drop_unused() {

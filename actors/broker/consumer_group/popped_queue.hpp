@@ -27,6 +27,11 @@ public:
   /// until that is done, so the run should be whole. `is_at_end`: nothing new is behind.
   bool has_run(std::int32_t count_max, bool is_at_end) const;
   void drop_unused() override;
+  bool has_unused() const { return !unused_.messages().empty(); }
+  /// Barriers do not wait for what has expired, so what was only read ahead must not come later.
+  /// It is read again, because the store keeps what a former master may have delivered. Pre:
+  /// `has_unused`.
+  void drop_expired(queue_offset min);
   void drop_blocked() override {
     if (!open_.orders().empty()) unused_.drop_blocked(is_blocked(), 0);
   }
@@ -55,6 +60,7 @@ private:
   std::optional<queue_offset> end_without_backlogs() const;
 
   queue_offset given_end_{0}; ///< nothing behind was given out
+  queue_offset checked_min_{0};
   pop_buffer unused_;
   std::set<queue_offset> early_; ///< finished by somebody who got them from a former leader
 };
