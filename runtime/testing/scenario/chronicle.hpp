@@ -74,6 +74,7 @@ struct event {
   std::int64_t position = -1; ///< in the log, where a message was acknowledged; -1: unknown
   std::string member{};       ///< the broker's process that has acknowledged it; empty: unknown
   story_time waited{0};       ///< `begun` or `settled` at an SDK consumer: since that call began
+  int attempt = 1;            ///< `begun` at an SDK consumer: as the broker has counted
 };
 
 /// What the masters hold in the end, when everything is healed and quiet.

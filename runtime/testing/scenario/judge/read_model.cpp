@@ -102,6 +102,7 @@ public:
         if (high.to.group != low.to.group || high.begun.place.broker != low.begun.place.broker
             || high.begun.place.queue <= low.begun.place.queue || high.stored_by >= low.asked_at()
             || client(high.begun.who).sdk.empty()
+            || high.begun.attempt > 1 // the group has received it before, and let it expire
             || faults_.interrupt(consumers_of(story_, low.to.group), high.sent.at, high.begun.at))
           continue;
         wrong.examine();

@@ -98,6 +98,7 @@ private:
     const auto& one = work->messages.front();
     event begun{{}, happening::begun, {}, one.message, one.place, std::string{popped_text}};
     begun.waited = host_.now() - work->requested;
+    begun.attempt = one.attempt;
     host_.report(std::move(begun));
     host_.after(role_.takes, [=, this] { finish(work); });
   }
