@@ -1,6 +1,8 @@
 #include "messages/register_messages.hpp"
 
 #include <caf/actor_system_config.hpp>
+#include <caf/binary_deserializer.hpp>
+#include <caf/sec.hpp>
 
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
@@ -17,6 +19,23 @@ void make_default(void* place) {
 template <class T, class Inspector>
 typename Inspector::result_type inspect_value(Inspector& f, void* value) {
   return inspect(f, *static_cast<T*>(value));
+}
+
+/// CAF would zero the room for the log's bytes before it copies them.
+template <>
+caf::error inspect_value<log_piece>(caf::deserializer& f, void* value) {
+  auto& piece = *static_cast<log_piece*>(value);
+  auto* binary = dynamic_cast<caf::binary_deserializer*>(&f);
+  if (binary == nullptr) return inspect(f, piece);
+  auto& [from, bytes, end, confirmed, is_damaged, deletions] = piece;
+  std::size_t size = 0;
+  if (auto problem = f(from)) return problem;
+  if (auto problem = f.begin_sequence(size)) return problem;
+  if (size > binary->remaining()) return caf::sec::end_of_stream;
+  const auto* first = reinterpret_cast<const std::uint8_t*>(binary->remainder().data());
+  bytes = byte_block{byte_block::bytes(first, first + size)};
+  binary->skip(size);
+  return f(end, confirmed, is_damaged, deletions);
 }
 
 template <class T>

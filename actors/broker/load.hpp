@@ -58,6 +58,8 @@ struct broker_counters {
   report_board<std::map<std::string, std::chrono::steady_clock::time_point>> probed;
   /// When the earliest undelivered timer is due; 0: there is none, or the broker does not lead.
   std::atomic<wall_time_ms> next_timer{0};
+  /// Transactions of a former master are open, which that one may have committed.
+  std::atomic<bool> has_inherited_transactions{false};
   /// With controllers: their last response named this replica as in sync, so it can be elected.
   std::atomic<bool> is_in_sync{false};
   /// The broker is being drained, so all that waits for a time is due to be moved.

@@ -227,7 +227,7 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
        [view](log_position position) {
          return view->end_before({{std::string{half_topic}}, {0}}, position);
        },
-       live});
+       live, [counters](bool any) { counters->has_inherited_transactions = any; }});
     owned->push_back(made.address());
     return made;
   };
@@ -407,6 +407,13 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   log_source_ = spawn_log_source(system, config,
                                  {view, commit_log_, cold_reader_, metadata_store_,
                                   loaded.identity.members, replication_home(ports), live});
+  if (clocks_)
+    clock_check_ = spawn_clock_check(system, {clocks_,
+                                              machine_clock_,
+                                              ports.connector,
+                                              {config.broker_name},
+                                              config.broker_id,
+                                              loaded.identity.members});
   broker_parts parts;
   parts.commit_log = commit_log_;
   parts.metadata_store = metadata_store_;
@@ -428,7 +435,8 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
                                                       lease,
                                                       ports.home,
                                                       counters,
-                                                      live});
+                                                      live,
+                                                      clock_check_});
   parts.identity = loaded.identity;
   parts.lossy_takeover = std::make_shared<std::optional<wall_time_ms>>();
   parts.topics_version = loaded.tables.topics_version();
@@ -449,14 +457,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   broker_ = spawn_broker(system, config, std::move(parts));
   healer_ = spawn_log_healer(
     system, {view, commit_log_, ports.connector, cold_reader_, broker_, loaded.identity.members});
-  if (clocks_)
-    clock_check_ = spawn_clock_check(system, {clocks_,
-                                              machine_clock_,
-                                              broker_,
-                                              ports.connector,
-                                              {config.broker_name},
-                                              config.broker_id,
-                                              loaded.identity.members});
+  if (clock_check_) caf::anon_send(clock_check_, begin_clock_check{broker_});
   if (config.cluster_sync_interval.count() > 0)
     cluster_sync_ = spawn_cluster_sync(system, {config, broker_, ports.connector, counters});
 }

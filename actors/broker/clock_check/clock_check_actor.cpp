@@ -28,7 +28,6 @@ namespace {
 
 /// After a start the rounds come quickly, because this replica may be elected at any moment.
 constexpr std::chrono::milliseconds interval_first{50};
-/// Until then a master dates its messages by its own clock alone.
 constexpr std::chrono::milliseconds interval_alone{200};
 constexpr std::chrono::milliseconds interval_incomplete{1'000};
 constexpr std::chrono::milliseconds interval_usual{10'000};
@@ -39,8 +38,10 @@ struct state {
   static inline const char* name = "clock_check";
 
   clock_check_parts parts;
-  std::set<std::string> asked;     ///< addresses, in this round
-  std::set<std::int64_t> answered; ///< replicas, since the start
+  broker_handle broker;
+  caf::response_promise new_master; ///< waits for the first reading
+  std::set<std::string> asked;      ///< addresses, in this round
+  std::set<std::int64_t> answered;  ///< replicas, since the start
   std::chrono::milliseconds interval = interval_first;
   bool has_warned = false;
 };
@@ -79,6 +80,7 @@ void take(pointer self, const std::string& address, const broker_status& status)
   parts.replicas[id] = address;
   parts.clocks->note(id, status.machine.clock, self->clock().now());
   const bool is_first = self->state.answered.insert(id).second && self->state.answered.size() == 1;
+  if (self->state.new_master.pending()) self->state.new_master.deliver(await_second_clock{});
   if (!is_first) report(self); // the third clock is usually about to arrive
   ask_peers_of(self, status.replication);
 }
@@ -104,7 +106,7 @@ void run_round(pointer self) {
   own.asked.clear();
   for (const auto& [id, address] : own.parts.replicas)
     if (id != own.parts.own_id) ask(self, address);
-  make_request(self, own.parts.broker, request_limit, get_broker_status{.asks_log = false})
+  make_request(self, own.broker, request_limit, get_broker_status{.asks_log = false})
     .then([=](const broker_status& status) { ask_peers_of(self, status.replication); },
           [](const caf::error&) {});
   self->delayed_send(self, own.interval, round_due{});
@@ -114,15 +116,33 @@ void run_round(pointer self) {
   own.interval = std::min(2 * own.interval, longest);
 }
 
+caf::result<await_second_clock> await_reading(pointer self, const await_second_clock& request) {
+  auto& own = self->state;
+  if (!own.answered.empty()) return await_second_clock{};
+  if (own.new_master.pending()) own.new_master.deliver(await_second_clock{}); // of an earlier epoch
+  own.new_master = self->make_response_promise();
+  own.asked.clear();
+  for (const auto& [id, address] : request.replicas)
+    ask(self, address);
+  return own.new_master;
+}
+
 caf::behavior clock_check_actor(pointer self, const clock_check_parts& parts) {
   make_safe(self);
   self->state.parts = parts;
   self->set_exit_handler([=](caf::exit_msg& message) {
     self->state.parts = {};
+    self->state.broker = nullptr;
     self->quit(std::move(message.reason));
   });
-  self->send(self, round_due{});
-  return {[=](round_due) { run_round(self); }};
+  return {
+    [=](const begin_clock_check& order) {
+      self->state.broker = order.broker;
+      run_round(self);
+    },
+    [=](round_due) { run_round(self); },
+    [=](const await_second_clock& request) { return await_reading(self, request); },
+  };
 }
 
 } // namespace

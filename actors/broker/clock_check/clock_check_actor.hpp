@@ -6,9 +6,11 @@
 #include <string>
 
 #include "actors/broker/replica_clocks.hpp"
+#include "actors/broker/second_clock.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/client.hpp"
 #include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
 
 namespace caf {
 class actor;
@@ -20,11 +22,14 @@ namespace cafmq {
 struct clock_check_parts {
   std::shared_ptr<replica_clocks> clocks;
   wall_clock machine_clock; ///< without the correction
-  broker_handle broker;     ///< knows its master or its slaves
   connector_handle connector;
   broker_name name;
   std::int64_t own_id = 0;
   std::map<std::int64_t, std::string> replicas{}; ///< their addresses in the broker's last life
+};
+
+struct begin_clock_check {
+  broker_handle broker; ///< knows its master or its slaves
 };
 
 /// Starts the actor that reads the clocks of the other replicas into `clocks`, and logs when they
@@ -32,3 +37,5 @@ struct clock_check_parts {
 caf::actor spawn_clock_check(caf::actor_system& system, clock_check_parts parts);
 
 } // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::begin_clock_check)

@@ -12,6 +12,7 @@
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
+#include "actors/broker/second_clock.hpp"
 #include "actors/rules/quorum.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/countdown.hpp"
@@ -105,6 +106,16 @@ void ask_about_election(pointer self, const countdown& open) {
       open);
 }
 
+/// The wait is short: a replica that does not respond stores none of its messages either.
+void await_clocks(pointer self, const std::map<std::int64_t, std::string>& peers,
+                  const countdown& open) {
+  const auto& state = self->state;
+  if (!state.parts.clock_check || peers.empty()) return open.finish();
+  self->request(state.parts.clock_check, state.lease / 4, await_second_clock{peers})
+    .then([=](const await_second_clock&) { open.finish(); },
+          [=](const caf::error&) { open.finish(); });
+}
+
 /// Other members may have what is damaged at the end of this log.
 void lead(pointer self, std::int32_t quorum) {
   auto& state = self->state;
@@ -115,10 +126,11 @@ void lead(pointer self, std::int32_t quorum) {
                       self->clock().now() + state.lease);
   state.duty = broker_duty::joining;
   self->send(state.follower, stop_following{});
-  const countdown open{2, [=, epoch = state.now.epoch](const caf::error&) {
+  const countdown open{3, [=, epoch = state.now.epoch](const caf::error&) {
                          if (self->state.now.epoch == epoch) lead_log_now(self);
                        }};
   ask_about_election(self, open);
+  await_clocks(self, peers, open);
   self
     ->request(caf::actor_cast<caf::actor>(state.parts.cold_reader), caf::infinite,
               restore_log_end{std::move(peers)})

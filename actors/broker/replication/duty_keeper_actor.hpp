@@ -1,5 +1,6 @@
 #pragma once
 
+#include <caf/actor.hpp>
 #include <memory>
 #include <string>
 
@@ -33,6 +34,7 @@ struct duty_keeper_parts {
   caf::execution_unit* home = nullptr; ///< of the log follower; null: on the scheduler's workers
   std::shared_ptr<broker_counters> counters{};
   config_follower live{};
+  caf::actor clock_check{}; ///< null: the replicas do not compare their clocks
 };
 
 /// Starts the keeper of a broker without controllers: the id 0 is the master, the others are

@@ -33,7 +33,6 @@ namespace {
 using copying::follower_tick;
 using follower_inbox = extended_handle<log_follower_handle, void(follower_tick)>;
 
-constexpr std::chrono::milliseconds follower_tick_interval{50};
 /// Waits between attempts: the first is short, since a master may be back at once.
 constexpr std::chrono::milliseconds retry_first{50};
 constexpr std::chrono::milliseconds retry_longest{1'000};
@@ -53,6 +52,7 @@ struct log_follower_state {
   broker_handle master;      ///< null: not linked
   caf::actor_clock::time_point heard{};
   caf::actor_clock::time_point next_attempt{};
+  caf::actor_clock::time_point reminder = caf::actor_clock::time_point::max(); ///< the earliest
   std::chrono::milliseconds retry{retry_first};
   bool wants_metadata = false; ///< catching up: what is here must be taken first
   follow_news last;
@@ -88,6 +88,13 @@ void tell(follower_pointer self, follow_state what, std::string problem = {},
   state.last.is_own_fault = false;
 }
 
+void remind(follower_pointer self, caf::actor_clock::time_point when) {
+  if (when >= self->state.reminder) return;
+  self->state.reminder = when;
+  self->delayed_send(self, std::max<caf::timespan>(when - self->clock().now(), {}),
+                     follower_tick{});
+}
+
 /// The attempt has ended; another one follows after a while.
 void give_up(follower_pointer self, follow_state what, std::string problem,
              bool was_closed = false) {
@@ -99,7 +106,9 @@ void give_up(follower_pointer self, follow_state what, std::string problem,
   state.last.behind_bytes = -1;
   state.next_attempt = self->clock().now() + state.retry;
   state.retry = std::min(2 * state.retry, retry_longest);
-  if (state.is_wanted) tell(self, what, std::move(problem), was_closed);
+  if (!state.is_wanted) return;
+  remind(self, state.next_attempt);
+  tell(self, what, std::move(problem), was_closed);
 }
 
 /// `then` for an answer that still counts, else a new attempt.
@@ -376,6 +385,7 @@ void dial(follower_pointer self) {
   auto& state = self->state;
   state.is_under_way = true;
   state.heard = self->clock().now();
+  remind(self, state.heard + state.config.ha_housekeeping_interval);
   ask<broker_link>(
     self, state.parts.connector, connect_broker{state.order.address}, [=](const broker_link& link) {
       self->state.master = link.handle;
@@ -411,13 +421,17 @@ void obey(follower_pointer self, const follow_member& order) {
 void look_around(follower_pointer self) {
   auto& state = self->state;
   const auto now = self->clock().now();
-  if (state.is_wanted && state.is_under_way && state.last.state != follow_state::caught_up
-      && now - state.heard > state.config.ha_housekeeping_interval)
-    give_up(self, follow_state::lost,
-            "the master at " + state.order.address + " has been silent for more than "
-              + std::to_string(state.config.ha_housekeeping_interval.count()) + " ms");
-  if (state.is_wanted && !state.is_under_way && now >= state.next_attempt) dial(self);
-  self->delayed_send(self, follower_tick_interval, follower_tick{});
+  if (now < state.reminder) return;
+  state.reminder = caf::actor_clock::time_point::max();
+  if (!state.is_wanted) return;
+  if (!state.is_under_way)
+    return now < state.next_attempt ? remind(self, state.next_attempt) : dial(self);
+  const auto patience = state.config.ha_housekeeping_interval;
+  if (state.last.state == follow_state::caught_up) return remind(self, now + patience);
+  if (now < state.heard + patience) return remind(self, state.heard + patience);
+  give_up(self, follow_state::lost,
+          "the master at " + state.order.address + " has been silent for more than "
+            + std::to_string(patience.count()) + " ms");
 }
 
 void lose_master(follower_pointer self, const caf::actor_addr& who) {
@@ -442,7 +456,6 @@ follower_inbox::behavior_type log_follower_actor(follower_pointer self, const br
     self->state.master = nullptr;
     self->quit(std::move(message.reason));
   });
-  self->delayed_send(self, follower_tick_interval, follower_tick{});
   return {
     [=](const follow_member& order) { obey(self, order); },
     [=](const stop_following&) {

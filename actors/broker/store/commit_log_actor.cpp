@@ -62,7 +62,10 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
     return receipt.error();
   }
   if (earlier) *receipt = earlier->receipt;
-  if (batch.was_accepted) deliveries_end = store().burst_end();
+  if (batch.was_accepted) {
+    deliveries_end = store().burst_end();
+    repeats.note_delivery(receipt->first_position, now());
+  }
   auto promise = self->make_response_promise<send_receipt>();
   sends.add(
     store().burst_end(), wants_sync ? log_safety::synced : log_safety::written,
@@ -294,6 +297,7 @@ void commit_log_state::stop(caf::error reason) {
   ending = std::move(reason);
   close_burst();
   if (sealer) self->send_exit(sealer, caf::exit_reason::user_shutdown);
+  if (file_worker) self->send_exit(file_worker, caf::exit_reason::user_shutdown);
   if (!under_way) end_flusher();
 }
 
@@ -328,6 +332,7 @@ void start(pointer self, placement where, const store_config& config, commit_log
   state.copies =
     copy_waiters<commit_log_state::waiting_send>{state.parts.copy_limit, state.parts.replicas_min};
   state.start_flusher();
+  state.store().use_worker([self](file_task task) { self->state.post_file_task(std::move(task)); });
   state.tell_recovery();
   state.report_repairs();
   state.start_scan_if_due();

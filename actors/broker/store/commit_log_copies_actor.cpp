@@ -133,6 +133,7 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
     if (consumers.is_known()) store().find_starts(consumers, retention_time());
     is_copy = false;
     has_led = true;
+    repeats.take_over(now(), store().has_deferred_messages());
     copies.set_rule(order.rule);
     store().hold_back(order.rule == copy_rule::all_copies);
     if (order.rule != copy_rule::all_copies) tell_advanced(store().confirm(store().end()));
@@ -160,6 +161,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
     is_copy = true;
     has_led = false;
     deliveries_end = {};
+    repeats = {};
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
     return caf::unit;

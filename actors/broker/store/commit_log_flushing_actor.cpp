@@ -86,8 +86,7 @@ void commit_log_state::flusher_ended(const caf::error& why) {
   flusher = nullptr;
   if (under_way)
     finish(under_way, make_error(errc::io_error, "the flusher has died: " + sentence(why)));
-  if (!ending) return start_flusher();
-  if (!sealer) close();
+  if (!ending) start_flusher();
 }
 
 caf::result<log_synced> commit_log_state::sync_now() {

@@ -56,8 +56,14 @@ wall_time_ms commit_log_state::retention_time() const {
   return confirmed_time().value_or(unconfirmed_retention_time(parts.clock(), master_expiry.time));
 }
 
+void commit_log_state::keep_repeat_window() {
+  store().keep_local_from(
+    repeats.begin(now(), parts.counters && parts.counters->has_inherited_transactions));
+}
+
 get_consumer_positions commit_log_state::positions_query() {
   if (!has_led) return {};
+  keep_repeat_window();
   return {store().next_begin(
     retention_time(), cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock()))};
 }
@@ -154,6 +160,7 @@ void commit_log_state::clean() {
   is_clean_due = sealing || !log_changes.empty() || ending;
   if (is_clean_due) return;
   watch_clock();
+  keep_repeat_window();
   const auto time = retention_time();
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock());
   // D23: only the master knows all pops, so only it decides what expires.
@@ -171,10 +178,7 @@ void commit_log_state::finish_clean() {
   close_burst();
   const auto round = std::exchange(sealing, nullptr);
   const auto time = round->time;
-  close_files deleted;
-  if (sealer && where == placement::own_thread) deleted.files = store().files_to_close_later();
   const auto done = store().finish_clean(consumers);
-  if (!deleted.files.empty()) self->send(sealer, std::move(deleted));
   if (!done) log::error("clean-failed", sentence(done.error()));
   const auto& cleaned = store().cleaned();
   if (cleaned.segments == 0 && !cleaned.has_more && !store().wants_thorough_flush()

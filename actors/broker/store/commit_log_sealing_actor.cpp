@@ -18,12 +18,31 @@ const sealer_handle& commit_log_state::running_sealer() {
   return sealer;
 }
 
+void commit_log_state::post_file_task(file_task task) {
+  if (ending) return task();
+  if (!file_worker) self->monitor(file_worker = spawn_file_worker(self->system(), where));
+  self->send(file_worker, posted_task{std::move(task)});
+}
+
 void commit_log_state::child_ended(const caf::down_msg& down) {
-  if (!sealer || down.source != sealer.address()) return flusher_ended(down.reason);
-  sealer = nullptr;
-  tier_facts = nullptr;
-  if (sealing && sealing->is_running) finish_clean();
-  if (ending && !flusher) close();
+  if (file_worker && down.source == file_worker.address()) {
+    file_worker = nullptr;
+  } else if (sealer && down.source == sealer.address()) {
+    sealer = nullptr;
+    tier_facts = nullptr;
+    if (sealing && sealing->is_running) finish_clean();
+  } else {
+    flusher_ended(down.reason);
+  }
+  if (ending && !flusher && !sealer && !file_worker) close();
+}
+
+/// `then` when the sealer has run the job, unless the round is over by then.
+void commit_log_state::run_on_sealer(file_task job, const std::function<void()>& then) {
+  const auto done = [=, this, round = std::weak_ptr{sealing->job}](const auto&) {
+    if (sealing && sealing->job == round.lock()) then();
+  };
+  make_request(self, running_sealer(), caf::infinite, run_sealing{std::move(job)}).then(done, done);
 }
 
 /// As `message_store::run_clean`, but the flusher syncs and the sealer runs the job.
@@ -34,10 +53,14 @@ void commit_log_state::run_sealing_if_synced() {
     return flush(false);
   }
   sealing->is_running = true;
-  const auto done = [this, job = std::weak_ptr{sealing->job}](const auto&) {
-    if (sealing && sealing->job == job.lock()) finish_clean();
-  };
-  make_request(self, running_sealer(), caf::infinite, run_sealing{sealing->job}).then(done, done);
+  run_on_sealer([job = sealing->job] { job->run(); }, [this] { remove_expired(); });
+}
+
+void commit_log_state::remove_expired() {
+  close_burst();
+  auto removal = store().begin_removal(consumers);
+  if (!removal || ending) return finish_clean();
+  run_on_sealer(std::move(removal), [this] { finish_clean(); });
 }
 
 void commit_log_state::advance_tier() {

@@ -15,8 +15,10 @@
 #include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/copy_waiters.hpp"
+#include "actors/broker/store/file_worker_actor.hpp"
 #include "actors/broker/store/integrity/scan_messages.hpp"
 #include "actors/broker/store/message_store.hpp"
+#include "actors/broker/store/repeat_window.hpp"
 #include "actors/broker/store/sealer_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
 #include "messages/gateway_requests.hpp"
@@ -64,7 +66,8 @@ struct commit_log_state {
   store_config config;
   commit_log_parts parts;
   placement where = placement::shared_thread;
-  flusher_handle flusher; // null: it has ended, and so will this actor
+  flusher_handle flusher;         // null: it has ended, and so will this actor
+  file_worker_handle file_worker; // null: it is not running
 
   /// Messages of the open burst, one batch after the other in the same topic.
   struct batch_run {
@@ -87,7 +90,8 @@ struct commit_log_state {
   copy_waiters<waiting_send> copies; // sends that are stored, and not acknowledged yet
   bool expiry_due = false;           // a reminder is under way
   log_position deliveries_end;       // behind the last message that had waited in this broker
-  log_source_handle source;          // lets slaves copy; null: there are none
+  repeat_window repeats;
+  log_source_handle source;                       // lets slaves copy; null: there are none
   std::vector<std::function<void()>> log_changes; // they wait for the flusher and the sealer
 
   std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
@@ -164,6 +168,7 @@ struct commit_log_state {
   // Retention: commit_log_retention_actor.cpp.
   std::optional<wall_time_ms> confirmed_time() const;
   wall_time_ms retention_time() const;
+  void keep_repeat_window();
   get_consumer_positions positions_query();
   void request_facts(const std::function<void(const caf::error&)>& then);
   void fetch_positions(bool then_clean);
@@ -184,8 +189,11 @@ struct commit_log_state {
 
   // The background job: commit_log_sealing_actor.cpp.
   const sealer_handle& running_sealer();
+  void post_file_task(file_task task);
   void child_ended(const caf::down_msg& down);
+  void run_on_sealer(file_task job, const std::function<void()>& then);
   void run_sealing_if_synced();
+  void remove_expired();
   void advance_tier();
   caf::result<metadata_saved> append_catalog(const catalog_change& change);
 

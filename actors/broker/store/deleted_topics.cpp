@@ -42,7 +42,22 @@ caf::expected<void> deleted_topics::confine(log_position begin, log_position end
   return replace(std::move(changed));
 }
 
+bool deleted_topics::forget_before(log_position begin) {
+  const std::lock_guard lock{mutex_};
+  return std::erase_if(deletions_.log_ends, [=](const auto& one) { return one.second <= begin; })
+         > 0;
+}
+
+caf::expected<void> deleted_topics::save() {
+  const std::lock_guard file{file_mutex_};
+  std::unique_lock lock{mutex_};
+  const auto text = write_deletions_json(deletions_);
+  lock.unlock();
+  return directory_.write_small(deletions_path, with_text_checksum(text));
+}
+
 caf::expected<void> deleted_topics::replace(topic_deletions changed) {
+  const std::lock_guard file{file_mutex_};
   auto written =
     directory_.write_small(deletions_path, with_text_checksum(write_deletions_json(changed)));
   if (!written) return written;

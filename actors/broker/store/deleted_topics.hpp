@@ -39,11 +39,16 @@ public:
   /// The log is `begin`..`end` now: forgets what lies before it, and deletes nothing that will be
   /// written behind it. Error: io_error; nothing has changed then.
   caf::expected<void> confine(log_position begin, log_position end);
+  /// Drops those that the log no longer has, in memory. Returns whether there were any.
+  bool forget_before(log_position begin);
+  /// For any thread. Error: io_error.
+  caf::expected<void> save();
 
 private:
   caf::expected<void> replace(topic_deletions changed);
 
   store_directory& directory_;
+  std::mutex file_mutex_;
   mutable std::mutex mutex_; ///< for who changes them, and who is not the writer
   topic_deletions deletions_;
 };

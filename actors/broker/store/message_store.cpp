@@ -20,9 +20,6 @@ namespace {
 constexpr const char* abort_path = "abort";
 /// How often it is looked whether the disk fills up.
 constexpr std::int64_t bytes_between_looks = 1024 * 1024;
-/// Fewer wait for the next thorough flush: the files of thousands of queues cost more to open than
-/// a recovery to make their last units again.
-constexpr std::size_t units_worth_writing = 256;
 
 /// Such files can fail any other check, and must not be repaired.
 caf::error check_restore_finished(const store_directory& directory) {
@@ -131,6 +128,8 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
     contents_->config.check_crc_on_recover ? recovered_.checked_from : recovered_.end;
   contents_->checked_from.store(checked_from.value, std::memory_order_relaxed);
   static_cast<void>(contents_->damage.save()); // on a full disk the next flush tries again
+  // Now, because the creation syncs a folder. After an error, the next flush tries again.
+  if (auto written = write_checkpoint(directory, nullptr, checkpoint_)) checkpoint_file_ = *written;
   directory.keep_reserve();
   look_at_disk();
   begin_manifest();
@@ -140,6 +139,10 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   if (exit == last_exit::crash || contents_->epochs.newest() == 0)
     return contents_->epochs.begin_next(begin(), visible_);
   return caf::unit;
+}
+
+void message_store::in_background(file_task task) const {
+  worker_ && !needs_room() ? worker_(std::move(task)) : task();
 }
 
 /// What a producer may not send.
@@ -227,6 +230,8 @@ std::vector<advanced_queue> message_store::publish(wall_time_ms now) {
   if (auto entered = burst_.enter(now, shown, advanced); !entered) repair_.fail(entered.error());
   contents_->copy_end.store(visible_.value, std::memory_order_release);
   show_published(advanced);
+  if (worker_ && contents_->log.ask_for_next(visible_))
+    worker_([contents = contents_] { contents->log.make_next(); });
   progress().check_invariants();
   return advanced;
 }
@@ -262,66 +267,40 @@ bool message_store::probe() {
 flush_job message_store::start_flush(bool thorough) {
   assert(!repair_.is_broken());
   flush_job job;
-  job.directory = &contents_->directory;
+  job.contents = contents_;
   job.log_end = visible_;
   job.log_files = contents_->log.flusher_files_between(synced_, visible_);
   job.checkpoint = checkpoint_;
   job.checkpoint.log_time = clock_.newest();
   job.checkpoint_series = checkpoint_series_;
-  const bool all_written = write_out_derived(thorough);
   if (!thorough) return job;
-  job.derived = take_derived_files();
-  job.thorough = all_written; // the checkpoint must not vouch for what is in memory only
-  if (job.thorough) job.checkpoint.queue_time = job.checkpoint.index_time = clock_.newest();
-  if (job.thorough) add_manifest(job);
+  if (auto entered = contents_->index.catch_up(); !entered) {
+    repair_.fail(entered.error());
+    return job;
+  }
+  job.thorough = true;
+  job.outcome->derived = repair_.take_written_again();
+  job.checkpoint.queue_time = job.checkpoint.index_time = clock_.newest();
+  add_manifest(job);
   return job;
 }
 
-/// Whether everything that was to be written is in the files.
-bool message_store::write_out_derived(bool thorough) {
-  bool all_written = true;
-  auto give_up = [&](const caf::error& why) {
-    repair_.fail(why);
-    all_written = false;
-  };
-  for (const auto& queue : contents_->queues.all()) {
-    if (!queue->dirty || (!thorough && queue->units.unwritten() < units_worth_writing)) continue;
-    if (auto written = queue->units.write_out(); !written)
-      give_up(written.error());
-    else
-      queue->dirty = false;
-    queue->units.rest();
-  }
-  if (thorough)
-    if (auto written = contents_->index.write_out(); !written) give_up(written.error());
-  return all_written;
-}
-
-/// All files of queues and index that were written since the last thorough flush.
-derived_files message_store::take_derived_files() {
-  auto files = repair_.take_written_again();
-  derived_files written{contents_->index.take_written_files(), {}};
-  for (const auto& queue : contents_->queues.all()) {
-    auto paths = queue->units.take_written_files();
-    written.queues.insert(written.queues.end(), paths.begin(), paths.end());
-  }
-  files.add(written);
-  return files;
-}
-
 void message_store::finish_flush(const flush_job& job, const caf::error& problem) {
-  is_manifest_due_ |= problem && job.manifest;
-  if (problem) return repair_.fail_to_sync(problem, job.derived);
+  const auto& [unwritten, derived] = *job.outcome;
+  is_manifest_due_ |= (problem || unwritten) && job.manifest;
+  if (problem) return repair_.fail_to_sync(problem, derived);
+  if (unwritten) repair_.fail(unwritten);
+  const bool is_thorough = job.thorough && !unwritten; // nothing vouches for what is in memory only
   if (job.manifest && !is_manifest_due_) manifest_ = job.manifest->contents;
   synced_ = std::max(synced_, std::min(job.log_end, visible_));
-  if (job.thorough) {
+  if (is_thorough) {
     checkpoint_end_ = job.log_end;
     retention_waits_ = false; // until it finds something to wait for again
   }
   contents_->log.release_flusher_files(synced_);
   if (job.checkpoint_series != checkpoint_series_) return; // its times mean something else now
   checkpoint_.log_time = job.checkpoint.log_time;
-  if (job.thorough) {
+  if (is_thorough) {
     checkpoint_ = job.checkpoint;
     checkpoint_due_ = false;
   }
@@ -349,13 +328,16 @@ bool message_store::is_disk_filling() {
          && directory.used_percent() > config.disk_space_clean_forcibly_ratio;
 }
 
+bool message_store::has_deferred_messages() const {
+  return std::ranges::any_of(
+    std::array<std::string_view, 3>{schedule_topic, timer_topic, half_topic},
+    [this](auto one) { return contents_->queues.has(one); });
+}
+
 caf::expected<void> message_store::remove_topic(const topic_name& topic) {
   assert(!has_burst());
   // Some of its messages may wait in other topics.
-  const bool has_any = std::ranges::any_of(
-    std::array<std::string_view, 4>{topic.value, schedule_topic, timer_topic, half_topic},
-    [this](auto one) { return contents_->queues.has(one); });
-  if (!has_any) return caf::unit;
+  if (!contents_->queues.has(topic.value) && !has_deferred_messages()) return caf::unit;
   // A position behind what the disk has could come to mean other messages. A broken store cannot
   // sync; its next start confines the position.
   if (!repair_.is_broken())
@@ -385,7 +367,9 @@ void message_store::save_repairs() {
 
 caf::expected<void> message_store::close() {
   assert(!has_burst());
-  if (repair_.is_broken()) probe(); // a last time
+  worker_ = nullptr;
+  static_cast<void>(contents_->log.drop_next()); // or the next start does
+  if (repair_.is_broken()) probe();              // a last time
   save_repairs();
   if (auto saved = contents_->damage.save(); !saved) repair_.fail(saved.error());
   if (!repair_.is_broken()) {

@@ -3,7 +3,9 @@
 #include <caf/expected.hpp>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,6 +21,7 @@
 #include "actors/broker/store/recovery/log_healing.hpp"
 #include "actors/broker/store/recovery/store_recovery.hpp"
 #include "actors/broker/store/recovery/store_repair.hpp"
+#include "actors/broker/store/sealed/file_removal.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/sealed/sealing_job.hpp"
 #include "actors/broker/store/store_clock.hpp"
@@ -43,6 +46,9 @@ struct store_host {
   std::uint32_t address = 0; ///< IPv4, host order
   std::int32_t port = 0;
 };
+
+/// File work that any thread may do.
+using file_task = std::function<void()>;
 
 /// The writer of a store: log, consume queues, key index, checkpoint. Single-threaded; readers use
 /// `view()`.
@@ -97,6 +103,10 @@ public:
     contents_->old_reads_behind = bytes;
   }
 
+  /// Runs tasks on another thread, in order, until `close`. Without it the writer does them itself,
+  /// and makes no segment ahead.
+  void use_worker(std::function<void(file_task)> worker) { worker_ = std::move(worker); }
+
   /// Pre: only live keys differ from those that it was opened with.
   void use_settings(const store_config& config) {
     contents_->config = config;
@@ -140,8 +150,7 @@ public:
   std::int64_t unsynced_bytes() const { return visible_ - synced_; }
   /// Bytes of the log since the last thorough flush.
   std::int64_t bytes_since_checkpoint() const { return visible_ - checkpoint_end_; }
-  /// Writes out what gathered in memory and lists what is to be synced. `thorough`: queues and
-  /// index, too; the job is not thorough when something of these cannot be written. Pre: the store
+  /// Describes a flush, and touches no file. `thorough`: of queues and index, too. Pre: the store
   /// is not broken: a sync that succeeds says nothing of pages that an earlier one dropped.
   flush_job start_flush(bool thorough);
   /// `job` was synced, or failed with `problem`. A thorough one moves the checkpoint.
@@ -166,13 +175,16 @@ public:
     return cleaning_.decision.refuse_sends
            && (cleaning_.decision.unexpired > 0 || !contents_->directory.keeps_messages());
   }
-  /// The segments that `finish_clean` may delete. Closing a deleted file frees its pages and
-  /// blocks, which is slow, so another thread can hold these. Empty if the store depends on that
-  /// room.
-  std::vector<store_file_ptr> files_to_close_later() const;
   /// Syncs the log, and runs the job in this thread.
   void run_clean();
+  /// After the job has run: the deletion of files, which another thread may do. Null: there is
+  /// none, or sends depend on that room. `finish_clean` does it if nobody else has.
+  file_task begin_removal(const consumer_positions& consumers);
   caf::expected<void> finish_clean(const consumer_positions& consumers);
+  /// With a tier, the segments from here on stay on the disk while that has room.
+  void keep_local_from(log_position position) { kept_local_from_ = position; }
+  /// Whether it has ever had a delayed message or a transaction.
+  bool has_deferred_messages() const;
   /// Where the log would begin after `clean`; 0: where it does.
   log_position next_begin(wall_time_ms now, int hour) const;
   /// Lets each queue begin where its topic's retention has it, for a store that begins to serve.
@@ -289,6 +301,7 @@ private:
   /// Whether there is only metadata from here on.
   bool is_metadata_from(log_position position) const;
   void show_published(std::vector<advanced_queue>& advanced);
+  caf::expected<void> append_piece(const log_piece& piece, wall_time_ms now);
   caf::expected<void> append_record(const record_view& record, std::span<const std::uint8_t> bytes,
                                     wall_time_ms now);
   caf::expected<void> append_damaged(std::span<const std::uint8_t> bytes, std::int64_t left);
@@ -298,15 +311,17 @@ private:
   void look_at_disk();
   caf::error fail_writing(const caf::error& why);
   void undo_burst();
-  bool write_out_derived(bool thorough);
-  derived_files take_derived_files();
+  /// At once if the disk is nearly full, because the task may make room.
+  void in_background(file_task task) const;
 
   // message_store_retention.cpp
   retention_decision due_segments(wall_time_ms now, int hour) const;
   void keep_unchecked(retention_decision& decision);
   std::shared_ptr<sealing_job> make_job(const consumer_positions& consumers, wall_time_ms now);
-  caf::expected<void> apply_job(const sealing_job& job, const consumer_positions& consumers);
-  caf::expected<void> remove_segments(const retention_decision& decision);
+  bool needs_room() const;
+  void apply_job(const sealing_job& job, const consumer_positions& consumers);
+  caf::expected<void> finish_removal(file_removal& removal);
+  caf::expected<void> remove_derived_files();
   caf::expected<void> expire_derived(const consumer_positions& consumers, wall_time_ms now);
   void note_expired_dead_letters(const consumer_positions& consumers, const local_queue& queue,
                                  const carry_forward::offset_range& expired);
@@ -324,12 +339,15 @@ private:
   /// Leaves out the retained files of a range, which are about to be replaced.
   caf::expected<void> save_manifest(log_position unlisted_begin = {},
                                     log_position unlisted_end = {});
+  /// For a change that nothing waits for.
+  void save_manifest_soon();
   void add_manifest(flush_job& job);
 
   std::shared_ptr<store_contents> contents_;
   std::shared_ptr<const store_view> view_;
   store_host host_;
   recovered_store recovered_;
+  std::function<void(file_task)> worker_;
 
   store_clock clock_;
   log_writer writer_;
@@ -357,14 +375,23 @@ private:
   log_position looked_at_disk_; ///< the log's end then
   clock_jumps jumps_;
   bool trusts_file_times_ = true;
+  log_position kept_local_from_{INT64_MAX};
   std::shared_ptr<sealing_progress> sealing_ = std::make_shared<sealing_progress>();
   wall_time_ms next_review_ = 0;
+  struct derived_removal {
+    std::mutex mutex;
+    log_position until; ///< where the log began when the last one was started
+    caf::error problem;
+  };
+  std::shared_ptr<derived_removal> derived_removal_ = std::make_shared<derived_removal>();
   struct cleaning {
     std::shared_ptr<sealing_job> job;
+    std::shared_ptr<file_removal> removal;
     retention_decision decision;
     wall_time_ms now = 0;
+    bool has_job = false;
     bool repeats = false;
-    caf::error problem; ///< why the job has not run
+    caf::error problem; ///< why the job has not run, or has failed
   };
   cleaning cleaning_;
   // As of the last `observe_clock`, and when retained records were last copied from or to here.

@@ -153,7 +153,6 @@ caf::expected<void> message_store::cut_back(log_position end, bool is_redundant)
   for (const auto& queue : contents_->queues.all()) {
     if (auto cut = queue->units.truncate(end); !cut) return cut;
     queue->next = queue->units.max();
-    queue->dirty = true;
   }
   if (auto cut = contents_->index.truncate(end); !cut) return cut;
   if (contents_->light)
@@ -224,7 +223,6 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
     auto queue = contents_->queues.find_or_add(start.queue.topic.value, start.queue.id);
     if (auto begun = queue->units.begin_at(start.offset); !begun) return begun;
     queue->next = start.offset;
-    queue->dirty = true;
   }
   if (auto added = contents_->log.add_segment(how.begin); !added) return added;
   hidden_.clear();
@@ -331,6 +329,12 @@ caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time
                                                  + ", but this log ends at "
                                                  + std::to_string(writer_.end().value));
   copied_queue_ = nullptr;
+  const auto appended = append_piece(piece, now);
+  const auto written = commit(); // the writer has only borrowed the piece
+  return appended ? written : appended;
+}
+
+caf::expected<void> message_store::append_piece(const log_piece& piece, wall_time_ms now) {
   for (auto bytes = piece.bytes.span(); !bytes.empty();) {
     const auto left = contents_->log.capacity() - writer_.end();
     if (piece.is_damaged) return append_damaged(bytes, left);
@@ -342,9 +346,9 @@ caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time
     const bool fits = checked.kind == record_kind::valid && checked.record.position == writer_.end()
                       && (left == 0 || writer_.has_room(checked.size));
     // A master of an earlier release does not verify more than the body.
-    if (const auto framed = check_record(bytes); checked.kind == record_kind::invalid
-                                                 && framed.kind == record_kind::valid
-                                                 && !matches_checksum(bytes, framed.record)) {
+    if (const auto framed =
+          checked.kind == record_kind::invalid ? check_record(bytes) : checked_record{};
+        framed.kind == record_kind::valid && !matches_checksum(bytes, framed.record)) {
       const auto corrupt = bytes.first(static_cast<std::size_t>(framed.size));
       if (auto appended = append_damaged(corrupt, left); !appended) return appended;
       bytes = bytes.subspan(corrupt.size());
@@ -370,7 +374,7 @@ caf::expected<void> message_store::append_record(const record_view& record,
   }
   if (auto room = writer_.make_room(record.size); !room) return fail_writing(room.error());
   next_store_time(record.store_timestamp);
-  writer_.append(bytes);
+  writer_.append_borrowed(bytes);
   return caf::unit;
 }
 

@@ -106,8 +106,16 @@ void message_store::note_drop(const store_alert& dropped, wall_time_ms now) {
   const bool is_first = sum.messages == 0 || !is_recent(sum, now);
   sum = {dropped.messages + (is_first ? 0 : sum.messages), now, dropped.sentence};
   is_manifest_due_ = true;
-  if (is_first)
-    static_cast<void>(manifest_file_->save(current_manifest(), manifest_file_->next_version()));
+  if (is_first) save_manifest_soon();
+}
+
+void message_store::save_manifest_soon() {
+  manifest_ = current_manifest();
+  is_manifest_due_ = true;
+  in_background(
+    [file = manifest_file_, next = manifest_, version = manifest_file_->next_version()] {
+      static_cast<void>(file->save(next, version)); // or the next checkpoint does
+    });
 }
 
 /// An idle store writes none.

@@ -10,6 +10,7 @@
 #include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/tier/tier_location.hpp"
+#include "actors/support/log.hpp"
 #include "messages/names.hpp"
 
 // What a store deletes, and what it keeps beyond the age of its segment.
@@ -34,6 +35,11 @@ void keep_from(retention_decision& decision, const segmented_log& log, log_posit
   decision.segments_to_remove = removable;
 }
 
+/// What is left only takes room, until the next change.
+void report_leftover(const caf::expected<void>& removed) {
+  if (!removed) log::error("clean-failed", sentence(removed.error()));
+}
+
 } // namespace
 
 std::optional<clock_jump>
@@ -41,7 +47,7 @@ message_store::observe_clock(wall_time_ms wall, std::chrono::steady_clock::time_
   steady_now_ = steady;
   if (contents_->was_retained_read.exchange(false)) retained_read_at_ = steady;
   const auto jump = jumps_.observe(wall, steady);
-  if (jump) static_cast<void>(save_manifest());
+  if (jump) save_manifest_soon();
   return jump;
 }
 
@@ -73,7 +79,7 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
   config.clean_file_forcibly_enable &= !has_tier;
   const auto used = contents_->directory.used_percent();
   auto decision = decide_retention(modified, now, hour, used, config);
-  const bool needs_room =
+  const bool is_short =
     has_tier
     && used > std::min(config.disk_max_used_space_ratio, config.disk_space_warning_level_ratio)
     && !log.empty();
@@ -81,11 +87,12 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
   const bool may_expire_early =
     decision.unexpired == 0 && !(contents_->light && contents_->light->has_messages());
   if (const auto count =
-        std::min(needs_room ? log.segment_count() - 1 : mostly_expired_segments(*contents_),
+        std::min(is_short ? log.segment_count() - 1 : mostly_expired_segments(*contents_),
                  static_cast<std::size_t>(config.delete_file_batch_max));
       may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
   if (has_tier) keep_from(decision, log, deletable_until(*contents_));
+  if (has_tier && !is_short) keep_from(decision, log, kept_local_from_);
   return decision;
 }
 
@@ -164,6 +171,7 @@ std::shared_ptr<sealing_job> message_store::make_job(const consumer_positions& c
   order.may_drop_tombstones = !contents_->sealed.retained.has_stray_files()
                               && !contents_->was_retained_read
                               && steady_now_ - retained_read_at_ >= retained_copy_time_max;
+  cleaning_.has_job = true;
   return cleaning_.job = std::make_shared<sealing_job>(contents_, sealing_, std::move(order));
 }
 
@@ -175,25 +183,37 @@ void message_store::run_clean() {
   if (!cleaning_.problem) cleaning_.job->run();
 }
 
-std::vector<store_file_ptr> message_store::files_to_close_later() const {
+bool message_store::needs_room() const {
   const auto& config = contents_->config;
-  if (cleaning_.decision.segments_to_remove == 0 || refusal()
-      || contents_->directory.used_percent() >= std::min(config.disk_space_clean_forcibly_ratio,
-                                                         config.disk_space_warning_level_ratio))
-    return {};
-  std::vector<store_file_ptr> files(cleaning_.decision.segments_to_remove);
-  for (std::size_t i = 0; i < files.size(); ++i)
-    files[i] = contents_->log.read({contents_->log.first_of(i)}).file;
-  return files;
+  return refusal() || !contents_->directory.keeps_messages()
+         || contents_->directory.used_percent() >= std::min(config.disk_space_clean_forcibly_ratio,
+                                                            config.disk_space_warning_level_ratio);
+}
+
+file_task message_store::begin_removal(const consumer_positions& consumers) {
+  if (const auto job = std::exchange(cleaning_.job, nullptr); job && !cleaning_.problem)
+    apply_job(*job, consumers);
+  if (!cleaning_.removal || needs_room()) return nullptr;
+  return [removal = cleaning_.removal] { removal->run(); };
 }
 
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
   if (cleaning_.now == 0) return caf::unit;
+  begin_removal(consumers);
+  if (const auto removal = std::exchange(cleaning_.removal, nullptr))
+    if (auto done = finish_removal(*removal); !done && !cleaning_.problem)
+      cleaning_.problem = done.error();
   caf::expected<void> removed = caf::unit;
-  if (const auto job = std::exchange(cleaning_.job, nullptr))
-    removed = cleaning_.problem ? cleaning_.problem : apply_job(*job, consumers);
+  if (cleaning_.problem) {
+    removed = cleaning_.problem;
+    sealing_->carried_until = std::exchange(*sealing_, sealing_progress{}).carried_until;
+  }
+  cleaned_.has_more = cleaning_.has_job && removed
+                      && (cleaned_.segments < cleaning_.decision.segments_to_remove
+                          || sealing_->review_from || cleaning_.repeats);
   // Even when nothing went now: a former round may have failed here.
   if (auto expired = expire_derived(consumers, cleaning_.now); !expired) return expired;
+  if (auto gone = remove_derived_files(); !gone && removed) removed = gone;
   // What went may have made room enough.
   const bool is_full =
     (cleaning_.decision.refuse_sends || repair_.is_disk_full())
@@ -203,48 +223,45 @@ caf::expected<void> message_store::finish_clean(const consumer_positions& consum
   return removed;
 }
 
-caf::expected<void> message_store::apply_job(const sealing_job& job,
-                                             const consumer_positions& consumers) {
-  auto problem = job.problem();
-  const auto note = [&](const caf::expected<void>& step) {
-    if (!step && !problem) problem = step.error();
-    return static_cast<bool>(step);
-  };
-  const auto& decision = cleaning_.decision;
-  const bool is_review = decision.segments_to_remove == 0;
-  for (const auto& change : job.done().changes) {
-    // A new file covers all that it replaces, so the manifest holds in any case.
-    if (!change.file && !note(save_manifest(change.begin, change.end))) continue;
-    note(contents_->sealed.retained.install(change));
-    if (is_review) note(save_manifest());
-    cleaned_.has_expired |= is_review;
+/// Readers see the new retained files from now on. It lists what is to be deleted.
+void message_store::apply_job(const sealing_job& job, const consumer_positions& consumers) {
+  cleaning_.problem = job.problem();
+  const auto& log = contents_->log;
+  const auto due = cleaning_.decision.segments_to_remove;
+  file_removal removal{contents_, manifest_file_, {}};
+  for (const auto& change : job.done().changes)
+    for (auto& path : contents_->sealed.retained.replace(change))
+      removal.retained.push_back(std::move(path));
+  const bool has_reviewed = due == 0 && !job.done().changes.empty();
+  cleaned_.has_expired |= has_reviewed;
+  for (std::size_t i = 0; i < due && log.first_of(i + 1) <= sealing_->carried_until.value; ++i)
+    removal.segments.push_back({log.first_of(i)});
+  if (!removal.segments.empty()) manifest_.begin = {log.first_of(removal.segments.size())};
+  if (has_reviewed || !removal.retained.empty() || !removal.segments.empty()) {
+    removal.manifest = manifest_ = current_manifest();
+    removal.manifest_version = manifest_file_->next_version();
+    is_manifest_due_ = true; // this overrides the manifest of a flush in progress
+    cleaning_.removal = std::make_shared<file_removal>(std::move(removal));
   }
-  if (!is_review) note(remove_segments(decision));
-  if (problem) sealing_->carried_until = std::exchange(*sealing_, sealing_progress{}).carried_until;
-  cleaned_.has_more = !problem
-                      && (cleaned_.segments < decision.segments_to_remove || sealing_->review_from
-                          || cleaning_.repeats);
   cleaned_.carried = job.done().carried;
   if (const auto count = job.done().damaged; count > 0)
     cleaned_.dropped.push_back(
       {store_alert::damaged, count, "pending messages were corrupt when their segment expired"});
   for (const auto& [queue, offsets] : job.done().dead_letters_expired)
     note_expired_dead_letters(consumers, queue, offsets);
-  if (problem) return problem;
-  return caf::unit;
 }
 
-caf::expected<void> message_store::remove_segments(const retention_decision& decision) {
-  auto& log = contents_->log;
-  const auto count =
-    std::min(decision.segments_to_remove,
-             static_cast<std::size_t>((sealing_->carried_until - begin()) / log.segment_bytes()));
-  if (count == 0) return caf::unit;
-  manifest_.begin = {log.first_of(count)};
-  if (auto saved = save_manifest(); !saved) return saved;
-  const auto segments = log.segment_count();
-  auto result = log.remove_oldest(count);
-  cleaned_.segments = segments - log.segment_count();
+caf::expected<void> message_store::finish_removal(file_removal& removal) {
+  if (!removal.has_run) removal.run();
+  if (removal.has_left_retained) contents_->sealed.retained.note_stray_files();
+  caf::expected<void> result = caf::unit;
+  if (removal.problem) result = removal.problem;
+  if (removal.removed_segments == 0) return result;
+  cleaned_.segments = removal.removed_segments;
+  // Closing a deleted file frees its pages and blocks, which is slow.
+  in_background(
+    [files = contents_->log.forget_oldest(cleaned_.segments)]() mutable { files.clear(); });
+  const auto& decision = cleaning_.decision;
   cleaned_.has_expired = true;
   const auto of_age = decision.segments_to_remove - decision.unexpired - decision.short_lived;
   (decision.unexpired > 0 ? cleaned_.unexpired : cleaned_.short_lived) =
@@ -291,6 +308,26 @@ wall_time_ms message_store::last_backup() const {
   return std::max<wall_time_ms>(time, 0);
 }
 
+/// Returns the failure of the last attempt that has ended, after which it tries again.
+caf::expected<void> message_store::remove_derived_files() {
+  const auto outcome = derived_removal_;
+  std::unique_lock lock{outcome->mutex};
+  if (std::exchange(outcome->until, begin()) != begin()) {
+    lock.unlock();
+    in_background([outcome, contents = contents_, first = begin()] {
+      auto removed = contents->index.expire(first);
+      for (const auto& queue : contents->queues.all())
+        if (auto own = queue->units.remove_expired_files(); !own) removed = own;
+      const std::lock_guard guard{outcome->mutex};
+      if (!removed) outcome->problem = removed.error();
+    });
+    lock.lock();
+  }
+  if (!outcome->problem) return caf::unit;
+  outcome->until = {};
+  return std::exchange(outcome->problem, {});
+}
+
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers,
                                                   wall_time_ms now) {
   const auto retained = contents_->sealed.retained.snapshot();
@@ -312,14 +349,13 @@ caf::expected<void> message_store::expire_derived(const consumer_positions& cons
         consumers, queue->name,
         {former, std::min(min, retained->first(queue->name).value_or(min))});
   }
-  if (auto expired = contents_->index.expire(begin()); !expired) return expired;
   if (contents_->light)
     if (auto expired = contents_->light->expire(); !expired) return expired;
   // A copy hears of deletions before it has the last of their messages.
   const auto deleted_until = is_copy_ ? log_position{INT64_MAX} : visible_;
-  if (auto confined = contents_->deletions.confine(contents_->oldest_position(), deleted_until);
-      !confined)
-    return confined;
+  if (auto confined = contents_->deletions.confine({-1}, deleted_until); !confined) return confined;
+  if (contents_->deletions.forget_before(contents_->oldest_position()))
+    in_background([contents = contents_] { report_leftover(contents->deletions.save()); });
   contents_->damage.confine(begin(), visible_);
   return caf::unit;
 }

@@ -63,7 +63,6 @@ caf::expected<void> message_store::load_catalog() {
     if (queue->units.max() >= one.end || queue->units.end_position() > begin()) continue;
     if (auto begun = queue->units.begin_at(one.end); !begun) return begun;
     queue->next = one.end;
-    queue->dirty = true;
   }
   apply_catalog();
   return caf::unit;

@@ -10,7 +10,7 @@
 
 namespace cafmq {
 
-/// To an actor, from a thread of the object store: run this.
+/// To an actor, from another thread: run this.
 struct posted_task {
   std::function<void()> run;
 };

@@ -101,7 +101,7 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
   self->state.uploader = std::make_unique<tier_uploader>(std::move(tier));
   return {
     [](const run_sealing& request) {
-      request.job->run();
+      request.job();
       return run_sealing{};
     },
     [=](tier_round& round) {
@@ -109,7 +109,6 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
       self->state.uploader->advance(std::move(round));
     },
     [=](tier_check& check) { self->state.uploader->watch(std::move(check)); },
-    [](close_files& request) { request.files.clear(); },
     [=](copy_popped& request) {
       if (self->state.is_copying) return;
       const auto pops = request.consumers.popped_from_tier(*contents);

@@ -11,11 +11,7 @@ namespace cafmq {
 
 /// Response: an empty one, when the job has run.
 struct run_sealing {
-  std::shared_ptr<sealing_job> job;
-};
-
-struct close_files {
-  std::vector<store_file_ptr> files;
+  std::function<void()> job;
 };
 
 /// Updates the `popped_copies`. It is ignored while the previous one is in progress.
@@ -25,8 +21,8 @@ struct copy_popped {
   int disk_percent_max = 0;
 };
 
-using sealer_handle = typed_handle<run_sealing(run_sealing), void(tier_round), void(tier_check),
-                                   void(close_files), void(copy_popped)>;
+using sealer_handle =
+  typed_handle<run_sealing(run_sealing), void(tier_round), void(tier_check), void(copy_popped)>;
 /// The sender of a `tier_round`. Errors: is_slave, service_not_available.
 using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
 
@@ -41,5 +37,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::run_sealing)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_check)
 CAFMQ_LOCAL_MESSAGE(cafmq::catalog_change)
-CAFMQ_LOCAL_MESSAGE(cafmq::close_files)
 CAFMQ_LOCAL_MESSAGE(cafmq::copy_popped)

@@ -37,7 +37,6 @@ struct stored_queue {
   consume_queue units;
   std::int32_t key_seed; ///< Java hash of `topic#`, the front of every index key
   queue_offset next;     ///< offset of the next message; ahead of the units while a burst is open
-  bool dirty = false;    ///< has units that are not in the files
   bool touched = false;  ///< has messages of the burst that is being entered
 
   // Each round of retention sets these, and any thread reads them (topic_expiry.hpp).

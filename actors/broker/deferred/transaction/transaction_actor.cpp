@@ -379,9 +379,11 @@ caf::behavior transaction_actor(pointer self, const broker_config& config,
   self->state.config = config;
   self->state.parts = parts;
   self->set_exit_handler([=](caf::exit_msg& message) {
+    self->state.parts.report_inherited(false);
     self->state.parts = {};
     self->quit(std::move(message.reason));
   });
+  parts.report_inherited(parts.former_end.value > 0);
   begin(self);
   return {
     [=](end_transactions& request) { return take(self, request); },

@@ -32,6 +32,8 @@ struct transaction_parts {
   /// As `store_view::end_before`, for the half messages.
   std::function<queue_offset(log_position)> end_before{};
   config_follower live{};
+  std::function<void(bool)> report_inherited = [](bool) {
+  }; ///< whether any before `former_end` is open
 };
 
 /// Starts the actor that ends a broker's transactions as their producers say, and asks them when

@@ -80,6 +80,10 @@ public:
 
   /// Without those that are damaged: nobody can decide about them.
   std::int64_t open_count() const { return open_ - std::ssize(damaged_); }
+  /// Whether a known one was first stored before `end`.
+  bool knows_one_before(queue_offset end) const {
+    return !known_.empty() && known_.begin()->first < end;
+  }
   /// Those of which something is known, the oldest first.
   std::vector<open_transaction> known(std::size_t count_max) const;
 

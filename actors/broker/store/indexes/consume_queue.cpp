@@ -267,6 +267,7 @@ std::optional<log_position> consume_queue::fresh_position(queue_offset offset) c
 }
 
 void consume_queue::rest() {
+  const std::lock_guard files{files_mutex_};
   open_file_.reset();
   std::lock_guard lock{mutex_};
   forget_below(written_);
@@ -294,25 +295,33 @@ caf::expected<void> consume_queue::fill_blanks(std::int64_t count) {
   return open_file_->write(0, bytes);
 }
 
+std::size_t consume_queue::unwritten() const {
+  const std::lock_guard lock{mutex_};
+  return static_cast<std::size_t>(end() - written_);
+}
+
+/// Units that are appended meanwhile wait for the next call.
 caf::expected<void> consume_queue::write_out() {
-  while (unwritten() > 0) {
-    bool begins_queue = written_ == min_;
-    bool is_new = written_ % units_per_file() == 0 || begins_queue;
-    auto file = file_of(written_, is_new);
-    if (!file) return file.error();
-    if (begins_queue)
-      if (auto filled = fill_blanks(written_ % units_per_file()); !filled) return filled.error();
-    auto at = written_ % units_per_file();
-    auto count = std::min(end() - written_, units_per_file() - at);
+  const std::lock_guard files{files_mutex_};
+  std::unique_lock lock{mutex_};
+  for (const auto until = end(); written_ < std::min(until, end());) {
+    const auto from = written_, at = from % units_per_file();
+    const bool begins_queue = from == min_;
+    const auto count = std::min(std::min(until, end()) - from, units_per_file() - at);
     std::vector<std::uint8_t> bytes(static_cast<std::size_t>(count * queue_unit_bytes));
     for (std::int64_t i = 0; i < count; ++i)
       encode(bytes.data() + i * queue_unit_bytes,
-             tail_[static_cast<std::size_t>(written_ - tail_begin_ + i)]);
+             tail_[static_cast<std::size_t>(from - tail_begin_ + i)]);
+    lock.unlock();
+    auto file = file_of(from, at == 0 || begins_queue);
+    if (!file) return file.error();
+    if (begins_queue)
+      if (auto filled = fill_blanks(at); !filled) return filled.error();
     if (auto done = (*file)->write(at * queue_unit_bytes, bytes); !done) return done.error();
-    if (auto path = path_of_file(written_); written_files_.empty() || written_files_.back() != path)
+    if (auto path = path_of_file(from); written_files_.empty() || written_files_.back() != path)
       written_files_.push_back(std::move(path));
-    std::lock_guard lock{mutex_};
-    mark_written(written_);
+    lock.lock();
+    mark_written(from);
     written_ += count;
     forget_below(written_ - recent_units);
   }
@@ -330,6 +339,7 @@ caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit
 
 /// From the back to the front, so that the files never have a blank behind a unit.
 caf::expected<void> consume_queue::prepend(std::span<const queue_unit> units) {
+  const std::lock_guard files{files_mutex_};
   const auto from = min() + -std::ssize(units);
   if (min() == max()) {
     if (auto begun = begin_at(from); !begun) return begun;
@@ -353,6 +363,7 @@ caf::expected<void> consume_queue::prepend(std::span<const queue_unit> units) {
 }
 
 caf::expected<void> consume_queue::overwrite(queue_offset offset, const queue_unit& unit) {
+  const std::lock_guard files{files_mutex_};
   if (offset.value < written_) {
     const auto path = path_of_file(offset.value);
     auto file = directory_.open(path);
@@ -365,39 +376,20 @@ caf::expected<void> consume_queue::overwrite(queue_offset offset, const queue_un
     written_files_.push_back(path);
   }
   std::lock_guard lock{mutex_};
+  prepared_.reset();
   if (offset.value >= tail_begin_)
     tail_[static_cast<std::size_t>(offset.value - tail_begin_)] = unit;
   return caf::unit;
 }
 
 std::vector<std::string> consume_queue::take_written_files() {
+  const std::lock_guard files{files_mutex_};
   return std::exchange(written_files_, {});
-}
-
-/// Units' positions grow. Of those that were not synced before a power cut some may be missing, and
-/// others behind them not: they stand behind `position` in any case that matters.
-caf::expected<queue_offset> consume_queue::first_at_or_behind(log_position position) const {
-  auto from = min(), to = max();
-  if (end_position() <= position) return to;
-  const auto is_before = [=](const queue_unit& unit) {
-    return is_valid(unit) && unit.position < position;
-  };
-  for (const auto first = from, last = to + -1; from < to;) {
-    const auto middle = from + (to - from) / 2;
-    // Its neighbours outvote a corrupt unit.
-    const bool is_inner = middle > first && middle < last;
-    auto units = is_inner ? read(middle + -1, 3) : read(middle, 1);
-    if (!units) return units.error();
-    if (2 * std::ranges::count_if(*units, is_before) > std::ssize(*units))
-      from = middle + 1;
-    else
-      to = middle;
-  }
-  return from;
 }
 
 caf::expected<void> consume_queue::truncate(log_position end) {
   if (end_position() <= end) return caf::unit;
+  const std::lock_guard files{files_mutex_};
   auto first_cut = first_at_or_behind(end);
   if (!first_cut) return first_cut.error();
   const auto cut = first_cut->value;
@@ -415,6 +407,7 @@ caf::expected<void> consume_queue::truncate(log_position end) {
     tail_begin_ = std::min(tail_begin_, cut);
     written_ = std::min(written_, cut);
     end_position_ = new_end;
+    prepared_.reset();
   }
   open_file_.reset();
   auto keep_file = written_ > min_ && written_ % units_per_file() != 0
@@ -433,33 +426,8 @@ caf::expected<void> consume_queue::truncate(log_position end) {
   return caf::unit;
 }
 
-caf::expected<void> consume_queue::expire(log_position begin) {
-  if (min() == max() || min_position_ >= begin) return caf::unit;
-  auto first_kept = first_at_or_behind(begin);
-  if (!first_kept) return first_kept.error();
-  if (first_kept->value > written_) // a rebuilt queue may have no files yet
-    if (auto written = write_out(); !written) return written;
-  auto kept = read(*first_kept, 1);
-  if (!kept) return kept.error();
-  if (!kept->empty()) min_position_ = kept->front().position;
-  {
-    std::lock_guard lock{mutex_};
-    min_ = first_kept->value;
-  }
-  auto last_file = (max().value - 1) / units_per_file();
-  while (first_ / units_per_file() < min_ / units_per_file()
-         && first_ / units_per_file() < last_file) {
-    auto path = path_of_file(first_);
-    {
-      std::lock_guard lock{mutex_};
-      first_ += units_per_file();
-    }
-    if (auto removed = directory_.remove(path); !removed) return removed.error();
-  }
-  return caf::unit;
-}
-
 caf::expected<void> consume_queue::begin_at(queue_offset offset) {
+  const std::lock_guard files{files_mutex_};
   if (auto cleared = clear(); !cleared || offset.value == 0) return cleared;
   auto file = file_of(offset.value - 1, true);
   if (!file) return file.error();
@@ -472,6 +440,7 @@ caf::expected<void> consume_queue::begin_at(queue_offset offset) {
 }
 
 caf::expected<void> consume_queue::clear() {
+  const std::lock_guard files{files_mutex_};
   open_file_.reset();
   written_files_.clear();
   if (auto removed = directory_.remove(folder_); !removed) return removed;
@@ -479,6 +448,7 @@ caf::expected<void> consume_queue::clear() {
   first_ = min_ = written_ = tail_begin_ = 0;
   tail_.clear();
   marks_.clear();
+  prepared_.reset();
   misses_files_ = false;
   end_position_ = min_position_ = {};
   return caf::unit;

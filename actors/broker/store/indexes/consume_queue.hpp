@@ -15,8 +15,8 @@
 
 namespace cafmq {
 
-/// Units that gather in memory before they are written.
-inline constexpr std::size_t unwritten_units_max = 4096;
+/// The flusher writes units long before so many have gathered. Else whoever appends them does it.
+inline constexpr std::size_t unwritten_units_max = 262'144;
 /// So much of the log, counted from its end, is taken to be in the system's memory when this
 /// process has written it.
 inline constexpr std::int64_t recent_log_bytes = 256ll * 1024 * 1024;
@@ -37,7 +37,7 @@ inline constexpr std::int64_t queue_unit_bytes = 20;
 inline constexpr std::int32_t pre_blank_size = 0x7FFFFFFF;
 
 /// The units of one queue: unit n is the message with queue offset n. One thread appends, any
-/// thread reads. New units gather in memory and are written to the files in runs; a crash loses
+/// thread reads. New units gather in memory, and any thread writes them to the files; a crash loses
 /// those, and recovery makes them again from the log. The newest stay in memory behind a write, for
 /// those who consume what has just come.
 class consume_queue {
@@ -68,6 +68,19 @@ public:
   /// The disk has corrupted a unit. Reads return `right` as long as `wrong` is stored there.
   void correct(queue_offset offset, const queue_unit& wrong, const queue_unit& right) const;
 
+  /// Writes what gathered in memory to the files. Error: io_error; what was not written stays in
+  /// memory.
+  caf::expected<void> write_out();
+  std::size_t unwritten() const;
+  /// Paths of the files written since the last call: to be synced.
+  std::vector<std::string> take_written_files();
+  /// Holds no file and no written units until there are new ones.
+  void rest();
+  /// Reads now what `expire` and `first_at_or_behind` need for this position.
+  void prepare_expiry(log_position begin);
+  /// Removes the files that have only expired units. Error: io_error.
+  caf::expected<void> remove_expired_files();
+
   // -- for the writer ----------------------------------------------------------------------------
   /// Where the record of the first unit lies. Pre: the queue is not empty.
   log_position min_position() const { return min_position_; }
@@ -84,15 +97,9 @@ public:
   caf::expected<void> save_corrections();
   /// Adds units, at least one, that end at `min()`. Error: io_error.
   caf::expected<void> prepend(std::span<const queue_unit> units);
-  std::size_t unwritten() const { return static_cast<std::size_t>(end() - written_); }
-  /// Writes what gathered in memory to the files. Error: io_error; what was not written stays in
-  /// memory.
-  caf::expected<void> write_out();
-  /// Paths of the files written since the last call: to be synced.
-  std::vector<std::string> take_written_files();
   /// Drops the units of records at or behind `end`.
   caf::expected<void> truncate(log_position end);
-  /// The log begins at `begin` now: earlier units count no more, and files of only such units go.
+  /// The log begins at `begin` now: earlier units count no more. Error: io_error.
   caf::expected<void> expire(log_position begin);
   /// Forgets every unit, and begins again at `offset`, also on disk: `min` and `max` are there.
   /// Error: io_error.
@@ -101,13 +108,18 @@ public:
   caf::expected<void> clear();
   /// Whether `load` found a file missing between others: the units before it cannot be read.
   bool misses_files() const { return misses_files_; }
-  /// Holds no file and no written units until there are new ones.
-  void rest();
 
 private:
+  struct prepared_expiry {
+    log_position begin;
+    queue_offset first_kept;
+    log_position position; ///< of that unit
+  };
+
   std::int64_t units_per_file() const { return file_bytes_ / queue_unit_bytes; }
   std::int64_t end() const { return tail_begin_ + static_cast<std::int64_t>(tail_.size()); }
   void forget_below(std::int64_t unit);
+  std::optional<prepared_expiry> prepared_for(log_position begin) const;
   void mark_written(std::int64_t unit);
   std::string path_of_file(std::int64_t file) const;
   caf::expected<store_file_ptr> file_of(std::int64_t unit, bool create);
@@ -122,6 +134,12 @@ private:
   store_directory& directory_;
   std::string folder_;
   std::int64_t file_bytes_;
+
+  /// Held while files change, and taken before `mutex_`. `append` does not need it.
+  std::recursive_mutex files_mutex_;
+  store_file_ptr open_file_; // of the last file
+  std::int64_t open_file_first_ = -1;
+  std::vector<std::string> written_files_;
 
   mutable std::mutex mutex_; // guards what follows
   bool misses_files_ = false;
@@ -141,10 +159,7 @@ private:
   mutable std::map<std::int64_t, std::pair<queue_unit, queue_unit>> corrections_;
   log_position end_position_; // behind the record of the last unit
   log_position min_position_; // the writer's: of the record of the first unit that counts
-
-  store_file_ptr open_file_; // the writer's: of the last file
-  std::int64_t open_file_first_ = -1;
-  std::vector<std::string> written_files_;
+  std::optional<prepared_expiry> prepared_;
 };
 
 } // namespace cafmq

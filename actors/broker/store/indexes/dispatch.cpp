@@ -143,7 +143,6 @@ caf::expected<void> burst_dispatch::enter(wall_time_ms now, view shown,
     auto& queue = *run.queue;
     if (shown == view::hidden) queue.units.show_until(queue.units.shown_max());
     queue.units.append(run.first, std::span{units_}.subspan(run.first_unit, end - run.first_unit));
-    queue.dirty = true;
     if (const auto& last = units_[end - 1]; queue.name.topic.value != metadata_topic)
       contents_.messages_end.store((last.position + last.size).value, std::memory_order_relaxed);
     if (!std::exchange(queue.touched, true)) touched.push_back(&queue);

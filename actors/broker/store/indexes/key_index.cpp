@@ -13,230 +13,6 @@
 
 namespace cafmq {
 
-namespace {
-
-using index_format::decode_entry;
-using index_format::entry_at;
-using index_format::entry_bytes;
-using index_format::header_bytes;
-using index_format::slot_bytes;
-using index_format::slots_per_page;
-
-/// Entries that gather in memory before they are written.
-constexpr std::size_t entries_worth_writing = 8192;
-constexpr std::int32_t entries_per_read = 65'536;
-
-caf::expected<std::int32_t> read_slot(const store_file& file, std::int32_t slot) {
-  std::array<std::uint8_t, slot_bytes> bytes;
-  if (auto done = file.read(header_bytes + slot_bytes * slot, bytes); !done) return done.error();
-  return load_big_endian<std::int32_t>(bytes.data());
-}
-
-/// False when nothing older in the chain is asked for.
-bool take(const index_chain::entry& e, wall_time_ms begin_time, const index_query& query,
-          std::vector<log_position>& found) {
-  if (--query.steps_left < 0 || e.seconds < 0) return false;
-  // The stored time is cut to seconds, so that an entry may be up to a second newer than it says.
-  auto time = begin_time + e.seconds * 1000ll;
-  if (time + 999 < query.begin) return false;
-  if (e.hash == query.hash && time <= query.end) found.push_back({e.position});
-  return found.size() < query.count_max;
-}
-
-} // namespace
-
-caf::expected<void> index_chain::find(const index_query& query,
-                                      std::vector<log_position>& found) const {
-  for (const auto& e : unwritten)
-    if (!take(e, begin_time, query, found)) return caf::unit;
-  auto number = newest.value_or(0);
-  if (!newest) {
-    auto stored = read_slot(*file, slot);
-    if (!stored) return stored.error();
-    number = *stored;
-  }
-  while (number > 0 && number < written) {
-    std::array<std::uint8_t, entry_bytes> bytes;
-    if (auto done = file->read(entry_at(config, number), bytes); !done) return done.error();
-    auto e = decode_entry(bytes.data());
-    if (!take(e, begin_time, query, found) || e.older >= number) break;
-    number = e.older;
-  }
-  return caf::unit;
-}
-
-index_file::index_file(store_file_ptr file, const key_index_config& config)
-    : file_(std::move(file)), config_(config) {}
-
-caf::expected<void> index_file::load_header() {
-  std::array<std::uint8_t, header_bytes> bytes;
-  if (auto done = file_->read(0, bytes); !done) return done.error();
-  begin_time_ = load_big_endian<std::int64_t>(bytes.data());
-  end_time_ = load_big_endian<std::int64_t>(bytes.data() + 8);
-  begin_position_ = load_big_endian<std::int64_t>(bytes.data() + 16);
-  end_position_ = load_big_endian<std::int64_t>(bytes.data() + 24);
-  used_slots_ = load_big_endian<std::int32_t>(bytes.data() + 32);
-  count_ = std::clamp(load_big_endian<std::int32_t>(bytes.data() + 36), 1, config_.entries);
-  written_ = count_;
-  return caf::unit;
-}
-
-void index_file::make_slots() {
-  slots_.reset(static_cast<std::int32_t*>(
-    std::calloc(static_cast<std::size_t>(config_.slots), sizeof(std::int32_t))));
-  dirty_pages_.assign(static_cast<std::size_t>(config_.slots / slots_per_page + 1), false);
-}
-
-caf::expected<void> index_file::load_slots() {
-  make_slots();
-  std::vector<std::uint8_t> page(slots_per_page * slot_bytes);
-  for (std::int32_t first = 0; first < config_.slots; first += slots_per_page) {
-    auto count = std::min(slots_per_page, config_.slots - first);
-    auto bytes = std::span{page}.first(static_cast<std::size_t>(count * slot_bytes));
-    if (auto done = file_->read(header_bytes + slot_bytes * first, bytes); !done)
-      return done.error();
-    for (std::int32_t i = 0; i < count; ++i)
-      if (auto number = load_big_endian<std::int32_t>(page.data() + i * slot_bytes);
-          number > 0 && number < count_)
-        slots_[static_cast<std::size_t>(first + i)] = number;
-  }
-  return caf::unit;
-}
-
-void index_file::set_slot(std::int32_t slot, std::int32_t number) {
-  auto& newest = slots_[static_cast<std::size_t>(slot)];
-  if (newest == 0) ++used_slots_;
-  newest = number;
-  dirty_pages_[static_cast<std::size_t>(slot / slots_per_page)] = true;
-}
-
-void index_file::put(std::int32_t hash, log_position position, wall_time_ms store_time) {
-  if (!slots_) make_slots();
-  if (count_ == 1) {
-    begin_time_ = store_time;
-    begin_position_ = position.value;
-  }
-  auto slot = hash % config_.slots;
-  auto seconds =
-    begin_time_ > 0 ? std::clamp<std::int64_t>((store_time - begin_time_) / 1000, 0, INT32_MAX) : 0;
-  tail_.push_back({hash, position.value, static_cast<std::int32_t>(seconds),
-                   slots_[static_cast<std::size_t>(slot)]});
-  set_slot(slot, count_);
-  ++count_;
-  end_time_ = store_time;
-  end_position_ = position.value;
-}
-
-void index_file::expect(std::int32_t hash) const {
-  if (slots_) __builtin_prefetch(&slots_[static_cast<std::size_t>(hash % config_.slots)], 1);
-}
-
-caf::expected<void> index_file::write_entries() {
-  if (tail_.empty()) return caf::unit;
-  std::vector<std::uint8_t> bytes(tail_.size() * entry_bytes);
-  auto* to = bytes.data();
-  for (const auto& e : tail_) {
-    store_big_endian(to, e.hash);
-    store_big_endian(to + 4, e.position);
-    store_big_endian(to + 12, e.seconds);
-    store_big_endian(to + 16, e.older);
-    to += entry_bytes;
-  }
-  if (auto done = file_->write(entry_at(config_, written_), bytes); !done) return done.error();
-  written_ = count_;
-  tail_.clear();
-  return caf::unit;
-}
-
-caf::expected<void> index_file::write_many_entries() {
-  return tail_.size() < entries_worth_writing ? caf::unit : write_entries();
-}
-
-caf::expected<void> index_file::write_out() {
-  if (!slots_) return caf::unit;
-  if (auto written = write_entries(); !written) return written;
-  std::vector<std::uint8_t> page(slots_per_page * slot_bytes);
-  for (std::size_t p = 0; p < dirty_pages_.size(); ++p) {
-    if (!dirty_pages_[p]) continue;
-    auto first = static_cast<std::int32_t>(p) * slots_per_page;
-    auto count = std::min(slots_per_page, config_.slots - first);
-    for (std::int32_t i = 0; i < count; ++i)
-      store_big_endian(page.data() + i * slot_bytes, slots_[static_cast<std::size_t>(first + i)]);
-    auto bytes = std::span{page}.first(static_cast<std::size_t>(count * slot_bytes));
-    if (auto done = file_->write(header_bytes + slot_bytes * first, bytes); !done)
-      return done.error();
-    dirty_pages_[p] = false;
-  }
-  std::array<std::uint8_t, header_bytes> header{};
-  store_big_endian(header.data(), begin_time_);
-  store_big_endian(header.data() + 8, end_time_);
-  store_big_endian(header.data() + 16, begin_position_);
-  store_big_endian(header.data() + 24, end_position_);
-  store_big_endian(header.data() + 32, used_slots_);
-  store_big_endian(header.data() + 36, count_);
-  return file_->write(0, header);
-}
-
-caf::expected<index_chain> index_file::chain(std::int32_t hash) const {
-  index_chain result;
-  result.file = file_;
-  result.config = config_;
-  result.begin_time = begin_time_;
-  result.slot = hash % config_.slots;
-  result.written = written_;
-  if (slots_) {
-    auto number = slots_[static_cast<std::size_t>(result.slot)];
-    while (number >= written_) {
-      result.unwritten.push_back(tail_[static_cast<std::size_t>(number - written_)]);
-      number = result.unwritten.back().older;
-    }
-    result.newest = number;
-  } else if (room() > 0) { // only the slots of a full file stay as they are
-    auto newest = read_slot(*file_, result.slot);
-    if (!newest) return newest.error();
-    result.newest = *newest;
-  }
-  return result;
-}
-
-caf::expected<void> index_file::truncate(log_position end) {
-  if (auto written = write_entries(); !written) return written; // so that all are in the file
-  make_slots();
-  used_slots_ = 0;
-  dirty_pages_.assign(dirty_pages_.size(), true);
-  auto kept = count_;
-  end_position_ = 0;
-  const auto is_in_order = [&](const index_chain::entry& one) {
-    return one.position >= end_position_ && one.position < end.value;
-  };
-  std::vector<std::uint8_t> bytes;
-  for (std::int32_t first = 1; first < kept; first += entries_per_read) {
-    const auto count = std::min(entries_per_read, kept - first);
-    bytes.resize(static_cast<std::size_t>(std::min(count + 1, kept - first) * entry_bytes));
-    if (auto done = file_->read(entry_at(config_, first), bytes); !done) return done.error();
-    for (std::int32_t i = 0; i < count && kept == count_; ++i) {
-      const auto e = decode_entry(bytes.data() + i * entry_bytes);
-      const auto next = first + i + 1 < kept ? decode_entry(bytes.data() + (i + 1) * entry_bytes)
-                                             : index_chain::entry{};
-      // A single corrupt position is left to the scan.
-      const bool is_outlier = e.hash != 0 && next.hash != 0 && is_in_order(next)
-                              && (!is_in_order(e) || next.position < e.position);
-      // A power cut may have taken entries and left others behind them.
-      if (!is_outlier && !is_in_order(e)) {
-        kept = first + i;
-        break;
-      }
-      set_slot(index_format::slot_of(config_, e.hash), first + i);
-      if (is_outlier) continue;
-      end_position_ = e.position;
-      end_time_ = begin_time_ + e.seconds * 1000ll;
-    }
-  }
-  count_ = written_ = kept;
-  if (count_ == 1) begin_time_ = end_time_ = begin_position_ = end_position_ = 0;
-  return caf::unit;
-}
-
 key_index::key_index(store_directory& directory, std::string folder, key_index_config config)
     : directory_(directory), folder_(std::move(folder)), config_(config) {}
 
@@ -259,7 +35,7 @@ caf::expected<void> key_index::load() {
                                                + std::to_string(file_bytes()));
     auto file = directory_.open(path);
     if (!file) return file.error();
-    auto index = std::make_unique<index_file>(*file, config_);
+    auto index = std::make_shared<index_file>(*file, config_);
     if (auto loaded = index->load_header(); !loaded) return loaded.error();
     files_.push_back({found.name, std::move(index)});
   }
@@ -277,25 +53,37 @@ caf::expected<void> key_index::load_repaired() {
 }
 
 caf::expected<void> key_index::save_repaired() {
-  if (!has_unsaved_repairs_) return caf::unit;
+  std::unique_lock lock{mutex_};
+  if (!std::exchange(has_unsaved_repairs_, false)) return caf::unit;
   std::string text;
   for (const auto& [hash, key] : repaired_)
     text += std::to_string(hash) + ' ' + std::to_string(key.position.value) + ' '
             + std::to_string(key.store_time) + '\n';
+  lock.unlock();
   auto saved = text.empty() ? directory_.remove(repaired_keys_path)
                             : directory_.write_small(repaired_keys_path, with_text_checksum(text));
-  has_unsaved_repairs_ = !saved;
+  lock.lock();
+  has_unsaved_repairs_ |= !saved;
   return saved;
 }
 
+bool key_index::empty() const {
+  const std::lock_guard lock{mutex_};
+  return files_.empty();
+}
+
 log_position key_index::end_position() const {
+  const std::lock_guard lock{mutex_};
   return {files_.empty() ? 0 : files_.back().index->end_position()};
 }
+
 wall_time_ms key_index::end_time() const {
+  const std::lock_guard lock{mutex_};
   return files_.empty() ? 0 : files_.back().index->end_time();
 }
 
 std::vector<std::pair<log_position, log_position>> key_index::ranges() const {
+  const std::lock_guard lock{mutex_};
   std::vector<std::pair<log_position, log_position>> result;
   for (const auto& [name, index] : files_)
     if (index->end_time() != 0)
@@ -303,30 +91,32 @@ std::vector<std::pair<log_position, log_position>> key_index::ranges() const {
   return result;
 }
 
+/// The full file keeps its slots in memory until it is written.
 caf::expected<void> key_index::add_file() {
-  if (!files_.empty()) {
-    if (auto written = files_.back().index->write_out(); !written) return written.error();
-    written_files_.push_back(files_.back().index->file());
-    files_.back().index->forget_slots();
-  }
+  if (!files_.empty())
+    if (auto written = files_.back().index->write_entries(); !written) return written;
   auto name = index_file_name(now_);
   if (!files_.empty() && name <= files_.back().name) { // names order the files
     name = std::to_string(std::stoull(files_.back().name) + 1);
   }
-  auto file = directory_.create(folder_ + "/" + name, file_bytes());
+  auto file = directory_.create(folder_ + "/" + name, file_bytes(), naming::by_next_sync);
   if (!file) return file.error();
-  files_.push_back({name, std::make_unique<index_file>(*file, config_)});
+  written_.new_paths.push_back(folder_ + "/" + name);
+  files_.push_back({name, std::make_shared<index_file>(*file, config_)});
   slots_loaded_ = true;
   return caf::unit;
 }
 
 caf::expected<void> key_index::put(std::span<const index_key> keys, wall_time_ms now) {
-  std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
   now_ = now;
   auto entered = enter_waiting();
   if (entered) entered = enter(keys);
   waiting_.insert(waiting_.end(), keys.begin(), keys.end());
-  return entered;
+  // No flush has come for a whole file, as in a recovery.
+  const bool is_behind = files_.size() > 2 && files_[files_.size() - 3].index->has_slots();
+  lock.unlock();
+  return entered && is_behind ? write_files() : entered;
 }
 
 void key_index::put_repaired(std::span<const index_key> keys) {
@@ -371,21 +161,59 @@ caf::expected<void> key_index::enter_waiting() {
   return entered;
 }
 
-caf::expected<void> key_index::write_out() {
-  std::lock_guard lock{mutex_};
-  if (auto entered = enter_waiting(); !entered) return entered;
-  if (auto saved = save_repaired(); !saved) return saved;
-  if (files_.empty() || !slots_loaded_) return caf::unit;
-  if (auto written = files_.back().index->write_out(); !written) return written.error();
-  written_files_.push_back(files_.back().index->file());
+caf::expected<void> key_index::catch_up() {
+  const std::lock_guard lock{mutex_};
+  return enter_waiting();
+}
+
+/// Slots may name newer entries than the header counts. A recovery makes them anew.
+caf::expected<void> key_index::write_file(index_file& index) {
+  std::unique_lock lock{mutex_};
+  if (!index.has_slots()) return caf::unit;
+  if (auto written = index.write_entries(); !written) return written;
+  const auto header = index.header();
+  const bool is_closed = files_.back().index.get() != &index;
+  for (std::size_t page = 0;; ++page) {
+    const auto bytes = index.take_page(page);
+    lock.unlock();
+    if (bytes.empty()) break;
+    auto done = index.file()->write(
+      index_format::slot_at(static_cast<std::int32_t>(page) * index_format::slots_per_page), bytes);
+    lock.lock();
+    if (done) continue;
+    index.return_page(page);
+    return done;
+  }
+  if (auto done = index.file()->write(0, header); !done) return done;
+  lock.lock();
+  written_.files.push_back(index.file());
+  if (is_closed) index.forget_slots();
   return caf::unit;
 }
 
-std::vector<store_file_ptr> key_index::take_written_files() {
-  return std::exchange(written_files_, {});
+caf::expected<void> key_index::write_files() {
+  const std::lock_guard files{files_mutex_};
+  if (auto saved = save_repaired(); !saved) return saved;
+  std::unique_lock lock{mutex_};
+  const auto all = files_;
+  lock.unlock();
+  for (const auto& one : all)
+    if (auto written = write_file(*one.index); !written) return written;
+  return caf::unit;
+}
+
+caf::expected<void> key_index::write_out() {
+  if (auto entered = catch_up(); !entered) return entered;
+  return write_files();
+}
+
+key_index::written_files key_index::take_written_files() {
+  const std::lock_guard lock{mutex_};
+  return std::exchange(written_, {});
 }
 
 caf::expected<void> key_index::truncate(log_position end) {
+  const std::lock_guard files{files_mutex_};
   std::lock_guard lock{mutex_};
   waiting_.clear();
   ++truncations_;
@@ -406,13 +234,19 @@ caf::expected<void> key_index::truncate(log_position end) {
 }
 
 caf::expected<void> key_index::expire(log_position begin) {
-  std::lock_guard lock{mutex_};
+  const std::lock_guard files{files_mutex_};
+  std::unique_lock lock{mutex_};
   has_unsaved_repairs_ |=
     std::erase_if(repaired_, [=](const auto& one) { return one.second.position < begin; }) > 0;
   while (files_.size() > 1 && files_.front().index->end_position() < begin.value) {
-    if (auto removed = directory_.remove(folder_ + "/" + files_.front().name); !removed)
-      return removed.error();
+    auto oldest = files_.front();
+    lock.unlock();
+    if (auto removed = directory_.remove(folder_ + "/" + oldest.name); !removed) return removed;
+    lock.lock();
     files_.erase(files_.begin());
+    lock.unlock();
+    oldest = {}; // closing it frees its blocks, which is slow
+    lock.lock();
   }
   return caf::unit;
 }

@@ -64,7 +64,7 @@ struct index_chain {
 ///   the slot 4
 ///
 /// New entries gather in memory and are written in runs; the slots of the file that is written to
-/// are kept in memory, and go to the file, before the header, with `write_out` only.
+/// are kept in memory, and go to the file, before the header, with `key_index::write_files` only.
 class index_file {
 public:
   index_file(store_file_ptr file, const key_index_config& config);
@@ -85,7 +85,14 @@ public:
   void expect(std::int32_t hash) const;
   /// Writes new entries when there are many; the header does not count them yet.
   caf::expected<void> write_many_entries();
-  caf::expected<void> write_out();
+  caf::expected<void> write_entries();
+  bool has_slots() const { return slots_ != nullptr; }
+  /// The bytes of the first changed page of slots from `page` on, which becomes that page's number
+  /// and counts as written. Empty: there is none.
+  std::vector<std::uint8_t> take_page(std::size_t& page);
+  /// The write of a page has failed.
+  void return_page(std::size_t page) { dirty_pages_[page] = true; }
+  std::vector<std::uint8_t> header() const;
   /// Drops entries at or behind `end` and makes the slots anew from the entries that are left.
   caf::expected<void> truncate(log_position end);
   /// The chain that entries with this hash are in. Reads at most the slot.
@@ -101,7 +108,6 @@ private:
     void operator()(std::int32_t* memory) const { std::free(memory); }
   };
 
-  caf::expected<void> write_entries();
   void make_slots();
   void set_slot(std::int32_t slot, std::int32_t number);
 
@@ -130,7 +136,7 @@ public:
   key_index(store_directory& directory, std::string folder, key_index_config config);
 
   caf::expected<void> load();
-  bool empty() const { return files_.empty(); }
+  bool empty() const;
   /// The newest record that is indexed ends or begins here; 0 when there is none.
   log_position end_position() const;
   wall_time_ms end_time() const;
@@ -138,15 +144,26 @@ public:
   std::vector<std::pair<log_position, log_position>> ranges() const;
 
   /// Enters keys in this order. Error: io_error. What could not be entered, because a new file
-  /// cannot be made, then waits in memory, with all that follows, for `write_out`.
+  /// cannot be made, then waits in memory, with all that follows, for `catch_up`.
   caf::expected<void> put(std::span<const index_key> keys, wall_time_ms now);
   /// For keys that the files lack. These are in the order of the log, so such keys stay in memory,
   /// and `write_out` saves them apart.
   void put_repaired(std::span<const index_key> keys);
+  /// Enters the keys that wait. Error: io_error.
+  caf::expected<void> catch_up();
+  /// For any thread: writes what was entered before the call. `put` waits for one page at most.
+  /// Error: io_error.
+  caf::expected<void> write_files();
+  /// Both.
   caf::expected<void> write_out();
-  std::vector<store_file_ptr> take_written_files();
+  struct written_files {
+    std::vector<store_file_ptr> files;
+    std::vector<std::string> new_paths; ///< their names are not synced either
+  };
+  /// For any thread: those since the last call, to be synced.
+  written_files take_written_files();
   caf::expected<void> truncate(log_position end);
-  /// Files of records before `begin` only go, except the newest.
+  /// For any thread: files of records before `begin` only go, except the newest. Error: io_error.
   caf::expected<void> expire(log_position begin);
 
   /// For any thread: positions, ascending, without repeats. Records with another key of the same
@@ -162,13 +179,14 @@ private:
 
   struct named_file {
     std::string name;
-    std::unique_ptr<index_file> index;
+    std::shared_ptr<index_file> index;
   };
 
   std::int64_t file_bytes() const { return 40 + 4ll * config_.slots + 20ll * config_.entries; }
 
   caf::expected<std::vector<index_chain>> chains(const index_query& query) const;
   caf::expected<void> add_file();
+  caf::expected<void> write_file(index_file& index);
   caf::expected<void> load_repaired();
   caf::expected<void> save_repaired();
   caf::expected<void> prepare_newest();
@@ -178,10 +196,11 @@ private:
   store_directory& directory_;
   std::string folder_;
   key_index_config config_;
+  std::mutex files_mutex_; // held while files are written out or removed; taken before `mutex_`
   mutable std::mutex mutex_;
   std::vector<named_file> files_; // oldest first
   bool slots_loaded_ = false;     // of the newest
-  std::vector<store_file_ptr> written_files_;
+  written_files written_;
   std::vector<index_key> waiting_;                  // for a file to be made, in order
   std::multimap<std::int32_t, index_key> repaired_; // by hash
   bool has_unsaved_repairs_ = false;

@@ -115,7 +115,8 @@ caf::expected<void> light_index::write_out() {
   while (!tail_.empty()) {
     const auto start = light_byte(written_);
     if (start >= files_.capacity()) {
-      if (auto added = files_.add_segment(start); !added) return added;
+      // A start indexes again what a power failure has taken.
+      if (auto added = files_.add_segment(start, naming::by_next_sync); !added) return added;
       files_.release_flusher_files(start);
     }
     const auto room = files_.segment_bytes() - start.value % files_.segment_bytes();

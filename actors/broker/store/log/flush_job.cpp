@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/store_contents.hpp"
+
 namespace cafmq {
 
 void derived_files::add(const derived_files& more) {
@@ -14,13 +16,47 @@ void derived_files::add(const derived_files& more) {
   insert(queues, more.queues);
 }
 
+namespace {
+
+/// Fewer wait for the next thorough flush: the files of thousands of queues cost more to open than
+/// a recovery to make their last units again.
+constexpr std::size_t units_worth_writing = 256;
+
+/// Returns the last error, after it has written all that it can.
+caf::error write_out_derived(store_contents& contents, bool thorough) {
+  caf::error problem;
+  for (const auto& queue : contents.queues.all()) {
+    if (queue->units.unwritten() < (thorough ? 1 : units_worth_writing)) continue;
+    if (auto written = queue->units.write_out(); !written) problem = written.error();
+    queue->units.rest();
+  }
+  if (thorough)
+    if (auto written = contents.index.write_files(); !written) problem = written.error();
+  return problem;
+}
+
+/// Those that were written since the last thorough flush.
+derived_files take_written_files(store_contents& contents) {
+  auto [index, paths] = contents.index.take_written_files();
+  for (const auto& queue : contents.queues.all())
+    for (auto& path : queue->units.take_written_files())
+      paths.push_back(std::move(path));
+  return {std::move(index), std::move(paths)};
+}
+
+} // namespace
+
 caf::expected<void> sync(const flush_job& job) {
   for (const auto& file : job.log_files)
     if (auto synced = file->sync(); !synced) return synced;
-  for (const auto& file : job.derived.index)
+  auto& [unwritten, derived] = *job.outcome;
+  unwritten = write_out_derived(*job.contents, job.thorough);
+  if (!job.thorough) return caf::unit;
+  derived.add(take_written_files(*job.contents));
+  for (const auto& file : derived.index)
     if (auto synced = file->sync(); !synced) return synced;
-  if (auto synced = job.directory->sync(job.derived.queues); !synced) return synced;
-  if (const auto& manifest = job.manifest) // if this fails, the former one still holds
+  if (auto synced = job.contents->directory.sync(derived.queues); !synced) return synced;
+  if (const auto& manifest = job.manifest; manifest && !unwritten) // else the former one holds
     static_cast<void>(manifest->file->save(manifest->contents, manifest->version));
   return caf::unit;
 }

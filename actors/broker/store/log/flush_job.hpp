@@ -12,6 +12,8 @@
 
 namespace cafmq {
 
+struct store_contents;
+
 /// Files of what is derived from the log.
 struct derived_files {
   std::vector<store_file_ptr> index;
@@ -25,12 +27,11 @@ struct derived_files {
 /// What a flush writes to the disk; may be done by another thread while appends go on.
 struct flush_job {
   std::vector<store_file_ptr> log_files;
-  derived_files derived;
-  store_directory* directory = nullptr; ///< must outlive the job
-  log_position log_end;                 ///< the log is synced up to here when it is done
-  bool thorough = false;                ///< queues and index are complete on the disk then, too
-  store_checkpoint checkpoint;          ///< true when it is done
-  std::int64_t checkpoint_series = 0;   ///< of the store when the job began
+  std::shared_ptr<store_contents> contents; ///< its directory must outlive the job
+  log_position log_end;                     ///< the log is synced up to here when it is done
+  bool thorough = false;                    ///< queues and index are complete on the disk then, too
+  store_checkpoint checkpoint;              ///< true when it is done
+  std::int64_t checkpoint_series = 0;       ///< of the store when the job began
 
   struct manifest_save {
     std::shared_ptr<manifest_file> file;
@@ -38,9 +39,16 @@ struct flush_job {
     std::int64_t version = 0;
   };
   std::optional<manifest_save> manifest; ///< true when the rest is done
+
+  /// `sync` fills it in.
+  struct result {
+    caf::error unwritten;  ///< why a queue or the index is not complete in its files
+    derived_files derived; ///< that it has tried to sync
+  };
+  std::shared_ptr<result> outcome = std::make_shared<result>();
 };
 
-/// Brings the files of a flush to the disk; any thread may do it. Error: io_error.
+/// Syncs the log, and writes out queues and index; any thread may do it. Error: io_error.
 caf::expected<void> sync(const flush_job& job);
 
 } // namespace cafmq

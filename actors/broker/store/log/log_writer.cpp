@@ -1,5 +1,7 @@
 #include "actors/broker/store/log/log_writer.hpp"
 
+#include <utility>
+
 #include "messages/codec/record.hpp"
 
 namespace cafmq {
@@ -11,6 +13,7 @@ constexpr std::size_t gathered_bytes_max = 1024 * 1024;
 
 void log_writer::start_at(log_position end) {
   gathered_.clear();
+  borrowed_ = {};
   end_ = written_ = end;
 }
 
@@ -27,6 +30,7 @@ caf::expected<void> log_writer::make_room(std::int64_t bytes) {
 }
 
 caf::expected<void> log_writer::close_segment() {
+  copy_borrowed();
   const auto left = log_.capacity() - end_;
   const auto at = gathered_.size();
   gathered_.resize(at + blank_bytes);
@@ -37,10 +41,24 @@ caf::expected<void> log_writer::close_segment() {
 }
 
 std::span<std::uint8_t> log_writer::append(std::span<const std::uint8_t> records) {
+  copy_borrowed();
   const auto at = gathered_.size();
   gathered_.insert(gathered_.end(), records.begin(), records.end());
   end_ = end_ + static_cast<std::int64_t>(records.size());
   return std::span{gathered_}.subspan(at);
+}
+
+void log_writer::append_borrowed(std::span<const std::uint8_t> records) {
+  if (borrowed_.empty() && gathered_.empty()) borrowed_ = records.first(0);
+  if (!gathered_.empty() || borrowed_.data() + borrowed_.size() != records.data())
+    return static_cast<void>(append(records));
+  borrowed_ = {borrowed_.data(), borrowed_.size() + records.size()};
+  end_ = end_ + std::ssize(records);
+}
+
+void log_writer::copy_borrowed() {
+  const auto bytes = std::exchange(borrowed_, {});
+  gathered_.insert(gathered_.end(), bytes.begin(), bytes.end());
 }
 
 void log_writer::drop_last(std::size_t bytes) {
@@ -51,10 +69,15 @@ void log_writer::drop_last(std::size_t bytes) {
 bool log_writer::is_full() const { return gathered_.size() >= gathered_bytes_max; }
 
 caf::expected<void> log_writer::write_out() {
-  if (gathered_.empty()) return caf::unit;
-  if (auto written = log_.write(written_, gathered_); !written) return written;
-  written_ = written_ + static_cast<std::int64_t>(gathered_.size());
+  const auto bytes = borrowed_.empty() ? std::span<const std::uint8_t>{gathered_} : borrowed_;
+  if (bytes.empty()) return caf::unit;
+  if (auto written = log_.write(written_, bytes); !written) {
+    copy_borrowed();
+    return written;
+  }
+  written_ = written_ + std::ssize(bytes);
   gathered_.clear();
+  borrowed_ = {};
   return caf::unit;
 }
 

@@ -33,6 +33,9 @@ public:
   /// Appends whole records and returns where they stand, to be stamped; valid until the next call.
   /// Pre: there is room.
   std::span<std::uint8_t> append(std::span<const std::uint8_t> records);
+  /// The same without a copy, for records that need no stamp. They must stay where they are until
+  /// the next `write_out`.
+  void append_borrowed(std::span<const std::uint8_t> records);
   /// Takes the last `bytes` back. Pre: they were appended by the last call.
   void drop_last(std::size_t bytes);
   /// Whether so much has gathered that it should be written.
@@ -41,10 +44,13 @@ public:
   caf::expected<void> write_out();
 
 private:
+  void copy_borrowed();
+
   segmented_log& log_;
   log_position end_;
   log_position written_;
-  std::vector<std::uint8_t> gathered_; // from written_ to end_
+  std::vector<std::uint8_t> gathered_;     // from written_ to end_
+  std::span<const std::uint8_t> borrowed_; // in its place
 };
 
 } // namespace cafmq

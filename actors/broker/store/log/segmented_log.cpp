@@ -16,7 +16,8 @@ caf::expected<void> segmented_log::load() {
     auto first = segment_offset(i->name);
     if (!first) continue;
     auto path = path_of(*first);
-    if (i->size == 0 && i + 1 == listed->end()) { // created and not yet sized when the process died
+    // It was made ahead, and its size has not reached the disk.
+    if (std::all_of(i, listed->end(), [](const auto& one) { return one.size == 0; })) {
       if (auto removed = directory_.remove(path); !removed) return removed.error();
       continue;
     }
@@ -46,10 +47,38 @@ log_position segmented_log::capacity() const {
   return {segments_.empty() ? 0 : segments_.back().first + segment_bytes_};
 }
 
-caf::expected<void> segmented_log::add_segment(log_position start) {
-  auto first = segments_.empty() ? start.value : capacity().value;
-  auto file = directory_.create(path_of(first), segment_bytes_);
+bool segmented_log::ask_for_next(log_position end) {
+  const auto next = capacity();
+  return !empty() && next - end <= segment_bytes_ / 2
+         && next_wanted_.exchange(next.value) != next.value;
+}
+
+void segmented_log::make_next() {
+  const std::lock_guard lock{next_mutex_};
+  const auto wanted = next_wanted_.load();
+  if (wanted < 0 || wanted == next_made_) return;
+  next_made_ = wanted;
+  is_next_named_ = static_cast<bool>(directory_.create(path_of(wanted), 0));
+}
+
+caf::expected<void> segmented_log::drop_next() {
+  const std::lock_guard lock{next_mutex_};
+  next_wanted_ = -1;
+  is_next_named_ = false;
+  if (next_made_ < 0) return caf::unit;
+  auto removed = directory_.remove(path_of(next_made_));
+  if (removed) next_made_ = -1;
+  return removed;
+}
+
+caf::expected<void> segmented_log::add_segment(log_position start, naming name) {
+  const auto first = segments_.empty() ? start.value : capacity().value;
+  const std::lock_guard lock{next_mutex_};
+  next_wanted_ = -1;
+  if (is_next_named_ && next_made_ == first) name = naming::by_next_sync; // which need not come
+  auto file = directory_.create(path_of(first), segment_bytes_, name);
   if (!file) return file.error();
+  next_made_ = -1;
   if (auto appended = append_segment(first, std::move(*file)); !appended) return appended;
   publish();
   return caf::unit;
@@ -105,6 +134,7 @@ void segmented_log::release_flusher_files(log_position synced) {
 }
 
 caf::expected<void> segmented_log::truncate(log_position end) {
+  if (auto dropped = drop_next(); !dropped) return dropped;
   while (!segments_.empty() && segments_.back().first >= end.value) {
     if (segments_.back().first == end.value && segments_.size() == 1) break;
     if (auto removed = directory_.remove(path_of(segments_.back().first)); !removed)
@@ -117,6 +147,7 @@ caf::expected<void> segmented_log::truncate(log_position end) {
 }
 
 caf::expected<void> segmented_log::clear() {
+  if (auto dropped = drop_next(); !dropped) return dropped;
   while (!segments_.empty()) { // the newest first: what a crash leaves is a log that ends earlier
     if (auto removed = directory_.remove(path_of(segments_.back().first)); !removed) return removed;
     segments_.pop_back();
@@ -126,14 +157,26 @@ caf::expected<void> segmented_log::clear() {
 }
 
 caf::expected<void> segmented_log::remove_oldest(std::size_t count) {
-  assert(count < segments_.size());
   for (; count > 0; --count) {
-    if (auto removed = directory_.remove(path_of(segments_.front().first)); !removed)
-      return removed;
-    segments_.erase(segments_.begin());
-    publish(); // readers that still hold the file keep it until they are done
+    if (auto removed = remove_file(begin()); !removed) return removed;
+    forget_oldest(1);
   }
   return caf::unit;
+}
+
+caf::expected<void> segmented_log::remove_file(log_position first) const {
+  return directory_.remove(path_of(first.value));
+}
+
+/// Readers that still hold a file keep it until they are done.
+std::vector<store_file_ptr> segmented_log::forget_oldest(std::size_t count) {
+  assert(count < segments_.size());
+  std::vector<store_file_ptr> files;
+  for (std::size_t i = 0; i < count; ++i)
+    files.push_back(std::move(segments_[i].file));
+  segments_.erase(segments_.begin(), segments_.begin() + std::ssize(files));
+  publish();
+  return files;
 }
 
 segmented_log::reading segmented_log::read(log_position at) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <caf/expected.hpp>
 #include <memory>
 #include <mutex>
@@ -32,7 +33,14 @@ public:
   wall_time_ms modified_at(std::size_t index) const { return segments_[index].file->modified_at(); }
 
   /// Adds the file behind the last, or the first at `start`.
-  caf::expected<void> add_segment(log_position start = {});
+  caf::expected<void> add_segment(log_position start = {}, naming name = naming::now);
+  /// True once for each file, when `end` has passed its middle: `make_next` should run.
+  bool ask_for_next(log_position end);
+  /// For any thread: creates the next file, empty, and syncs its name, which `add_segment` then
+  /// need not wait for.
+  void make_next();
+  /// Removes that file. Error: io_error.
+  caf::expected<void> drop_next();
   /// Pre: the bytes lie within one file that exists.
   caf::expected<void> write(log_position at, std::span<const std::uint8_t> bytes);
   /// Files that hold any of `from`..`to`; none when that is empty.
@@ -50,6 +58,9 @@ public:
   caf::expected<void> clear();
   /// Removes the `count` oldest files. Pre: at least one is left.
   caf::expected<void> remove_oldest(std::size_t count);
+  /// The same in two steps: any thread removes a file, and the writer then closes what is returned.
+  caf::expected<void> remove_file(log_position first) const;
+  std::vector<store_file_ptr> forget_oldest(std::size_t count);
 
   /// For any thread: the bytes from `at` to the end of their file, and the object that keeps them
   /// valid; empty when the file is gone.
@@ -80,7 +91,11 @@ private:
   store_directory& directory_;
   std::string folder_;
   std::int64_t segment_bytes_;
-  segment_list segments_; // the writer's
+  segment_list segments_;                     // the writer's
+  std::atomic<std::int64_t> next_wanted_{-1}; // where the file to be made ahead begins; -1: none
+  std::mutex next_mutex_;                     // held while it is made; guards the next two
+  std::int64_t next_made_ = -1;               // its file may exist
+  bool is_next_named_ = false;                // on the disk
   mutable std::mutex mutex_;
   std::shared_ptr<const segment_list> published_ = std::make_shared<segment_list>();
   /// The segment that `written` has looked at last: the system is asked once, not for each record.

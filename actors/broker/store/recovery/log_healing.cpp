@@ -103,7 +103,6 @@ caf::expected<void> extend_front(const store_contents& contents, stored_queue& q
     front.insert(front.end(), static_cast<std::size_t>(lost), redispatch::lost_unit(*gap));
   }
   if (next < behind) return caf::unit; // the offsets have begun anew since
-  queue.dirty = true;
   return units.prepend(front);
 }
 
@@ -123,7 +122,6 @@ caf::expected<void> correct_unit(store_contents& contents, const record_view& re
   auto& units = queue->units;
   if (record.offset < units.min()) return extend_front(contents, *queue, record, place.unit);
   if (record.offset < units.max()) {
-    queue->dirty = true;
     return units.replace(record.offset, place.unit);
   }
   if (units.end_position() > record.position) return caf::unit;
@@ -138,7 +136,6 @@ caf::expected<void> correct_unit(store_contents& contents, const record_view& re
   units.append(record.offset, place.unit);
   if (is_confirmed && units.shown_max() < units.max()) units.show_until(units.max());
   queue->next = record.offset + 1;
-  queue->dirty = true;
   return caf::unit;
 }
 

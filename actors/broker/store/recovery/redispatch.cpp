@@ -84,10 +84,9 @@ caf::expected<bool> redispatch::drop_lost(const store_contents& contents, stored
 void redispatch::append(stored_queue& queue, queue_offset offset, const queue_unit& unit) {
   queue.units.append(offset, unit);
   queue.next = offset + 1;
-  queue.dirty = true;
   // What a full disk does not take stays in memory; the first flush tries again and tells.
-  if (queue.units.unwritten() % unwritten_units_max == 0)
-    static_cast<void>(queue.units.write_out());
+  constexpr std::size_t units_per_write = 4096;
+  if (queue.units.unwritten() % units_per_write == 0) static_cast<void>(queue.units.write_out());
 }
 
 } // namespace cafmq

@@ -287,7 +287,6 @@ caf::expected<void> restore_expired_queues(store_contents& contents,
     const auto queue = contents.queues.find_or_add(name.topic.value, name.id);
     if (queue->units.max() >= end || queue->units.end_position() > contents.log.begin()) continue;
     if (auto begun = queue->units.begin_at(end); !begun) return begun;
-    queue->dirty = true;
   }
   return caf::unit;
 }

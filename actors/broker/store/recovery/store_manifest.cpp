@@ -131,12 +131,16 @@ std::optional<store_manifest> read_manifest(std::string_view text) {
 caf::expected<void> manifest_file::save(const store_manifest& manifest, std::int64_t version) {
   const std::lock_guard lock{mutex_};
   if (version < saved_version_) return caf::unit;
-  saved_version_ = version;
-  return directory_.write_small(manifest_path, write_manifest(manifest));
+  auto written = directory_.write_small(manifest_path, write_manifest(manifest));
+  if (written) saved_version_ = version;
+  return written;
 }
 
-caf::expected<void> manifest_file::save_or_remove(const store_manifest& manifest) {
-  if (save(manifest, next_version())) return caf::unit;
+caf::expected<void> manifest_file::save_or_remove(const store_manifest& manifest,
+                                                  std::int64_t version) {
+  if (save(manifest, version)) return caf::unit;
+  const std::lock_guard lock{mutex_};
+  saved_version_ = std::max(saved_version_, version);
   return directory_.remove(manifest_path);
 }
 

@@ -83,7 +83,7 @@ std::string write_manifest(const store_manifest& manifest);
 /// nullopt if the text is damaged. Unknown keywords are ignored.
 std::optional<store_manifest> read_manifest(std::string_view text);
 
-/// The file. The writer of the store and its flusher both save it; the later version wins.
+/// The file. Several threads of the store save it; the later version wins.
 class manifest_file {
 public:
   explicit manifest_file(store_directory& directory) : directory_(directory) {}
@@ -94,7 +94,10 @@ public:
   caf::expected<void> save(const store_manifest& manifest, std::int64_t version);
   /// For a manifest that promises less than the file does: if it cannot be written, the file is
   /// removed. Error: io_error.
-  caf::expected<void> save_or_remove(const store_manifest& manifest);
+  caf::expected<void> save_or_remove(const store_manifest& manifest, std::int64_t version);
+  caf::expected<void> save_or_remove(const store_manifest& manifest) {
+    return save_or_remove(manifest, next_version());
+  }
 
 private:
   store_directory& directory_;

@@ -321,7 +321,6 @@ caf::expected<std::optional<recovered_store>> rebuild(store_contents& contents,
   for (const auto& [queue, offset] : expired_ends) {
     if (queue->units.max() >= offset) continue;
     if (auto begun = queue->units.begin_at(offset); !begun) return begun.error();
-    queue->dirty = true; // its file is to be synced
   }
   walk.restore_ends(former);
   return walked;
@@ -425,6 +424,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   for (const auto& queue : contents.queues.all()) {
     if (auto cut = queue->units.truncate(result->end); !cut) return cut.error();
     if (auto expired = queue->units.expire(contents.log.begin()); !expired) return expired.error();
+    if (auto removed = queue->units.remove_expired_files(); !removed) return removed.error();
     queue->next = queue->units.max();
     queue->units.rest();
   }

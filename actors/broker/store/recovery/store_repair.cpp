@@ -118,7 +118,7 @@ bool store_repair::write_derived_again() {
 
 bool store_repair::write_out_all() {
   for (const auto& queue : contents_.queues.all())
-    if (queue->dirty && !queue->units.write_out()) return false;
+    if (!queue->units.write_out()) return false;
   if (contents_.light && !contents_.light->write_if_due()) return false;
   return static_cast<bool>(contents_.index.write_out());
 }

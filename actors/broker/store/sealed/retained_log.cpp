@@ -130,28 +130,39 @@ caf::expected<retained_change> retained_log::write(log_position begin, log_posit
   return retained_change{begin, end, std::move(*file)};
 }
 
-caf::expected<void> retained_log::install(const retained_change& change) {
-  if (!change.file) return remove_between(change.begin, change.end);
+std::vector<std::string> retained_log::replace(const retained_change& change) {
+  if (!change.file) return hide_between(change.begin, change.end);
   std::erase_if(files_, [&](const auto& one) { return one->begin() == change.begin; });
   files_.insert(std::ranges::upper_bound(files_, change.begin, {}, &retained_file::begin),
                 change.file);
-  return remove_between(change.begin + 1, change.end);
+  return hide_between(change.begin + 1, change.end);
+}
+
+caf::expected<void> retained_log::install(const retained_change& change) {
+  return remove(replace(change));
 }
 
 caf::expected<void> retained_log::remove_from(log_position position) {
-  return remove_between(position, {INT64_MAX});
+  return remove(hide_between(position, {INT64_MAX}));
 }
 
 /// Readers lose the files also if they cannot be deleted, so that they never see a record twice.
-caf::expected<void> retained_log::remove_between(log_position begin, log_position end) {
-  caf::expected<void> result = caf::unit;
+std::vector<std::string> retained_log::hide_between(log_position begin, log_position end) {
+  std::vector<std::string> paths;
   std::erase_if(files_, [&](const auto& one) {
     if (one->begin() < begin || one->begin() >= end) return false;
-    if (auto removed = directory_.remove(path_of(one->begin())); !removed) result = removed;
+    paths.push_back(path_of(one->begin()));
     return true;
   });
-  has_stray_files_ |= !result;
   publish();
+  return paths;
+}
+
+caf::expected<void> retained_log::remove(const std::vector<std::string>& paths) {
+  caf::expected<void> result = caf::unit;
+  for (const auto& path : paths)
+    if (auto removed = directory_.remove(path); !removed) result = removed;
+  has_stray_files_ |= !result;
   return result;
 }
 

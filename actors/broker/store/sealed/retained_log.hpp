@@ -81,10 +81,14 @@ public:
   /// the others of its range. Error: io_error; a crash leaves either version.
   caf::expected<retained_change> write(log_position begin, log_position end,
                                        const retained_file_writer& contents) const;
-  /// Shows it to readers, and removes the other files that begin in its range. Error: io_error.
+  /// Shows it to readers in place of the other files that begin in its range. Returns their paths,
+  /// to be removed.
+  std::vector<std::string> replace(const retained_change& change);
+  /// The same, and removes them. Error: io_error.
   caf::expected<void> install(const retained_change& change);
   /// Whether a file could not be removed, so that the next start may find its records again.
   bool has_stray_files() const { return has_stray_files_; }
+  void note_stray_files() { has_stray_files_ = true; }
   /// Removes the files that begin at or after `position`. Error: io_error.
   caf::expected<void> remove_from(log_position position);
   /// Hides the records of these topics.
@@ -93,7 +97,8 @@ public:
   static std::string path_of(log_position begin);
 
 private:
-  caf::expected<void> remove_between(log_position begin, log_position end);
+  std::vector<std::string> hide_between(log_position begin, log_position end);
+  caf::expected<void> remove(const std::vector<std::string>& paths);
   void publish();
 
   store_directory& directory_;

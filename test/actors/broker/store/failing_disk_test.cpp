@@ -186,7 +186,7 @@ TEST_CASE("L4: a quiet queue that was made anew survives a crash, though a busy 
     stage s;
     s.send(batch_of("orders", 1, {"quiet"}));
     // So many that remaking the queue leaves none of them in memory.
-    const auto busy = static_cast<int>(2 * unwritten_units_max);
+    const auto busy = 2 * 4096;
     send_for_a_while(s, 0, busy);
     s.flush(true);
     if (clean_stop) REQUIRE(s.store->close());
@@ -314,9 +314,10 @@ TEST_CASE("L9: retention that a disk refuses in part is completed by the next ro
   CHECK_FALSE(s.store->clean(s.now, 4));
   const auto begin = s.store->begin();
   CHECK(begin.value > 0);
-  CHECK(s.store->view()->bounds({{"orders"}, {0}}).min.value == 0); // not reached
+  const auto files_left = s.directory.files("consumequeue/bills/0")->size();
   s.directory.now.removals_fail_below = {};
   REQUIRE(s.store->clean(s.now, 4));
+  CHECK(s.directory.files("consumequeue/bills/0")->size() < files_left);
   CHECK(s.store->begin() == begin);
   const auto min = s.store->view()->bounds({{"orders"}, {0}}).min.value;
   CHECK(min > 0);

@@ -252,7 +252,7 @@ disk_image crashed_store(bool written) {
   store_batch(*store, second_queue, 1, 200);
   store_batch(*store, first_queue, 2, 10);
   CHECK(store->end().value > 2 * segment_bytes);
-  if (written) store->start_flush(true);
+  if (written) REQUIRE(sync(store->start_flush(true)));
   return take_image(disk);
 }
 

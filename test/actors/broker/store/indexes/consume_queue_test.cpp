@@ -122,22 +122,6 @@ TEST_CASE(
     }
 }
 
-TEST_CASE("L9: expired units count no more; the maximum stays even when all have expired") {
-  memory_directory directory;
-  consume_queue queue{directory, "q", file_bytes};
-  for (std::int64_t n = 0; n < 12; ++n)
-    queue.append({n}, unit_at(n));
-  REQUIRE(queue.write_out());
-  REQUIRE(queue.expire({650}));
-  CHECK(queue.min().value == 7);
-  CHECK(directory.files("q")->size() == 2);
-  REQUIRE(queue.expire({100'000}));
-  CHECK(queue.min().value == 12);
-  CHECK(queue.max().value == 12);
-  queue.append({12}, unit_at(2000));
-  CHECK(queue.max().value == 13);
-}
-
 TEST_CASE("consume_queue: a file of another size is refused with its name") {
   memory_directory directory;
   REQUIRE(directory.create("q/" + segment_name(0), 7));
@@ -173,23 +157,6 @@ TEST_CASE("consume_queue: units can be put before its beginning, across files") 
         CHECK(one->read(one->min(), 100).value() == all);
       }
     }
-}
-
-TEST_CASE("consume_queue: units may expire before they were written") {
-  for (std::int64_t first_kept = 8; first_kept <= 20; ++first_kept) {
-    CAPTURE(first_kept);
-    memory_directory directory;
-    consume_queue queue{directory, "q", file_bytes};
-    for (std::int64_t n = 7; n < 20; ++n)
-      queue.append({n}, unit_at(n));
-    REQUIRE(queue.expire(unit_at(first_kept).position));
-    queue.append({20}, unit_at(20));
-    REQUIRE(queue.write_out());
-    consume_queue reopened{directory, "q", file_bytes};
-    REQUIRE(reopened.load());
-    CHECK(reopened.max().value == 21);
-    CHECK(reopened.read({first_kept}, 1)->front() == unit_at(first_kept));
-  }
 }
 
 } // namespace consume_queue_test

@@ -35,21 +35,27 @@ TEST_CASE(
   check(true);
 }
 
-TEST_CASE(
-  "sealed catalog: another thread may close deleted segments, unless the disk is nearly full") {
-  retention_stage stage;
-  stage.fill();
-  stage.now += 4 * day_ms;
-  stage.flush(true);
-  REQUIRE(stage.store->begin_clean(stage.now, 4, {}, {}) != nullptr);
-  stage.store->run_clean();
-  const auto files = stage.store->files_to_close_later();
-  stage.directory.now.used_percent = 85;
-  CHECK(stage.store->files_to_close_later().empty());
-  REQUIRE(stage.store->finish_clean({}));
-  CHECK(stage.store->cleaned().segments == 1);
-  REQUIRE(files.size() == 1);
-  CHECK(files[0].use_count() == 1);
+TEST_CASE("sealed catalog: another thread may delete segments, unless the disk is nearly full") {
+  for (const int used_percent : {10, 85}) {
+    retention_stage stage;
+    stage.fill();
+    stage.now += 4 * day_ms;
+    stage.flush(true);
+    REQUIRE(stage.store->begin_clean(stage.now, 4, {}, {}) != nullptr);
+    stage.store->run_clean();
+    stage.directory.now.used_percent = used_percent;
+    const auto before = stage.directory.files("commitlog")->size();
+    const auto removal = stage.store->begin_removal({});
+    CHECK(stage.directory.files("commitlog")->size() == before);
+    REQUIRE((removal != nullptr) == (used_percent == 10));
+    if (removal) {
+      removal();
+      CHECK(stage.directory.files("commitlog")->size() == before - 1);
+    }
+    REQUIRE(stage.store->finish_clean({}));
+    CHECK(stage.store->cleaned().segments == 1);
+    CHECK(stage.directory.files("commitlog")->size() == before - 1);
+  }
 }
 
 } // namespace cafmq::sealed_catalog_test

@@ -1,0 +1,235 @@
+#include <algorithm>
+#include <array>
+
+#include "actors/broker/store/indexes/key_index.hpp"
+#include "actors/broker/store/indexes/key_index_format.hpp"
+#include "messages/codec/big_endian.hpp"
+
+// One file of the key index, and its chains of entries.
+
+namespace cafmq {
+
+namespace {
+
+using index_format::decode_entry;
+using index_format::entry_at;
+using index_format::entry_bytes;
+using index_format::header_bytes;
+using index_format::slot_bytes;
+using index_format::slots_per_page;
+
+/// Entries that gather in memory before they are written.
+constexpr std::size_t entries_worth_writing = 8192;
+constexpr std::int32_t entries_per_read = 65'536;
+
+caf::expected<std::int32_t> read_slot(const store_file& file, std::int32_t slot) {
+  std::array<std::uint8_t, slot_bytes> bytes;
+  if (auto done = file.read(header_bytes + slot_bytes * slot, bytes); !done) return done.error();
+  return load_big_endian<std::int32_t>(bytes.data());
+}
+
+/// False when nothing older in the chain is asked for.
+bool take(const index_chain::entry& e, wall_time_ms begin_time, const index_query& query,
+          std::vector<log_position>& found) {
+  if (--query.steps_left < 0 || e.seconds < 0) return false;
+  // The stored time is cut to seconds, so that an entry may be up to a second newer than it says.
+  auto time = begin_time + e.seconds * 1000ll;
+  if (time + 999 < query.begin) return false;
+  if (e.hash == query.hash && time <= query.end) found.push_back({e.position});
+  return found.size() < query.count_max;
+}
+
+} // namespace
+
+caf::expected<void> index_chain::find(const index_query& query,
+                                      std::vector<log_position>& found) const {
+  for (const auto& e : unwritten)
+    if (!take(e, begin_time, query, found)) return caf::unit;
+  auto number = newest.value_or(0);
+  if (!newest) {
+    auto stored = read_slot(*file, slot);
+    if (!stored) return stored.error();
+    number = *stored;
+  }
+  while (number > 0 && number < written) {
+    std::array<std::uint8_t, entry_bytes> bytes;
+    if (auto done = file->read(entry_at(config, number), bytes); !done) return done.error();
+    auto e = decode_entry(bytes.data());
+    if (!take(e, begin_time, query, found) || e.older >= number) break;
+    number = e.older;
+  }
+  return caf::unit;
+}
+
+index_file::index_file(store_file_ptr file, const key_index_config& config)
+    : file_(std::move(file)), config_(config) {}
+
+caf::expected<void> index_file::load_header() {
+  std::array<std::uint8_t, header_bytes> bytes;
+  if (auto done = file_->read(0, bytes); !done) return done.error();
+  begin_time_ = load_big_endian<std::int64_t>(bytes.data());
+  end_time_ = load_big_endian<std::int64_t>(bytes.data() + 8);
+  begin_position_ = load_big_endian<std::int64_t>(bytes.data() + 16);
+  end_position_ = load_big_endian<std::int64_t>(bytes.data() + 24);
+  used_slots_ = load_big_endian<std::int32_t>(bytes.data() + 32);
+  count_ = std::clamp(load_big_endian<std::int32_t>(bytes.data() + 36), 1, config_.entries);
+  written_ = count_;
+  return caf::unit;
+}
+
+void index_file::make_slots() {
+  slots_.reset(static_cast<std::int32_t*>(
+    std::calloc(static_cast<std::size_t>(config_.slots), sizeof(std::int32_t))));
+  dirty_pages_.assign(static_cast<std::size_t>(config_.slots / slots_per_page + 1), false);
+}
+
+caf::expected<void> index_file::load_slots() {
+  make_slots();
+  std::vector<std::uint8_t> page(slots_per_page * slot_bytes);
+  for (std::int32_t first = 0; first < config_.slots; first += slots_per_page) {
+    auto count = std::min(slots_per_page, config_.slots - first);
+    auto bytes = std::span{page}.first(static_cast<std::size_t>(count * slot_bytes));
+    if (auto done = file_->read(header_bytes + slot_bytes * first, bytes); !done)
+      return done.error();
+    for (std::int32_t i = 0; i < count; ++i)
+      if (auto number = load_big_endian<std::int32_t>(page.data() + i * slot_bytes);
+          number > 0 && number < count_)
+        slots_[static_cast<std::size_t>(first + i)] = number;
+  }
+  return caf::unit;
+}
+
+void index_file::set_slot(std::int32_t slot, std::int32_t number) {
+  auto& newest = slots_[static_cast<std::size_t>(slot)];
+  if (newest == 0) ++used_slots_;
+  newest = number;
+  dirty_pages_[static_cast<std::size_t>(slot / slots_per_page)] = true;
+}
+
+void index_file::put(std::int32_t hash, log_position position, wall_time_ms store_time) {
+  if (!slots_) make_slots();
+  if (count_ == 1) {
+    begin_time_ = store_time;
+    begin_position_ = position.value;
+  }
+  auto slot = hash % config_.slots;
+  auto seconds =
+    begin_time_ > 0 ? std::clamp<std::int64_t>((store_time - begin_time_) / 1000, 0, INT32_MAX) : 0;
+  tail_.push_back({hash, position.value, static_cast<std::int32_t>(seconds),
+                   slots_[static_cast<std::size_t>(slot)]});
+  set_slot(slot, count_);
+  ++count_;
+  end_time_ = store_time;
+  end_position_ = position.value;
+}
+
+void index_file::expect(std::int32_t hash) const {
+  if (slots_) __builtin_prefetch(&slots_[static_cast<std::size_t>(hash % config_.slots)], 1);
+}
+
+caf::expected<void> index_file::write_entries() {
+  if (tail_.empty()) return caf::unit;
+  std::vector<std::uint8_t> bytes(tail_.size() * entry_bytes);
+  auto* to = bytes.data();
+  for (const auto& e : tail_) {
+    store_big_endian(to, e.hash);
+    store_big_endian(to + 4, e.position);
+    store_big_endian(to + 12, e.seconds);
+    store_big_endian(to + 16, e.older);
+    to += entry_bytes;
+  }
+  if (auto done = file_->write(entry_at(config_, written_), bytes); !done) return done.error();
+  written_ = count_;
+  tail_.clear();
+  return caf::unit;
+}
+
+caf::expected<void> index_file::write_many_entries() {
+  return tail_.size() < entries_worth_writing ? caf::unit : write_entries();
+}
+
+std::vector<std::uint8_t> index_file::take_page(std::size_t& page) {
+  while (page < dirty_pages_.size() && !dirty_pages_[page])
+    ++page;
+  if (page == dirty_pages_.size()) return {};
+  dirty_pages_[page] = false;
+  const auto first = static_cast<std::int32_t>(page) * slots_per_page;
+  const auto count = std::min(slots_per_page, config_.slots - first);
+  std::vector<std::uint8_t> bytes(static_cast<std::size_t>(count * slot_bytes));
+  for (std::int32_t i = 0; i < count; ++i)
+    store_big_endian(bytes.data() + i * slot_bytes, slots_[static_cast<std::size_t>(first + i)]);
+  return bytes;
+}
+
+std::vector<std::uint8_t> index_file::header() const {
+  std::vector<std::uint8_t> header(header_bytes);
+  store_big_endian(header.data(), begin_time_);
+  store_big_endian(header.data() + 8, end_time_);
+  store_big_endian(header.data() + 16, begin_position_);
+  store_big_endian(header.data() + 24, end_position_);
+  store_big_endian(header.data() + 32, used_slots_);
+  store_big_endian(header.data() + 36, count_);
+  return header;
+}
+
+caf::expected<index_chain> index_file::chain(std::int32_t hash) const {
+  index_chain result;
+  result.file = file_;
+  result.config = config_;
+  result.begin_time = begin_time_;
+  result.slot = hash % config_.slots;
+  result.written = written_;
+  if (slots_) {
+    auto number = slots_[static_cast<std::size_t>(result.slot)];
+    while (number >= written_) {
+      result.unwritten.push_back(tail_[static_cast<std::size_t>(number - written_)]);
+      number = result.unwritten.back().older;
+    }
+    result.newest = number;
+  } else if (room() > 0) { // only the slots of a full file stay as they are
+    auto newest = read_slot(*file_, result.slot);
+    if (!newest) return newest.error();
+    result.newest = *newest;
+  }
+  return result;
+}
+
+caf::expected<void> index_file::truncate(log_position end) {
+  if (auto written = write_entries(); !written) return written; // so that all are in the file
+  make_slots();
+  used_slots_ = 0;
+  dirty_pages_.assign(dirty_pages_.size(), true);
+  auto kept = count_;
+  end_position_ = 0;
+  const auto is_in_order = [&](const index_chain::entry& one) {
+    return one.position >= end_position_ && one.position < end.value;
+  };
+  std::vector<std::uint8_t> bytes;
+  for (std::int32_t first = 1; first < kept; first += entries_per_read) {
+    const auto count = std::min(entries_per_read, kept - first);
+    bytes.resize(static_cast<std::size_t>(std::min(count + 1, kept - first) * entry_bytes));
+    if (auto done = file_->read(entry_at(config_, first), bytes); !done) return done.error();
+    for (std::int32_t i = 0; i < count && kept == count_; ++i) {
+      const auto e = decode_entry(bytes.data() + i * entry_bytes);
+      const auto next = first + i + 1 < kept ? decode_entry(bytes.data() + (i + 1) * entry_bytes)
+                                             : index_chain::entry{};
+      // A single corrupt position is left to the scan.
+      const bool is_outlier = e.hash != 0 && next.hash != 0 && is_in_order(next)
+                              && (!is_in_order(e) || next.position < e.position);
+      // A power cut may have taken entries and left others behind them.
+      if (!is_outlier && !is_in_order(e)) {
+        kept = first + i;
+        break;
+      }
+      set_slot(index_format::slot_of(config_, e.hash), first + i);
+      if (is_outlier) continue;
+      end_position_ = e.position;
+      end_time_ = begin_time_ + e.seconds * 1000ll;
+    }
+  }
+  count_ = written_ = kept;
+  if (count_ == 1) begin_time_ = end_time_ = begin_position_ = end_position_ = 0;
+  return caf::unit;
+}
+
+} // namespace cafmq
