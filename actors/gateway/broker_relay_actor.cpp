@@ -175,10 +175,9 @@ void broker_relay::find_link(const broker_route& broker, const std::string& addr
     // Whoever waits for the users holds an attempt, and so the link.
     links_[address]->port.follow_users(
       [this, weak = std::weak_ptr{links_[address]}](const auto& done, const on_error& failed) {
-        const auto link = weak.lock();
-        link->awaiting_users.emplace_back(
-          [=](const caf::error& why) { why ? failed(why) : done(weak.lock()->users.rules); });
-        fetch_rules(link);
+        await_users(weak.lock(), [=](const caf::error& why) {
+          why ? failed(why) : done(weak.lock()->users.rules);
+        });
       });
     fetch_terms(links_[address]);
   };
@@ -264,11 +263,9 @@ void broker_relay::start(std::uint64_t id) {
   }
   request.link = link->second;
   if (!link->second->may_have_users) return run(id, ++request.tries);
-  link->second->awaiting_users.emplace_back(
-    [this, id, number = ++request.tries](const caf::error& why) {
-      why ? fail_try(id, number, why) : run(id, number);
-    });
-  fetch_rules(link->second);
+  await_users(link->second, [this, id, number = ++request.tries](const caf::error& why) {
+    why ? fail_try(id, number, why) : run(id, number);
+  });
 }
 
 void broker_relay::start_held() {
@@ -295,6 +292,13 @@ void broker_relay::remind() {
 }
 
 void broker_relay::wake() {
+  if (std::exchange(is_flush_due_, false)) {
+    std::vector<std::shared_ptr<relay_link>> awaited; // a callback may change `links_`
+    for (const auto& known : links_)
+      if (known.second && !known.second->awaiting_users.empty()) awaited.push_back(known.second);
+    for (const auto& link : awaited)
+      serve_awaiting(link);
+  }
   const auto time = now();
   if (time < reminder_) return;
   reminder_ = time_point::max();
@@ -330,9 +334,17 @@ void broker_relay::fail_try(std::uint64_t id, std::uint32_t number, const caf::e
 
 // -- users ----------------------------------------------------------------------------------------
 
-void broker_relay::fetch_rules(const std::shared_ptr<relay_link>& link) {
+/// Not at once, so that what arrives together goes to the broker together.
+void broker_relay::await_users(const std::shared_ptr<relay_link>& link, on_error then) {
+  link->awaiting_users.push_back(std::move(then));
+  const auto current = links_.find(link->address);
+  if (current == links_.end() || current->second != link) return serve_awaiting(link);
+  if (!std::exchange(is_flush_due_, true))
+    session_->eq_impl(caf::make_message_id(), nullptr, session_->context(), relay_due{});
+}
+
+void broker_relay::serve_awaiting(const std::shared_ptr<relay_link>& link) {
   if (link->awaiting_users.empty() || std::exchange(link->is_fetching_users, true)) return;
-  const auto known = link->users.rules ? link->users : *parts_.last_rules;
   const auto go_on = [this, link,
                       waiting = std::exchange(link->awaiting_users, {})](const caf::error& why) {
     link->acks.emplace();
@@ -342,20 +354,30 @@ void broker_relay::fetch_rules(const std::shared_ptr<relay_link>& link) {
     link->acks.reset();
     link->sends.flush();
     link->is_fetching_users = false;
-    fetch_rules(link);
-  };
-  const auto take = [=, this](const access_answer& answer) {
-    const auto& last = *parts_.last_rules;
-    const auto found = rules_in(answer, answer.remark == last.digest ? last : known);
-    if (found) *parts_.last_rules = link->users = *found;
-    go_on(found ? caf::error{} : found.error());
+    serve_awaiting(link);
   };
   if (!link->may_have_users) return go_on({});
+  // A link fetches once in any case: the lease may be from a former run of its broker.
+  const auto* leased = link->users.rules ? parts_.users->find(link->address, now()) : nullptr;
+  if (leased == nullptr) return fetch_rules(link, go_on);
+  link->users = *leased;
+  if (parts_.users->claim_renewal(link->address, now()))
+    fetch_rules(link, [](const caf::error&) {});
+  go_on({});
+}
+
+void broker_relay::fetch_rules(const std::shared_ptr<relay_link>& link, const on_error& done) {
+  const auto known = link->users.rules ? link->users : parts_.users->last();
+  const auto take = [=, this, asked = now()](const access_answer& answer) {
+    const auto found = parts_.users->take(link->address, answer, known, asked);
+    if (found) link->users = *found;
+    done(found ? caf::error{} : found.error());
+  };
   make_request(session_, link->broker, caf::infinite, ask_for_rules(known))
     .then(take, [=](const caf::error& why) {
-      if (code_of(why) != errc::no_permission) return go_on(why);
+      if (code_of(why) != errc::no_permission) return done(why);
       link->may_have_users = false; // until it is started again
-      go_on({});
+      done({});
     });
 }
 

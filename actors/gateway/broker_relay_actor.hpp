@@ -10,11 +10,11 @@
 
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/caller.hpp"
+#include "actors/gateway/leased_rules.hpp"
 #include "actors/gateway/memory_budget.hpp"
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/request_table.hpp"
 #include "actors/gateway/send_preparation.hpp"
-#include "actors/security/shared_rules.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::gateway {
@@ -101,8 +101,7 @@ struct relay_request {
 struct relay_parts {
   name_server_handle name_server; ///< of this process
   session_facts client;           ///< without the broker's part
-  /// What any session of this thread has fetched last, so that they share one copy.
-  std::shared_ptr<shared_rules> last_rules;
+  std::shared_ptr<leased_rules> users;
   std::function<void(const topic_name&)> route_changed;
   client_transport transport = client_transport::clear_text;
   std::shared_ptr<memory_account> memory{};
@@ -173,7 +172,9 @@ private:
   void fail_try(std::uint64_t id, std::uint32_t number, const caf::error& why);
   void find_link(const broker_route& broker, const std::string& address);
   void fetch_terms(const std::shared_ptr<relay_link>& link);
-  void fetch_rules(const std::shared_ptr<relay_link>& link);
+  void await_users(const std::shared_ptr<relay_link>& link, on_error then);
+  void serve_awaiting(const std::shared_ptr<relay_link>& link);
+  void fetch_rules(const std::shared_ptr<relay_link>& link, const on_error& done);
   void run(std::uint64_t id, std::uint32_t number);
 
   caf::scheduled_actor* session_;
@@ -184,6 +185,7 @@ private:
   request_table<open_request> requests_;
   std::vector<topic_name> unasked_routes_;
   bool is_asking_routes_ = false;
+  bool is_flush_due_ = false;
   std::size_t route_waiters_ = 0;
   memory_lease memory_{parts_.memory};
   time_point reminder_ = time_point::max();

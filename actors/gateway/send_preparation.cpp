@@ -28,24 +28,26 @@ struct wishes {
   bool has_priority = false;
   bool names_delay = false;
   std::string_view light_queues;
+
+  void note(std::string_view name, std::string_view value) {
+    if (name == property::unique_key)
+      unique_key = value;
+    else if (name == property::wait)
+      wait_store = value != "false";
+    else if (name == half_mark)
+      is_half = value == "true";
+    else if (name == light_names_property)
+      light_queues = value;
+    else if (name == property::priority)
+      has_priority = true;
+    else if (name == property::delay || name.starts_with(property::timer_prefix))
+      names_delay = true;
+  }
 };
 
 wishes wishes_of(std::string_view properties) {
   wishes result;
-  for_each_property(properties, [&](std::string_view name, std::string_view value) {
-    if (name == property::unique_key)
-      result.unique_key = value;
-    else if (name == property::wait)
-      result.wait_store = value != "false";
-    else if (name == half_mark)
-      result.is_half = value == "true";
-    else if (name == light_names_property)
-      result.light_queues = value;
-    else if (name == property::priority)
-      result.has_priority = true;
-    else if (name == property::delay || name.starts_with(property::timer_prefix))
-      result.names_delay = true;
-  });
+  for_each_property(properties, [&](auto name, auto value) { result.note(name, value); });
   return result;
 }
 
@@ -57,6 +59,7 @@ struct envelope {
   wall_time_ms now;
   bool is_batch = false;
   bool is_key_copy = false;
+  std::string properties{}; ///< of the current message; its memory serves them all
 };
 
 /// Whether only a broker may set it. A client that forwards a message has it by mistake.
@@ -71,20 +74,26 @@ bool is_reserved(std::string_view name, const envelope& from) {
 }
 
 /// Appends the draft of one message, with what a broker adds to its properties.
-caf::error add_message(const envelope& from, const decoded_message& one, translated_send& result) {
+caf::error add_message(envelope& from, const decoded_message& one, translated_send& result) {
   const auto& [body, own, flag] = one;
-  const auto wanted = wishes_of(own);
+  wishes wanted;
+  std::size_t kept_bytes = 0;
+  for_each_property(own, [&](std::string_view name, std::string_view value) {
+    wanted.note(name, value);
+    if (!is_reserved(name, from)) kept_bytes += property_size(name, value);
+  });
   result.is_plain = result.is_plain && !wanted.has_priority && !wanted.is_half;
   if (const auto delay = wanted.names_delay ? delay_class_of(own, from.now) : not_delayed;
       delay != not_delayed)
     std::get<send_batch>(result.letter).delay = delay;
-  auto properties =
-    properties_without(own, [&](std::string_view name) { return is_reserved(name, from); });
-  std::string key{wanted.unique_key};
-  if (key.empty()) {
-    key = from.keys.next(from.now);
-    append_property(properties, property::unique_key, key);
-  }
+  auto& properties = from.properties;
+  if (kept_bytes == own.size() && own.ends_with(property_end))
+    properties = own;
+  else
+    properties =
+      properties_without(own, [&](std::string_view name) { return is_reserved(name, from); });
+  const auto new_key = wanted.unique_key.empty() ? from.keys.next(from.now) : std::string{};
+  if (!new_key.empty()) append_property(properties, property::unique_key, new_key);
   if (names_light_queue(wanted.light_queues)) {
     result.names_light_queues = true;
     result.is_plain = false; // the store changes its size
@@ -98,7 +107,7 @@ caf::error add_message(const envelope& from, const decoded_message& one, transla
   message.body = body;
   message.properties = properties;
   if (result.drafts.empty())
-    result.sent.unique_key = std::move(key);
+    result.sent.unique_key = new_key.empty() ? wanted.unique_key : new_key;
   else
     result.sent.starts.push_back(static_cast<std::int64_t>(result.drafts.size()));
   encode_draft(result.drafts, message);
@@ -136,8 +145,12 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
   all.common.born_port = facts.client_port;
   all.common.reconsume_times = request.reconsume_times;
 
+  constexpr std::size_t usual_properties_bytes = 256;
+  all.properties.reserve(usual_properties_bytes);
+
   const auto properties = request.message.properties;
   translated_send result;
+  result.sent.starts.reserve(request.batch.size());
   result.sent.queue = request.queue;
   result.sent.born_timestamp = request.born_timestamp;
   result.sent.topic_hash = std::hash<std::string_view>{}(request.topic);

@@ -25,6 +25,7 @@ struct sent_messages {
     starts{}; ///< of the second record and the others, in bytes from the first
   wall_time_ms born_timestamp = 0;
   std::size_t topic_hash = 0;
+  bool is_records = false; ///< the request had `remoting::records_field`
 };
 
 /// What a client changes when it repeats a send.

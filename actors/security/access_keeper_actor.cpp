@@ -6,6 +6,8 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <chrono>
+#include <functional>
+#include <map>
 #include <utility>
 
 #include "actors/security/authorization.hpp"
@@ -22,11 +24,13 @@ namespace cafmq::gateway {
 // Reminders to itself.
 struct look_at_file {}; ///< has plain_acl.yml changed?
 struct exchange_users {};
+struct leases_ended {};
 
 } // namespace cafmq::gateway
 
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::look_at_file)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::exchange_users)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::leases_ended)
 
 namespace cafmq::gateway {
 
@@ -50,10 +54,12 @@ struct keeper_state {
   /// Users whose last change here some broker has not confirmed.
   std::set<std::string> unconfirmed;
   shared_rules shared; ///< what proxies got last
+  granted_leases leases;
+  std::multimap<granted_leases::time_point, std::function<void()>> after_leases;
 };
 
-using keeper_inbox =
-  extended_handle<access_keeper_handle, void(look_at_file), void(exchange_users)>;
+using keeper_inbox = extended_handle<access_keeper_handle, void(look_at_file), void(exchange_users),
+                                     void(leases_ended)>;
 using keeper_pointer = keeper_inbox::stateful_pointer<keeper_state>;
 using answer_promise = caf::typed_response_promise<access_answer>;
 
@@ -66,6 +72,16 @@ std::string listed(const std::vector<std::string>& parts) {
   for (const auto& one : parts)
     result += (result.empty() ? "" : "; ") + one;
   return result;
+}
+
+/// Responds when no proxy uses other users than this broker has now.
+void respond_in_effect(keeper_pointer self, answer_promise promise, access_answer answer) {
+  auto& state = self->state;
+  const auto due = state.leases.stale_until(state.store->desk()->rules());
+  const auto now = self->clock().now();
+  if (due <= now) return static_cast<void>(promise.deliver(std::move(answer)));
+  state.after_leases.emplace(due, [=]() mutable { promise.deliver(answer); });
+  self->delayed_send(self, due - now, leases_ended{});
 }
 
 // -- replication ------------------------------------------------------------------------------
@@ -155,8 +171,8 @@ void apply_change(keeper_pointer self, user_change change) {
   if (done.answer.code != 0) return static_cast<void>(change.promise.deliver(done.answer));
   // Names of users that never existed would let the set grow without bound.
   state.unconfirmed.insert(state.store->has_user(user) ? user : std::string{});
-  run_exchange(self, [user, promise = change.promise](const exchange_result& result) mutable {
-    promise.deliver(answer_of(user, result));
+  run_exchange(self, [self, user, promise = change.promise](const exchange_result& result) {
+    respond_in_effect(self, promise, answer_of(user, result));
   });
 }
 
@@ -210,10 +226,17 @@ access_answer check_signature(keeper_state& state, const access_request& check) 
 }
 
 caf::result<access_answer> serve(keeper_pointer self, access_request& request) {
-  if (request.code == share_rules_code)
-    return share_rules(request, self->state.store->desk()->rules(), self->state.shared);
+  if (request.code == share_rules_code) {
+    const auto rules = self->state.store->desk()->rules();
+    if (wants_lease(request)) self->state.leases.grant(rules, self->clock().now());
+    return share_rules(request, rules, self->state.shared);
+  }
   switch (static_cast<keeper_code>(request.code)) {
-    case keeper_code::exchange_users: return answer_peer(self->state, request);
+    case keeper_code::exchange_users: {
+      auto promise = self->make_response_promise<access_answer>();
+      respond_in_effect(self, promise, answer_peer(self->state, request));
+      return promise;
+    }
     case keeper_code::check_signature: return check_signature(self->state, request);
     case keeper_code::catch_up: {
       auto promise = self->make_response_promise<access_answer>();
@@ -242,6 +265,10 @@ keeper_inbox::behavior_type keeper(keeper_pointer self, const std::shared_ptr<us
       self->delayed_send(self, between_looks, reminder);
     },
     [=](exchange_users) { exchange_periodically(self); },
+    [=](leases_ended) { // each waiting response has a reminder, and they come in this order
+      auto& waiting = self->state.after_leases;
+      waiting.extract(waiting.begin()).mapped()();
+    },
   };
 }
 

@@ -15,6 +15,9 @@ static_assert(share_rules_code != tunnel_probe_code, "both are codes of an acces
 
 namespace {
 
+/// Behind the digest in the remark.
+constexpr std::string_view lease_mark = " leased";
+
 // A number is its decimal digits and a space. A text is its length and its bytes. The structured
 // bindings stop the build when a struct gets a field that would not reach the proxy.
 
@@ -90,7 +93,22 @@ bool decode_rules(std::string_view in, access_list& rules) {
 } // namespace
 
 access_request ask_for_rules(const shared_rules& known) {
-  return {share_rules_code, {{"digest", known.digest}}};
+  return {share_rules_code, {{"digest", known.digest}, {"lease", "true"}}};
+}
+
+bool wants_lease(const access_request& request) { return field_of(request, "lease") == "true"; }
+
+bool grants_lease(const access_answer& answer) { return answer.remark.ends_with(lease_mark); }
+
+void granted_leases::grant(std::shared_ptr<const access_list> rules, time_point now) {
+  former_until_ = stale_until(rules);
+  last_ = std::move(rules);
+  last_until_ = now + rules_lease;
+}
+
+granted_leases::time_point
+granted_leases::stale_until(const std::shared_ptr<const access_list>& current) const {
+  return current == last_ ? former_until_ : last_until_;
 }
 
 access_answer share_rules(const access_request& request, std::shared_ptr<const access_list> rules,
@@ -100,16 +118,18 @@ access_answer share_rules(const access_request& request, std::shared_ptr<const a
     last.rules = std::move(rules);
   }
   const bool is_known = field_of(request, "digest") == last.digest;
-  return {0, last.digest, is_known ? std::string{} : encode_rules(*last.rules)};
+  return {0, last.digest + std::string{wants_lease(request) ? lease_mark : ""},
+          is_known ? std::string{} : encode_rules(*last.rules)};
 }
 
 caf::expected<shared_rules> rules_in(const access_answer& answer, const shared_rules& known) {
-  if (answer.code == 0 && known.rules && answer.remark == known.digest) return known;
+  const auto digest = answer.remark.substr(0, answer.remark.find(lease_mark));
+  if (answer.code == 0 && known.rules && digest == known.digest) return known;
   access_list rules;
   if (answer.code != 0 || !decode_rules(answer.body, rules))
     return make_error(errc::not_supported,
                       "the broker's version cannot share its users with a proxy; upgrade it");
-  return shared_rules{std::make_shared<const access_list>(std::move(rules)), answer.remark};
+  return shared_rules{std::make_shared<const access_list>(std::move(rules)), digest};
 }
 
 } // namespace cafmq::gateway

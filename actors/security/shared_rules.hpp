@@ -1,19 +1,25 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
 
 #include "messages/access.hpp"
 
-// A proxy authenticates its clients with the users of the broker that serves the request. It asks
-// for them before each batch of requests, so a change is in effect as soon as at the broker itself.
+// A proxy authenticates its clients with the users of the broker that serves the request. It may
+// use them for the time of a lease, and the broker confirms a change only when the leases on the
+// former users have ended. A broker of an earlier release grants none, and is asked before each
+// batch.
 
 namespace cafmq::gateway {
 
 /// Of the `access_request`, beside those in `keeper_code`. Clients cannot send it.
 inline constexpr std::int32_t share_rules_code = 30'111;
+
+/// The proxy counts it from its request, the broker from its response.
+inline constexpr std::chrono::milliseconds rules_lease{250};
 
 /// A broker's users and policies, with those of plain_acl.yml.
 struct shared_rules {
@@ -23,6 +29,24 @@ struct shared_rules {
 
 /// The request of a proxy that has `known`.
 access_request ask_for_rules(const shared_rules& known);
+/// Of such a request, and of its response.
+bool wants_lease(const access_request& request);
+bool grants_lease(const access_answer& answer);
+
+/// The leases that a broker has granted.
+class granted_leases {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  void grant(std::shared_ptr<const access_list> rules, time_point now);
+  /// Until when a proxy may use other rules than `current`.
+  time_point stale_until(const std::shared_ptr<const access_list>& current) const;
+
+private:
+  std::shared_ptr<const access_list> last_;
+  time_point last_until_ = time_point::min();
+  time_point former_until_ = time_point::min();
+};
 
 /// The broker's response: the digest as remark, and the rules unless the proxy has them. `last`
 /// saves computing the digest of the same rules again.

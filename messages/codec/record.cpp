@@ -165,7 +165,8 @@ void encode_draft(std::vector<std::uint8_t>& out, const draft& d) {
   auto size = draft_size(d);
   bool is_v2 = d.topic.size() > topic_bytes_max_v1;
   auto start = out.size();
-  out.resize(start + size); // zeros what a draft leaves open
+  if (out.capacity() < start + size) out.reserve(std::max(start + size, 2 * start));
+  out.resize(start + record_layout{0}.at_body()); // zeros what a draft leaves open
   auto* to = out.data() + start;
   store_big_endian(to, static_cast<std::int32_t>(size));
   store_big_endian(to + at_magic, is_v2 ? record_magic_v2 : record_magic_v1);
@@ -178,22 +179,16 @@ void encode_draft(std::vector<std::uint8_t>& out, const draft& d) {
   store_big_endian(to, d.reconsume_times);
   to += 4 + 8;
   store_big_endian(to, static_cast<std::int32_t>(d.body.size()));
-  to += 4;
-  auto put = [&](std::string_view text) {
-    if (!text.empty()) std::memcpy(to, text.data(), text.size());
-    to += text.size();
+  const auto put = [&](std::span<const std::uint8_t> bytes) {
+    out.insert(out.end(), bytes.begin(), bytes.end());
   };
-  put(d.body);
-  if (is_v2) {
-    store_big_endian(to, static_cast<std::int16_t>(d.topic.size()));
-    to += 2;
-  } else {
-    *to++ = static_cast<std::uint8_t>(d.topic.size());
-  }
-  put(d.topic);
-  store_big_endian(to, static_cast<std::int16_t>(d.properties.size()));
-  to += 2;
-  put(d.properties);
+  put(bytes_of(d.body));
+  if (is_v2) out.push_back(static_cast<std::uint8_t>(d.topic.size() >> 8));
+  out.push_back(static_cast<std::uint8_t>(d.topic.size()));
+  put(bytes_of(d.topic));
+  out.push_back(static_cast<std::uint8_t>(d.properties.size() >> 8));
+  out.push_back(static_cast<std::uint8_t>(d.properties.size()));
+  put(bytes_of(d.properties));
 }
 
 void encode_copy(std::vector<std::uint8_t>& out, const record_view& record, std::string_view topic,

@@ -186,8 +186,9 @@ caf::expected<connector_handle> spawn_remote_connector(caf::actor_system& system
   const auto dialer = [&system, terms] {
     return system.spawn<caf::detached>(remote_dialer, terms);
   };
-  return remote::spawn_remoting_connector(system,
-                                          {client, {config.access_key, config.secret_key}, dialer});
+  const bool is_verified = terms->tls && terms->tls->verifies_server;
+  return remote::spawn_remoting_connector(
+    system, {client, {config.access_key, config.secret_key, is_verified}, dialer});
 }
 
 } // namespace cafmq

@@ -68,7 +68,8 @@ caf::result<Reply> ask_all(remote_pointer self, std::vector<call> calls, Reply r
 
 caf::result<send_receipt> store(remote_pointer self, const send_batch& batch) {
   const bool is_half = batch.half;
-  return ask_for<send_receipt>(self, call_of(batch), [=](const command& answer) {
+  auto request = call_of(batch, self->state.calls->is_logged_in());
+  return ask_for<send_receipt>(self, std::move(request), [=](const command& answer) {
     auto receipt = receipt_in(answer);
     if (receipt && is_half) self->state.halves[receipt->first_offset] = receipt->first_position;
     return receipt;
@@ -279,18 +280,27 @@ constexpr auto for_brokers_only =
                     "replication needs the native protocol (client.protocol=CAFMQ)");
 };
 
-broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
-  make_safe(self);
+void connect(remote_pointer self, remote_broker_parts parts) {
   auto& state = self->state;
   state.calls.emplace(parts.who, parse_endpoint(parts.address).proxied);
   state.line = parts.line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
   state.parts.emplace(std::move(parts));
   self->monitor(state.line);
+  state.calls->log_in([self](std::vector<char> frame) {
+    self->send(self->state.line, frames_to_send{std::move(frame)});
+  });
+}
+
+broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
+  make_safe(self);
+  connect(self, std::move(parts));
   self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
   self->delayed_send(self, between_looks, look_at_groups{});
   return {
     [=](const send_batch& letter) { return store(self, letter); },
-    [=](const send_oneway& letter) { tell(self, call_of(letter.batch)); },
+    [=](const send_oneway& letter) {
+      tell(self, call_of(letter.batch, self->state.calls->is_logged_in()));
+    },
     [=](const pull_messages& letter) { return pull(self, letter); },
     [=](const return_messages& letter) { return give_back(self, letter); },
     natively<reset_offsets>(self),

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/client/remoting/remote_line.hpp"
+#include "messages/byte_block.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/native_request.hpp"
 
@@ -16,6 +17,7 @@ struct call {
   remoting::request_code code{};
   remoting::command_fields fields{};
   std::string body{};
+  byte_block records{}; ///< in place of `body`
 };
 
 /// A message of the native protocol; only CafMQ's servers know this request.
@@ -40,6 +42,11 @@ public:
   /// Nobody waits for an answer.
   std::vector<char> tell(call what);
 
+  /// Begins the login, where one is possible. `send` takes the frames of its steps, and must be
+  /// valid as long as this object. Until the login has succeeded, requests are signed.
+  void log_in(const std::function<void(std::vector<char>)>& send);
+  bool is_logged_in() const { return is_logged_in_; }
+
   /// Reads what has come. The server may ask, too: `serve` gets that. False: it cannot be read.
   bool take(const frames_received& news, const reader& serve);
 
@@ -49,6 +56,7 @@ private:
   credentials who_;
   broker_name proxied_; ///< until the first request has named it
   remoting::command_reader reader_;
+  bool is_logged_in_ = false;
   std::int32_t last_ = 0;
   std::map<std::int32_t, reader> open_;
 };

@@ -41,6 +41,7 @@ enum class routing : std::uint8_t {
 struct credentials {
   std::string access_key;
   std::string secret_key;
+  bool may_log_in = false; ///< its connections have TLS, and it verifies the servers
 };
 
 } // namespace cafmq::remote

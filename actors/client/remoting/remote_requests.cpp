@@ -11,6 +11,7 @@
 #include "messages/message.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
+#include "messages/remoting/login.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
 
@@ -74,7 +75,7 @@ caf::error error_in(const command& answer) {
   return make_error(remoting::errc_of(code), std::string{answer.remark});
 }
 
-call call_of(const send_batch& batch) {
+call call_of(const send_batch& batch, bool takes_records) {
   const auto first = check_record(batch.drafts.span()).record;
   const bool is_batch = batch.count > 1;
   const bool is_mixed = has_mixed_flags(batch, first.sys_flag);
@@ -100,6 +101,11 @@ call call_of(const send_batch& batch) {
   if (batch.repeated) result.fields.emplace_back(remoting::repeated_field, "true");
   if (batch.layout != 0)
     result.fields.emplace_back(remoting::layout_field, std::to_string(batch.layout));
+  if (is_batch && takes_records && !is_mixed) {
+    result.fields.emplace_back(remoting::records_field, "true");
+    result.records = batch.drafts;
+    return result;
+  }
   if (is_batch) result.body.reserve(batch.drafts.size());
   if (is_batch)
     for_each_record(batch.drafts.span(), [&](const record_view& message) {
@@ -138,6 +144,11 @@ caf::expected<send_receipt> receipt_in(const command& answer) {
       receipt.later_positions.push_back(place->position);
     from = end + 1;
   }
+  const auto* starts = reinterpret_cast<const std::uint8_t*>(answer.body.data());
+  if (ids.find(',') == ids.npos)
+    for (std::size_t at = 0; at + 4 <= answer.body.size(); at += 4)
+      receipt.later_positions.push_back(receipt.first_position
+                                        + load_big_endian<std::int32_t>(starts + at));
   return receipt;
 }
 

@@ -17,7 +17,8 @@ namespace cafmq::remote {
 /// Why it has refused; no error where it has not.
 caf::error error_in(const remoting::command& answer);
 
-call call_of(const send_batch& batch);
+/// `takes_records`: the broker knows `remoting::records_field`.
+call call_of(const send_batch& batch, bool takes_records = false);
 caf::expected<send_receipt> receipt_in(const remoting::command& answer);
 
 /// `wanted`: what the group subscribes to there. The pull also commits `committed`.

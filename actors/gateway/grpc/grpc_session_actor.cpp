@@ -213,7 +213,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
   client.client_host = parts.place.host;
   client.is_trusted = parts.place.is_trusted;
   self->state.relay.emplace(self,
-                            relay_parts{parts.name_server, std::move(client), parts.last_rules,
+                            relay_parts{parts.name_server, std::move(client), parts.users,
                                         [=](const topic_name& topic) { join_again(self, topic); },
                                         parts.transport, parts.place.memory});
   self->state.memory = memory_lease{parts.place.memory};

@@ -8,8 +8,8 @@
 
 #include "actors/gateway/caller.hpp"
 #include "actors/gateway/grpc/client_directory.hpp"
+#include "actors/gateway/leased_rules.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
-#include "actors/security/shared_rules.hpp"
 #include "actors/support/ports.hpp"
 
 namespace cafmq::gateway::grpc {
@@ -23,7 +23,7 @@ struct session_parts {
   client_place place;
   wall_clock clock;
   std::string refusal{}; ///< not empty: every call is refused with it
-  std::shared_ptr<shared_rules> last_rules = std::make_shared<shared_rules>();
+  std::shared_ptr<leased_rules> users = std::make_shared<leased_rules>();
   caf::execution_unit* home = nullptr;
   client_transport transport = client_transport::clear_text;
   std::shared_ptr<client_directory> clients = std::make_shared<client_directory>();

@@ -74,7 +74,8 @@ countdown answer_after(session_pointer self, const answer_slip& to, std::size_t 
 
 void send_ticket::stored(const send_receipt& receipt, sent_messages sent) const {
   if (!self->state.doubted.empty()) self->state.doubted.settle(sent, self->clock().now());
-  answer(self, to, answer_of(receipt, std::move(sent), self->state.parts->facts));
+  const auto starts = sent.is_records ? encode_starts(std::exchange(sent.starts, {})) : "";
+  answer(self, to, answer_of(receipt, std::move(sent), self->state.parts->facts), starts);
 }
 
 void send_ticket::in_doubt(const sent_messages& sent) const {
@@ -350,7 +351,11 @@ constexpr handler handlers[] = {
 void serve(session_pointer self, const command& request, const answer_slip& slip) {
   const auto& parts = *self->state.parts;
   const auto& broker = self->state.broker;
-  const auto claimed = [&] { return credentials_of(request, broker.client_address()); };
+  const auto claimed = [&] {
+    auto own = credentials_of(request, broker.client_address());
+    if (slip.via) return own; // a tunnel may carry the requests of another connection
+    return self->state.login.complete(std::move(own));
+  };
   auto who = authenticate(parts.access, parts.facts.is_trusted, claimed);
   if (!who) {
     broker.log_refusal(claimed().user, who.error());

@@ -20,6 +20,7 @@
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/send_pipeline_actor.hpp"
 #include "actors/rules/read_selection.hpp"
+#include "actors/security/connection_login.hpp"
 #include "actors/support/countdown.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/consuming.hpp"
@@ -128,6 +129,7 @@ struct broker_session_state {
   std::optional<broker_session_parts> parts; ///< without its broker, which is behind the port
   broker_port broker;
   session_output output;
+  connection_login login;
   client_id client; ///< as the last heartbeat says
   std::optional<client_registry::registration> registered;
   doubted_sends doubted;

@@ -6,6 +6,7 @@
 #include "actors/gateway/broker_properties.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/errors.hpp"
+#include "messages/remoting/login.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
 
@@ -51,6 +52,16 @@ caf::error read_batch(std::string_view body, std::vector<decoded_message>& resul
   return result.empty() ? illegal_batch("it is empty") : caf::error{};
 }
 
+/// Of a draft only these parts count, as in any batch. The request's header has the others.
+caf::error read_drafts(std::string_view body, std::vector<decoded_message>& result) {
+  const auto take = [&](const record_view& one) {
+    result.push_back({one.body, one.properties, one.flag});
+  };
+  if (!for_each_record({reinterpret_cast<const std::uint8_t*>(body.data()), body.size()}, take))
+    return illegal_batch("it is not a run of whole records");
+  return result.empty() ? illegal_batch("it is empty") : caf::error{};
+}
+
 } // namespace
 
 caf::expected<translated_send> read_send(const remoting::command& request,
@@ -85,9 +96,12 @@ caf::expected<translated_send> read_send(const remoting::command& request,
   const auto queues = fields.number_or(names.new_topic_queues, 0);
   const auto layout = request.is_from_cafmq ? fields.number_or(remoting::layout_field, 0) : 0;
   if (fields.problem()) return fields.problem();
+  const bool is_records = request.is_from_cafmq && fields.is_true(remoting::records_field);
   if (fields.is_true(names.batch))
-    if (auto refused = read_batch(request.body, send.batch)) return refused;
+    if (auto refused = (is_records ? read_drafts : read_batch)(request.body, send.batch))
+      return refused;
   auto prepared = prepare_send(send, facts, keys, now);
+  if (prepared) prepared->sent.is_records = is_records;
   if (auto* batch = prepared ? std::get_if<send_batch>(&prepared->letter) : nullptr)
     batch->layout = layout;
   constexpr std::int64_t clients_default = 4; // it leaves the choice to the broker's settings
@@ -118,6 +132,14 @@ remoting::answer answer_of(const send_receipt& receipt, sent_messages sent,
   result.fields.emplace_back(trace_property, "true");
   if (!sent.recall_handle.empty())
     result.fields.emplace_back("recallHandle", std::move(sent.recall_handle));
+  return result;
+}
+
+std::string encode_starts(const std::vector<std::int64_t>& starts) {
+  std::string result(starts.size() * sizeof(std::int32_t), '\0');
+  for (std::size_t i = 0; i < starts.size(); ++i)
+    store_big_endian(reinterpret_cast<std::uint8_t*>(result.data()) + i * sizeof(std::int32_t),
+                     static_cast<std::int32_t>(starts[i]));
   return result;
 }
 

@@ -25,5 +25,7 @@ caf::expected<recall_message> read_recall(const remoting::command& request,
 /// What the client is told of it.
 remoting::answer answer_of(const send_receipt& receipt, sent_messages sent,
                            const session_facts& facts);
+/// The body of the response to a batch of records.
+std::string encode_starts(const std::vector<std::int64_t>& starts);
 
 } // namespace cafmq::gateway

@@ -6,6 +6,8 @@
 #include "actors/gateway/attribute_check.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/native_operations.hpp"
+#include "actors/security/keeper_requests.hpp"
+#include "messages/remoting/login.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
 
@@ -59,6 +61,22 @@ void serve_native(session_pointer self, const command& request, const request_co
   }
 }
 
+/// Whoever can write into a connection without TLS could use its login.
+void serve_login(session_pointer self, const command& request, const request_context& to,
+                 std::string_view step) {
+  auto& session = self->state;
+  const auto& parts = *session.parts;
+  if (!parts.access || to.via || parts.place.transport == client_transport::clear_text)
+    return answer(self, to,
+                  remoting::native_failure(make_error(
+                    errc::not_supported, "a login needs a TLS connection to a broker with users")));
+  if (step == remoting::challenge_type) return answer(self, to, {}, session.login.challenge());
+  const auto user = credentials_of(request, session.broker.client_address()).user;
+  const auto why = session.login.log_in(*parts.access->desk->rules(), user, request.body);
+  if (why) session.broker.log_refusal(user, why);
+  respond_with{self, to}(why);
+}
+
 struct native_handler {
   std::string_view type;
   void (*serve)(session_pointer, const command&, const request_context&);
@@ -74,6 +92,8 @@ constexpr auto handlers_of(operation_list<Requests...>) {
 void take_native(session_pointer self, const command& request, const request_context& to) {
   static constexpr auto all = handlers_of(native_operations{});
   const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
+  if (type == remoting::challenge_type || type == remoting::login_type)
+    return serve_login(self, request, to, type);
   const auto* found = std::ranges::find(all, type, &native_handler::type);
   if (found != all.end()) return found->serve(self, request, to);
   answer(

@@ -2,6 +2,7 @@
 
 #include "actors/security/keeper_requests.hpp"
 #include "actors/security/keeper_stage.hpp"
+#include "actors/security/shared_rules.hpp"
 
 namespace access_keeper_actor_test {
 
@@ -30,6 +31,21 @@ TEST_CASE_FIXTURE(two_replicas, "access_keeper: a change is on every disk when i
   CHECK(replicas.at(1).disk == replicas.at(2).disk);
   REQUIRE(change(2, erase, "anna").code == 0);
   CHECK(logins(1) == names{"admin:first"});
+}
+
+TEST_CASE_FIXTURE(two_replicas, "access_keeper: a change waits for the leases of every broker") {
+  const auto duration_of = [&](const std::string& user) {
+    const auto begin = system.clock()();
+    REQUIRE(change(1, create, user, password).code == 0);
+    return std::chrono::milliseconds{system.clock()() - begin};
+  };
+  CHECK(duration_of("anna") < gateway::rules_lease / 2);
+  for (const int id : {1, 2}) {
+    REQUIRE(gateway::grants_lease(ask(id, gateway::ask_for_rules({}))));
+    CHECK(duration_of("user" + std::to_string(id)) >= gateway::rules_lease);
+  }
+  CHECK_FALSE(gateway::grants_lease(ask(1, {gateway::share_rules_code}))); // of an earlier release
+  CHECK(duration_of("berta") < gateway::rules_lease / 2);
 }
 
 TEST_CASE_FIXTURE(two_replicas, "access_keeper: a tool may create a user at each broker in turn") {

@@ -1,5 +1,7 @@
 #include <doctest/doctest.h>
+#include <random>
 
+#include "actors/gateway/leased_rules.hpp"
 #include "actors/security/keeper_requests.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "messages/errors.hpp"
@@ -40,6 +42,45 @@ TEST_CASE("shared_rules: a refused or truncated response gives no rules") {
     answer.body.pop_back();
     CHECK_FALSE(rules_in(answer, {}));
   }
+}
+
+TEST_CASE("shared_rules: once a change is confirmed, no proxy has a lease on older rules") {
+  using std::chrono::milliseconds;
+  std::mt19937 random{1};
+  shared_rules at_broker;
+  granted_leases granted;
+  leased_rules proxy;
+  granted_leases::time_point now{};
+  int version = 0, leased_reads = 0;
+  auto rules = rules_with("0");
+  std::vector<granted_leases::time_point> confirmed{now}; // by version
+  for (int step = 0; step < 5'000; ++step) {
+    now += milliseconds{random() % 40};
+    if (random() % 8 == 0) {
+      rules = rules_with(std::to_string(++version));
+      confirmed.push_back(std::max(now, granted.stale_until(rules)));
+    }
+    const auto* found = proxy.find("a", now);
+    if (found != nullptr) {
+      ++leased_reads;
+      for (auto later = std::stoul(found->rules->users.at("ann").secret) + 1;
+           later < confirmed.size(); ++later)
+        REQUIRE(now < confirmed[later]);
+    }
+    if (found != nullptr && !proxy.claim_renewal("a", now)) continue;
+    const auto asked = std::exchange(now, now + milliseconds{random() % 40});
+    granted.grant(rules, now);
+    const auto known = proxy.last();
+    REQUIRE(proxy.take("a", share_rules(ask_for_rules(known), rules, at_broker), known, asked));
+  }
+  CHECK(leased_reads > 4'000);
+}
+
+TEST_CASE("shared_rules: a broker of an earlier release grants no lease") {
+  shared_rules at_broker;
+  leased_rules proxy;
+  REQUIRE(proxy.take("a", share_rules({share_rules_code}, rules_with("x"), at_broker), {}, {}));
+  CHECK(proxy.find("a", {}) == nullptr);
 }
 
 TEST_CASE("shared_rules: clients cannot ask for them") {

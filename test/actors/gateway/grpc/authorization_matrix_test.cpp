@@ -55,10 +55,15 @@ struct cluster_with_users : grpc_cluster {
                                       + gateway::grpc::signature_of("20240101T000000Z", secret);
   }
 
+  /// As a broker does, before it confirms a change.
+  void await_leases() { system.advance(gateway::rules_lease); }
+
   access_list rules;
+  int fetches = 0;
   gateway::shared_rules shared;
   caf::actor front = in_front_of(
     system, caf::actor_cast<caf::actor>(broker("a")), {[this](const access_request& wanted) {
+      ++fetches;
       return gateway::share_rules(wanted, std::make_shared<access_list>(rules), shared);
     }});
   caf::actor names =
@@ -124,9 +129,11 @@ bool is_refused(cluster_with_users& stage, const std::string& user, const row& w
   auto& client = stage.client;
   const auto rules = stage.rules; // being a member must give no permission
   stage.rules.users[user] = rules.users.at("super");
+  stage.await_leases();
   stage.sign_as(user);
   client.await<pb::StatusResponse>(client.start("Telemetry", consumer_settings()), 1);
   stage.rules = rules;
+  stage.await_leases();
   const auto id = client.start(what.method, *what.request);
   const auto responses = client.await<pb::StatusResponse>(id, 1);
   if (responses.empty()) return client.http.calls.at(id).status() == 7;
@@ -158,8 +165,22 @@ TEST_CASE("authorization: a change of a user applies to the next gRPC call") {
   stage.sign_as("permitted");
   stage.client.send(send_of("x"));
   stage.rules.users.erase("permitted");
+  stage.await_leases();
   CHECK(stage.client.code_of("SendMessage", send_of("y")) == pb::UNAUTHORIZED);
   CHECK(stage.stored("orders") == 1);
+}
+
+TEST_CASE("authorization: gRPC calls share a lease on the users") {
+  cluster_with_users stage{{}};
+  stage.sign_as("super");
+  stage.client.send(send_of("first"));
+  const auto before = stage.fetches;
+  for (int i = 0; i < 50; ++i) {
+    stage.system.advance(gateway::rules_lease / 25);
+    stage.client.send(send_of("x"));
+  }
+  CHECK(stage.stored("orders") == 51);
+  CHECK(stage.fetches - before < 10);
 }
 
 TEST_CASE("authorization: gRPC acknowledgements that arrive together each get their own result") {
