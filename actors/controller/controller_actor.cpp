@@ -12,6 +12,7 @@
 #include "actors/controller/controller_state_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/support/audit_actor.hpp"
+#include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
@@ -453,11 +454,12 @@ controller_actor(controller_pointer self, const controller_config& config, contr
 
 controller_handle spawn_controller(caf::actor_system& system, placement where,
                                    const controller_config& config, controller_parts parts) {
-  if (where == placement::own_thread)
+  auto* home = parts.home;
+  if (where == placement::own_thread && home == nullptr)
     return caf::actor_cast<controller_handle>(
       system.spawn<caf::detached>(controlling::controller_actor, config, std::move(parts)));
   return caf::actor_cast<controller_handle>(
-    system.spawn(controlling::controller_actor, config, std::move(parts)));
+    spawn_in(home, system, controlling::controller_actor, config, std::move(parts)));
 }
 
 } // namespace cafmq

@@ -41,7 +41,8 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
   role->disk_ = make_directory(config.controller_store_path);
   role->controller_ =
     spawn_controller(system, placement::own_thread, config,
-                     {*role->disk_, connector, system_random(), system_wall_clock()});
+                     {*role->disk_, connector, system_random(), system_wall_clock(),
+                      disk_home_of(system.middleman().backend())});
   if (auto problem = await_start(system, role->controller_)) return problem;
   const auto address = (config.bind_address == "0.0.0.0" ? "127.0.0.1" : config.bind_address) + ":"
                        + std::to_string(config.listen_port);

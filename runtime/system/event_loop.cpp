@@ -3,12 +3,14 @@
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <cerrno>
 #include <chrono>
+#include <fcntl.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <system_error>
 #include <utility>
 
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/loop_clock.hpp"
 #include "runtime/system/stall_watch.hpp"
 
 namespace cafmq {
@@ -40,6 +42,14 @@ void event_loop::wake_event::handle_event(caf::io::network::operation) {
   eventfd_t signals = 0;
   static_cast<void>(::eventfd_read(fd(), &signals));
 }
+
+/// A handler closes its descriptor.
+event_loop::timer_event::timer_event(event_loop& loop, loop_clock& clock)
+    : event_handler(loop, ::fcntl(clock.descriptor(), F_DUPFD_CLOEXEC, 0)), clock_(clock) {
+  activate();
+}
+
+void event_loop::timer_event::handle_event(caf::io::network::operation) { clock_.fire_due(); }
 
 event_loop::event_loop(caf::actor_system& actors, stall_watch& watch, std::string name,
                        busy_poll polling)
@@ -97,7 +107,8 @@ void event_loop::serve() {
     for (int round = 0; round < rounds_per_turn_max && has_jobs(); ++round)
       if (!run_round()) return;
     handle_internal_events();
-    if (num_socket_handlers() == 1) break; // `wake_` alone; the supervisor has closed CAF's pipe
+    // Only our own handlers are left when the supervisor has closed CAF's pipe.
+    if (num_socket_handlers() == (timers_ ? 2 : 1)) break;
     poll_sockets();
   }
   const std::lock_guard lock{mutex_};
@@ -139,8 +150,9 @@ bool event_loop::run_next() {
   const auto number = ++disk_jobs_;
   is_in_disk_job_ = true;
   lock.unlock();
-  watch_.wake();
+  const bool has_alarm = watch_.set_alarm();
   run_job(next);
+  if (has_alarm) watch_.cancel_alarm();
   lock.lock();
   if (disk_jobs_ == number && std::exchange(is_in_disk_job_, false)) return true;
   --stalled_jobs_;

@@ -12,6 +12,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -21,6 +22,7 @@
 
 namespace cafmq {
 
+class loop_clock;
 class stall_watch;
 
 /// Without a bound one endless sender starves every other actor of its thread.
@@ -46,6 +48,9 @@ public:
 
   /// The loop to which the calling thread belongs; null: none.
   static event_loop* current();
+
+  /// This loop fires its timers. Call it before `run`.
+  void drive(loop_clock& clock) { timers_.emplace(*this, clock); }
 
   /// Returns when the supervisor is gone and all sockets are closed.
   void run() override;
@@ -95,6 +100,17 @@ private:
     void graceful_shutdown() override {}
   };
 
+  class timer_event : public caf::io::network::event_handler {
+  public:
+    timer_event(event_loop& loop, loop_clock& clock);
+    void handle_event(caf::io::network::operation) override;
+    void removed_from_loop(caf::io::network::operation) override {}
+    void graceful_shutdown() override {}
+
+  private:
+    loop_clock& clock_;
+  };
+
   void schedule(job next);
   void work();
   bool await_vacancy();
@@ -110,6 +126,7 @@ private:
   const std::string name_;
   disk_unit disk_home_{*this};
   wake_event wake_{*this};
+  std::optional<timer_event> timers_;
   std::atomic<bool> expects_response_{false};
   busy_poll busy_poll_;
   std::shared_ptr<link_backlog> backlog_ = std::make_shared<link_backlog>();

@@ -8,6 +8,7 @@
 
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/event_loop.hpp"
+#include "runtime/system/loop_clock.hpp"
 #include "runtime/system/stall_watch.hpp"
 
 namespace cafmq {
@@ -40,6 +41,7 @@ public:
   }
 
   void start() override {
+    loops_.front().drive(dynamic_cast<loop_clock&>(system().clock()));
     watch_.start([this] { return std::ranges::count_if(loops_, &event_loop::relieve_stall) > 0; });
     for (auto* loop : other_loops()) {
       supervisors_.push_back(loop->make_supervisor());
@@ -73,6 +75,7 @@ std::uint32_t io_threads_for(std::uint32_t configured, unsigned cores) {
 
 void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads,
                       busy_poll polling) {
+  load_loop_clock(config);
   config.module_factories.emplace_back(
     [io_threads, polling](caf::actor_system& system) -> caf::actor_system::module* {
       return new socket_host{system, io_threads, polling}; // CAF owns its modules

@@ -1,7 +1,11 @@
 #include "runtime/system/stall_watch.hpp"
 
-#include <chrono>
+#include <cerrno>
+#include <cstdint>
 #include <pthread.h>
+#include <sys/timerfd.h>
+#include <system_error>
+#include <unistd.h>
 #include <utility>
 
 namespace cafmq {
@@ -10,10 +14,19 @@ namespace {
 
 /// A stall delays the sockets for one to two intervals.
 constexpr std::chrono::milliseconds stall_check_interval{10};
-/// So that occasional sends do not each pay for waking this thread.
-constexpr int idle_checks_before_sleep = 100;
+/// In one interval. More would cost more than the checks do.
+constexpr int alarms_max = 16;
 
 } // namespace
+
+stall_watch::stall_watch() : timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)) {
+  if (timer_ < 0) throw std::system_error{errno, std::generic_category(), "timerfd_create"};
+}
+
+stall_watch::~stall_watch() {
+  stop();
+  ::close(timer_);
+}
 
 void stall_watch::start(std::function<bool()> check) {
   thread_ = std::thread{[this, call = std::move(check)] { run(call); }};
@@ -24,37 +37,55 @@ void stall_watch::stop() {
   {
     const std::lock_guard lock{mutex_};
     is_stopping_ = true;
+    is_asleep_ = false;
+    set_timer(std::chrono::nanoseconds{1});
   }
-  changed_.notify_one();
   thread_.join();
 }
 
-void stall_watch::wake() {
-  if (!is_asleep_) return;
-  {
-    const std::lock_guard lock{mutex_};
-    is_asleep_ = false;
+bool stall_watch::set_alarm() {
+  if (!is_asleep_) return false;
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock{mutex_};
+  if (!is_asleep_) return false;
+  if (now - counted_from_ > stall_check_interval) {
+    counted_from_ = now;
+    recent_alarms_ = 0;
   }
-  changed_.notify_one();
+  if (open_alarms_++ == 0) set_timer(stall_check_interval);
+  if (++recent_alarms_ > alarms_max) is_asleep_ = false; // the alarm stays
+  return true;
+}
+
+void stall_watch::cancel_alarm() {
+  const std::lock_guard lock{mutex_};
+  if (--open_alarms_ == 0 && is_asleep_) set_timer({});
+}
+
+/// Zero cancels it.
+void stall_watch::set_timer(std::chrono::nanoseconds after) const {
+  itimerspec time{};
+  time.it_value.tv_nsec = after.count();
+  ::timerfd_settime(timer_, 0, &time, nullptr);
+}
+
+void stall_watch::await_timer() const {
+  std::uint64_t expirations = 0;
+  while (::read(timer_, &expirations, sizeof expirations) < 0 && errno == EINTR) {
+  }
 }
 
 void stall_watch::run(const std::function<bool()>& check) {
   pthread_setname_np(pthread_self(), "cafmq.stalls");
-  std::unique_lock lock{mutex_};
-  for (int idle_checks = idle_checks_before_sleep; !is_stopping_;) {
-    // Set before the last check: a job is either seen by that check, or sees the flag.
-    is_asleep_ = idle_checks >= idle_checks_before_sleep;
-    if (check()) {
-      is_asleep_ = false;
-      idle_checks = 0;
-    }
-    if (is_asleep_) {
-      changed_.wait(lock, [this] { return is_stopping_ || !is_asleep_; });
-      idle_checks = 0;
-    } else {
-      changed_.wait_for(lock, stall_check_interval, [this] { return is_stopping_; });
-      ++idle_checks;
-    }
+  for (;;) {
+    await_timer();
+    const std::lock_guard lock{mutex_};
+    if (is_stopping_) return;
+    // Set before the check: a job is either seen by that check, or sees the flag.
+    is_asleep_ = true;
+    if (!check() && open_alarms_ == 0) continue;
+    is_asleep_ = false;
+    set_timer(stall_check_interval);
   }
 }
 

@@ -1,19 +1,19 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
+#include <chrono>
 #include <functional>
 #include <mutex>
 #include <thread>
 
 namespace cafmq {
 
-/// A thread that checks every 10 ms whether an event loop waits for the disk. It sleeps while the
-/// loops are idle.
+/// A thread that checks every 10 ms whether an event loop waits for the disk. While disk jobs are
+/// rare it sleeps: each job then sets an alarm, and cancels it when it ends.
 class stall_watch {
 public:
-  stall_watch() = default;
-  ~stall_watch() { stop(); }
+  stall_watch();
+  ~stall_watch();
   stall_watch(const stall_watch&) = delete;
   stall_watch& operator=(const stall_watch&) = delete;
 
@@ -21,15 +21,22 @@ public:
   void start(std::function<bool()> check);
   void stop();
   /// Any thread calls it once `check` can see a new disk job. Cheap unless the thread sleeps.
-  void wake();
+  /// True: call `cancel_alarm` after the job.
+  [[nodiscard]] bool set_alarm();
+  void cancel_alarm();
 
 private:
   void run(const std::function<bool()>& check);
+  void set_timer(std::chrono::nanoseconds after) const;
+  void await_timer() const;
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::atomic<bool> is_asleep_{false};
+  const int timer_; // a timerfd, because setting it wakes nobody
+  std::atomic<bool> is_asleep_{true};
+  std::mutex mutex_; // guards what follows, and the timer
   bool is_stopping_ = false;
+  int open_alarms_ = 0;
+  int recent_alarms_ = 0; // since `counted_from_`
+  std::chrono::steady_clock::time_point counted_from_;
   std::thread thread_;
 };
 
