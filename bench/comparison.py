@@ -61,6 +61,15 @@ class Comparison:
         value = figures.median([result.get(figure.key) for result in results if result is not None])
         return None if value is None else value / figure.scale
 
+    def ranges(self, case):
+        """The lowest and the highest round of each side, as keys for its row."""
+        found = {}
+        for name, key, figure in (("oursRange", OURS, case.ours), ("peerRange", case.peer_key, case.peer)):
+            results = self._results.get(key, {}).get(figure.measurement, []) if figure else []
+            values = [result[figure.key] / figure.scale for result in results if result is not None]
+            found[name] = [min(values), max(values)] if values else None
+        return found
+
     def rows(self, wanted):
         """What --json writes: an object a case."""
         return [self._row(case) for case in wanted]

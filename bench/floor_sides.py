@@ -48,7 +48,7 @@ class Floor(Side):
 
     def run(self, workload: str, quick: bool) -> Figure:
         batch = struct.pack("=I", BATCH_MESSAGES * SIZE) + bytes(BATCH_MESSAGES * SIZE)
-        batches = message_count(0, quick) // BATCH_MESSAGES
+        batches = message_count(workload, quick) // BATCH_MESSAGES
         size = (self.folder / "0.log").stat().st_size + batches * len(batch)
         cpu = cpu_of(self.servers)
         for number in range(batches + BATCHES_IN_FLIGHT):

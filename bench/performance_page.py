@@ -14,12 +14,21 @@ def rounded(value: float | None, digits: int = 3) -> str:
     return "" if value is None else f"{float(f'{value:.{digits}g}'):,.10g}"
 
 
-def with_table(page: str, rows: list[Row], method: str) -> str:
+def with_range(row: Row, side: str) -> str:
+    """The median, and the lowest and highest round."""
+    limits = row.get(f"{side}Range")
+    return rounded(row[side]) + (f" ({rounded(limits[0])} to {rounded(limits[1])})" if limits else "")
+
+
+def table(rows: list[Row]) -> str:
     lines = [["Workload", "Unit", "CafMQ", "Compared with", "Its result", "Ratio"], ["---"] * 6]
-    lines += [[row["name"], row["unit"], rounded(row["ours"]), row["peerName"] or "", rounded(row["peer"]), rounded(row["ratio"], 2)]
+    lines += [[row["name"], row["unit"], with_range(row, "ours"), row["peerName"] or "", with_range(row, "peer"), rounded(row["ratio"], 2)]
               for row in rows]
-    table = "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
-    return f"{page[:page.index(BEGIN)]}{BEGIN}\n{table}\n{method}\n\n{page[page.index(END):]}"
+    return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
+
+
+def with_table(page: str, rows: list[Row], method: str) -> str:
+    return f"{page[:page.index(BEGIN)]}{BEGIN}\n{table(rows)}\n{method}\n\n{page[page.index(END):]}"
 
 
 def chart(rows: list[Row]) -> str:

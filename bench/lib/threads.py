@@ -19,3 +19,9 @@ def thread_seconds(pid: int) -> dict[str, float]:
             key = name if name.startswith(LOOP_THREADS) else f"{name} {task.name}"
             found[key] += (int(fields[11]) + int(fields[12])) / TICKS_PER_SECOND
     return found
+
+
+def wake_ups(pid: int) -> int:
+    """How often the living threads of a process have slept."""
+    lines = [line for task in pathlib.Path(f"/proc/{pid}/task").iterdir() for line in (task / "status").read_text().splitlines()]
+    return sum(int(line.split()[1]) for line in lines if line.startswith("voluntary_ctxt_switches:"))

@@ -26,10 +26,9 @@ SECURITY = {
 
 class KafkaCluster(ReplicatedPeer):
     name = f"Kafka {VERSION} (Java client)"
-    slow_to_warm = True
 
-    def __init__(self, work: str) -> None:
-        super().__init__(work)
+    def __init__(self, work: str, *, has_small_segments: bool = False) -> None:
+        super().__init__(work, has_small_segments=has_small_segments)
         self._jars = cache_directory(f"kafka-{VERSION}")
 
     def prepare(self) -> None:
@@ -49,7 +48,8 @@ class KafkaCluster(ReplicatedPeer):
             settings = {"process.roles": "broker,controller", "node.id": number, "controller.quorum.voters": voters,
                         "listeners": f"CLIENT://{ports.LOOPBACK}:{client},NODE://{ports.LOOPBACK}:{ports.free_port()},"
                                      f"CONTROLLER://{ports.LOOPBACK}:{controller}",
-                        "offsets.topic.num.partitions": 1, **SECURITY,
+                        "offsets.topic.num.partitions": 1, "log.retention.check.interval.ms": 5000,
+                        "log.initial.task.delay.ms": 5000, **SECURITY,
                         "controller.listener.names": "CONTROLLER", "log.dirs": directory / str(number), "min.insync.replicas": 2}
             config = directory / f"{number}.properties"
             config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))

@@ -22,8 +22,8 @@ SOURCE = pathlib.Path(__file__).with_name("nats_load.go")
 class NatsCluster(ReplicatedPeer):
     name = f"NATS JetStream {SERVER_VERSION[1:]} (nats.go)"
 
-    def __init__(self, work: str) -> None:
-        super().__init__(work)
+    def __init__(self, work: str, *, has_small_segments: bool = False) -> None:
+        super().__init__(work, has_small_segments=has_small_segments)
         self._server = cache_directory(f"nats-server-{SERVER_VERSION}") / "nats-server"
         digest = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
         self._load = cache_directory(f"nats-load-{CLIENT_VERSION}-{digest}") / "load"

@@ -1,6 +1,7 @@
 // Loads a JetStream stream with three replicas, as replicated_peer.py describes.
 //
-// Arguments: the URLs of the servers n0, n1, ... joined by commas, a user and a password.
+// Arguments: the URLs of the servers n0, n1, ... joined by commas, a user, a password, and the size of small
+// segments or 0.
 package main
 
 import (
@@ -38,6 +39,9 @@ func connect(url string) jetstream.JetStream {
 // Returns the number of the server that leads the stream. The cluster refuses until it has formed.
 func createStream(js jetstream.JetStream) int {
 	config := jetstream.StreamConfig{Name: subject, Subjects: []string{subject}, Storage: jetstream.FileStorage, Replicas: 3}
+	if small := must(strconv.ParseInt(os.Args[4], 10, 64)); small > 0 {
+		config.MaxBytes = 4 * small // the server chooses the size of its blocks
+	}
 	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(time.Second) {
 		stream, err := js.CreateStream(context.Background(), config)
 		if err == nil && stream.CachedInfo().Cluster != nil && stream.CachedInfo().Cluster.Leader != "" {
@@ -49,8 +53,8 @@ func createStream(js jetstream.JetStream) int {
 	}
 }
 
-// Returns a function that waits for `count` new messages, and returns the p99 of their latencies in milliseconds.
-func consume(js jetstream.JetStream, count int) func() float64 {
+// Returns a function that waits for `count` new messages, and returns their latencies in milliseconds.
+func consume(js jetstream.JetStream, count int) func() []float64 {
 	config := jetstream.ConsumerConfig{Durable: fmt.Sprint("readers", time.Now().UnixNano()),
 		DeliverPolicy: jetstream.DeliverNewPolicy, AckPolicy: jetstream.AckAllPolicy, MaxAckPending: -1}
 	latencies := make([]float64, 0, count)
@@ -64,17 +68,16 @@ func consume(js jetstream.JetStream, count int) func() float64 {
 			close(done)
 		}
 	}, jetstream.PullMaxMessages(inFlightMax)))
-	return func() float64 {
+	return func() []float64 {
 		<-done
 		reader.Stop()
 		go js.DeleteConsumer(context.Background(), subject, config.Durable)
-		sort.Float64s(latencies)
-		return latencies[count*99/100]
+		return latencies
 	}
 }
 
-func run(js jetstream.JetStream, size, count, rate int, consumes bool) string {
-	awaitConsumer := func() float64 { return 0 }
+func run(js jetstream.JetStream, size, count, rate int, consumes bool, follower int) string {
+	awaitConsumer := func() []float64 { return []float64{0} }
 	if consumes {
 		awaitConsumer = consume(js, count)
 	}
@@ -93,24 +96,31 @@ func run(js jetstream.JetStream, size, count, rate int, consumes bool) string {
 		}
 		close(open)
 	}()
+	var slowest time.Duration
 	for ack := range open {
 		select {
 		case <-ack.Ok():
+			slowest = max(slowest, time.Since(time.Unix(0, int64(binary.BigEndian.Uint64(ack.Msg().Data)))))
 		case err := <-ack.Err():
 			log.Fatal(err)
 		}
 	}
-	p99 := awaitConsumer()
-	return fmt.Sprintf(`{"messagesPerSecond": %.0f, "p99Ms": %.3f, "failed": 0}`, float64(count)/time.Since(begin).Seconds(), p99)
+	latencies := awaitConsumer()
+	perSecond := float64(count) / time.Since(begin).Seconds()
+	sort.Float64s(latencies)
+	n := len(latencies)
+	return fmt.Sprintf(`{"messagesPerSecond": %.0f, "p99Ms": %.3f, "p999Ms": %.3f, "maxMs": %.3f, "sendMaxMs": %.3f, "failed": 0, "follower": %d}`,
+		perSecond, latencies[n*99/100], latencies[n*999/1000], latencies[n-1], slowest.Seconds()*1e3, follower)
 }
 
 func main() {
 	urls := strings.Split(os.Args[1], ",")
 	// Through another server, each message would take one more hop than on the other sides.
-	js := connect(urls[createStream(connect(urls[0]))])
+	leader := createStream(connect(urls[0]))
+	js := connect(urls[leader])
 	for commands := must(os.Open("commands")); ; {
 		var size, count, rate, consumes int
 		must(fmt.Fscanln(commands, &size, &count, &rate, &consumes))
-		fmt.Println(run(js, size, count, rate, consumes == 1))
+		fmt.Println(run(js, size, count, rate, consumes == 1, (leader+1)%len(urls)))
 	}
 }

@@ -7,7 +7,9 @@ import contextlib
 import os
 import pathlib
 import tempfile
-from collections.abc import Iterable
+import threading
+import time
+from collections.abc import Iterable, Iterator
 from typing import Any, Self
 
 from lib import machine
@@ -15,18 +17,49 @@ from lib.processes import BenchError, Child, cpu_seconds, parsed, run_to_end, wa
 
 REPLICAS = 3
 SIZE = 1024
-RATES = {"pipelined": 0, "end-to-end": 0, "p99": 5_000}  # messages per second, by workload; 0: as many as possible
+# Messages per second, by workload; others send as many as possible.
+RATES = {"latency": 5_000, "stalls": 5_000}
+SIZES = {"small": 100}  # by workload; others have SIZE
+WARM_UP_RUNS = 2  # of each workload, on each side
+# The workload "stalls" has small segments and a short retention, and freezes a follower for a moment.
+STALL_SEGMENT_BYTES = 16 << 20
+STALL_SECONDS, FROZEN_AT_SECONDS, FROZEN_SECONDS = 30, 10, 1.5
 USER = ("shop", "secret-of-shop")
 START_SECONDS = 240
 RUN_SECONDS = 600
-DISK_BYTES = 30 << 30
+DISK_BYTES = 20 << 30
 
 Figure = dict[str, Any]
 
 
-def message_count(rate: int, quick: bool) -> int:
+class MissedRate(BenchError):
+    """Fewer messages were sent than the workload asks for."""
+
+
+def message_count(workload: str, quick: bool) -> int:
     """Of one round. A count, not a time, bounds what three replicas write."""
-    return (6 * rate if rate else 150_000) // (10 if quick else 1)
+    if workload == "stalls":
+        return STALL_SECONDS * RATES[workload] // (2 if quick else 1)
+    count = 10 * RATES[workload] if workload in RATES else 1_000_000 if workload in SIZES else 300_000
+    return count // (10 if quick else 1)
+
+
+@contextlib.contextmanager
+def freezing(follower: Child | None) -> Iterator[None]:
+    def freeze(server: Child) -> None:
+        server.pause()
+        time.sleep(FROZEN_SECONDS)
+        server.resume()
+
+    timer = threading.Timer(FROZEN_AT_SECONDS, freeze, [follower])
+    if follower:
+        timer.start()
+    try:
+        yield
+    finally:
+        timer.cancel()
+        if follower:
+            timer.join()
 
 
 def figure_of(result: dict[str, Any], rate: int) -> Figure:
@@ -36,8 +69,8 @@ def figure_of(result: dict[str, Any], rate: int) -> Figure:
     if not rate:
         return {"unit": "msg/s", "value": result["messagesPerSecond"]}
     if result["messagesPerSecond"] < 0.95 * rate:
-        raise BenchError(f"only {result['messagesPerSecond']:,.0f} of {rate:,} messages per second were sent")
-    return {"unit": "ms", "value": result["p99Ms"]}
+        raise MissedRate(f"only {result['messagesPerSecond']:,.0f} of {rate:,} messages per second were sent")
+    return {"unit": "ms", "value": result["p99Ms"], **{key: result[key] for key in ("p999Ms", "maxMs", "sendMaxMs")}}
 
 
 def cpu_of(servers: Iterable[Child]) -> float:
@@ -66,7 +99,10 @@ class Side:
         raise NotImplementedError
 
     def warm_up(self, workload: str, quick: bool) -> None:
-        self.run(workload, quick)
+        """A cold server may miss a rate, which is no failure yet."""
+        for _ in range(WARM_UP_RUNS):
+            with contextlib.suppress(MissedRate):
+                self.run("latency" if workload == "stalls" else workload, quick)
 
     def measure(self, workload: str, quick: bool, again: bool = False) -> Figure:
         if workload not in self._warm:
@@ -102,26 +138,29 @@ class Side:
 class ReplicatedPeer(Side):
     """Three servers, and one load program on their own client library, which stays warm.
 
-    It reads lines "BYTES COUNT RATE CONSUMES" from the pipe `commands`, and prints a JSON object for each.
+    It reads lines "BYTES COUNT RATE CONSUMES" from the pipe `commands`, and prints a JSON object for each. That has the
+    keys of `cafmq bench latency`, and `follower`: the number of a server that leads nothing of the topic.
     """
+
+    def __init__(self, work: str, *, has_small_segments: bool = False) -> None:
+        super().__init__(work)
+        self.has_small_segments = has_small_segments
+        self._follower = 0
 
     def start_load(self, command: list[str]) -> None:
         os.mkfifo(self.folder / "commands")
         self._commands = os.open(self.folder / "commands", os.O_RDWR)
         self._cleanup.callback(os.close, self._commands)
         self._results: list[Figure] = []
-        self._client = self.spawn([*command, *USER], on_line=lambda _, line: self._results.extend(filter(None, [parsed(line)])))
-
-    def _request(self, workload: str, quick: bool) -> Figure:
-        rate = RATES[workload]
-        os.write(self._commands, f"{SIZE} {message_count(rate, quick)} {rate} {int(workload != 'pipelined')}\n".encode())
-        wait_until(lambda: self._results, timeout_seconds=RUN_SECONDS, child=self._client, what=workload, poll_seconds=0.1)
-        return self._results.pop()
-
-    def warm_up(self, workload: str, quick: bool) -> None:
-        """A cold JVM may miss the rate."""
-        for _ in range((10 if RATES[workload] else 3) if self.slow_to_warm else 1):
-            self._request(workload, quick)
+        self._client = self.spawn([*command, *USER, str(STALL_SEGMENT_BYTES if self.has_small_segments else 0)],
+                                  on_line=lambda _, line: self._results.extend(filter(None, [parsed(line)])))
 
     def run(self, workload: str, quick: bool) -> Figure:
-        return figure_of(self._request(workload, quick), RATES[workload])
+        rate = RATES.get(workload, 0)
+        line = f"{SIZES.get(workload, SIZE)} {message_count(workload, quick)} {rate} {int(workload != 'pipelined')}\n"
+        with freezing(self.servers[self._follower] if workload == "stalls" else None):
+            os.write(self._commands, line.encode())
+            wait_until(lambda: self._results, timeout_seconds=RUN_SECONDS, child=self._client, what=workload, poll_seconds=0.1)
+        result = self._results.pop()
+        self._follower = result["follower"]
+        return figure_of(result, rate)

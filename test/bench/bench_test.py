@@ -349,9 +349,9 @@ class DeployedTest(unittest.TestCase):
             parse_produce_rate(["stored 84,000, failed 916,000, 20,000 per second"])
 
     def test_a_run_with_failed_sends_or_a_missed_rate_is_not_a_result(self):
-        result = {"messagesPerSecond": 9_990, "p99Ms": 2.5, "failed": 0}
+        result = {"messagesPerSecond": 9_990, "p99Ms": 2.5, "p999Ms": 3, "maxMs": 5, "sendMaxMs": 4, "failed": 0}
         self.assertEqual(figure_of(result, 0), {"unit": "msg/s", "value": 9_990})
-        self.assertEqual(figure_of(result, 10_000), {"unit": "ms", "value": 2.5})
+        self.assertEqual(figure_of(result, 10_000), {"unit": "ms", "value": 2.5, "p999Ms": 3, "maxMs": 5, "sendMaxMs": 4})
         for wrong in ({"failed": 1}, {"messagesPerSecond": 5_000}):
             with self.assertRaises(BenchError):
                 figure_of(result | wrong, 10_000)
