@@ -316,6 +316,7 @@ void forget(pointer self, const topic_name& topic) {
   schedule_rebalance(self);
   state.progress.forget(topic);
   state.former.forget(topic);
+  std::erase_if(state.unowned_resets, [&](const auto& queue) { return queue.topic == topic; });
   state.restarted.forget_topics([&](const topic_name& one) { return one == topic; });
   std::erase_if(state.saved_owners,
                 [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; });

@@ -179,6 +179,7 @@ struct consumer_group_state {
   std::list<group_reset> waiting_resets;
   std::list<group_reset> unconfirmed_resets; ///< the log is asked for them
   std::set<local_queue> reset_queues;        ///< all that an operator has moved
+  std::set<local_queue> unowned_resets;      ///< those that nobody has had since
   std::set<client_id> joined_since_reset;
   std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;

@@ -19,29 +19,45 @@ constexpr std::chrono::milliseconds save_delay{100};
 /// Thousands of messages may be popped at a time, and all are told.
 constexpr std::chrono::seconds popped_save_delay{1};
 
-/// For the next leader of the group. When all members are lost at once, it is more likely that this
-/// broker is cut off: they go on elsewhere, with the queues that they had.
-void tell_owners(pointer self) {
-  auto& state = self->state;
+/// An entry without a client: the queue was reset, and nobody has had it since.
+bool is_reset_mark(const queue_owner& one) { return one.client.value.empty(); }
+
+/// When all members are lost at once, it is more likely that this broker is cut off: they go on
+/// elsewhere, with the queues that they had.
+std::vector<queue_owner> owners_to_save(consumer_group_state& state) {
   const bool broadcasts = state.membership.model() == message_model::broadcasting;
   const bool has_members = !state.membership.members().empty();
   state.restarted.forget_topics([&](const topic_name& topic) {
     return (has_members && !broadcasts) || !was_deleted(state, topic);
   });
-  if (!has_members && (state.is_deserted || !state.restarted.empty())) return;
+  if (!has_members && (state.is_deserted || !state.restarted.empty())) return state.saved_owners;
+  if (broadcasts) return state.restarted.saved();
   auto owners = state.owners.owners();
   for (auto& one : state.former.waiting())
     if (state.owners.state_of(one.queue) == ownership_table::state::free)
       owners.push_back(std::move(one));
-  if (broadcasts) owners = state.restarted.saved();
-  std::stable_sort(owners.begin(), owners.end(),
-                   [](const auto& x, const auto& y) { return x.queue < y.queue; });
+  return owners;
+}
+
+} // namespace
+
+void tell_owners(pointer self) {
+  auto& state = self->state;
+  auto owners = owners_to_save(state);
+  std::erase_if(owners, is_reset_mark);
+  std::erase_if(state.unowned_resets, [&](const local_queue& queue) {
+    return state.owners.state_of(queue) != ownership_table::state::free;
+  });
+  for (const auto& queue : state.unowned_resets)
+    owners.push_back({queue, {}});
+  // A mark comes first, so that earlier releases take the real owner behind it.
+  std::stable_sort(owners.begin(), owners.end(), [](const auto& x, const auto& y) {
+    return x.queue != y.queue ? x.queue < y.queue : is_reset_mark(x) && !is_reset_mark(y);
+  });
   if (owners == state.saved_owners) return;
   state.saved_owners = owners;
   self->send(state.parts.metadata_store, save_owners{state.parts.group, std::move(owners)});
 }
-
-} // namespace
 
 void note_start(consumer_group_state& state, const local_queue& queue, queue_offset start) {
   if (start.value > 0 && start > state.parts.bounds(queue).min)
@@ -118,11 +134,14 @@ void merge(pointer self, const merge_progress& theirs) {
 
 void await_former_owners(pointer self, const broker_config& config) {
   auto& state = self->state;
-  const auto& owners = state.parts.former_owners;
+  auto owners = state.saved_owners = state.parts.former_owners;
+  for (const auto& one : owners)
+    if (is_reset_mark(one)) state.unowned_resets.insert(one.queue);
+  state.reset_queues = state.unowned_resets;
+  std::erase_if(owners, is_reset_mark);
   if (owners.empty()) return;
   const former_owners::time_limits limits{.locked = config.rebalance_lock_max_live_time};
   state.former = former_owners{owners, limits, self->clock().now()};
-  state.saved_owners = owners;
   state.restarted = broadcast_readers{owners};
   self->delayed_send(self, limits.settling, rebalance{});
   if (std::any_of(owners.begin(), owners.end(), [](const auto& one) { return one.is_locked; }))

@@ -15,6 +15,8 @@ void note_pop(pointer self, popped_state::one_queue& of, const popped_messages& 
 void save(pointer self);
 /// Changed offsets go to the metadata store now.
 void tell_offsets(pointer self);
+/// Likewise who has the queues, and which were reset while their consumer was away.
+void tell_owners(pointer self);
 
 /// The queues of former members wait for them, each for a limited time.
 void await_former_owners(pointer self, const broker_config& config);

@@ -36,6 +36,7 @@ caf::result<offsets_committed> move_broadcasters(pointer self, const reset_offse
 /// Commits are written at intervals, and a reset at once: a crash must not undo what was confirmed.
 void confirm_when_stored(pointer self, caf::typed_response_promise<offsets_committed> promise) {
   tell_offsets(self);
+  tell_owners(self);
   save_pops(self);
   auto& open = self->state.unconfirmed_resets;
   const auto respond =
@@ -130,6 +131,7 @@ bool move_free_queues(pointer self) {
       waiting.open.erase(queue);
     news.positions.push_back({queue, offset});
     state.reset_queues.insert(queue);
+    state.unowned_resets.insert(queue);
     state.joined_since_reset.clear();
     return true;
   });

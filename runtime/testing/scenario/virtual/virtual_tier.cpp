@@ -245,8 +245,13 @@ void virtual_performance::look_at_tier(const std::string& broker, last_look& res
       cluster_.broker(master),
       change_settings{{"tieredStoreDeleteDelay=0", "tieredStoreDeleteInherited=true"}}, 3s);
     if (!done) return cafmq::sentence(done.error());
-    for (const auto& one : done->changes)
-      if (one.key.ends_with("Grant")) lineage = one.after.substr(0, one.after.find(':'));
+    // Not from the response: an attempt that ended with an error may have made the change.
+    const auto settings =
+      cluster_.system.await<broker_settings>(cluster_.broker(master), get_settings{}, 3s);
+    if (!settings) return cafmq::sentence(settings.error());
+    constexpr std::string_view key = "store.tieredStoreDeleteGrant=";
+    for (const auto& line : settings->lines)
+      if (line.starts_with(key)) lineage = line.substr(key.size(), line.find(':') - key.size());
     std::set<std::string> others;
     for (const auto& [name, contents] : objects_below(bucket, folder))
       others.insert(parse_catalog_name(name)
