@@ -339,15 +339,17 @@ void take_frames(connection_pointer self, std::vector<char> frames) {
 /// The buffer grows with what has arrived, not with what a frame announces.
 void size_next_read(connection_pointer self, std::size_t received, std::size_t most) {
   auto& size = self->state.read_bytes;
-  if (received >= size) size *= 2;
-  size = std::min(size, received < size / 8 ? read_bytes_max : most);
+  if (received >= size) size *= 4;
+  size = std::min(size, received < size / 16 ? read_bytes_max : most);
   self->configure_read(self->state.socket, io::receive_policy::at_most(size));
 }
 
 void take_bytes(connection_pointer self, const std::vector<char>& received) {
   auto& state = self->state;
   state.is_heard = true;
-  auto& said = state.cutter.input(received.size());
+  // Room for the whole frame saves copying it, and is in proportion to what has arrived.
+  const auto expected = std::clamp(state.cutter.missing(), received.size(), 8 * received.size());
+  auto& said = state.cutter.input(expected);
   if (!understand(self, received, said)) return hang_up(self);
   if (!state.is_grpc && !said.empty()) state.is_grpc = said.front() == gateway::grpc::first_byte;
   if (state.is_grpc.value_or(false)) {
@@ -356,8 +358,9 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   }
   auto frames = state.cutter.take({});
   if (!frames) return disconnect_unreadable(self, frames.error());
-  const bool is_large = state.cutter.missing() > read_bytes_max;
-  size_next_read(self, received.size(), is_large ? large_read_bytes : read_bytes_max);
+  // Not far beyond a large frame, because what follows it is copied once more.
+  size_next_read(self, received.size(),
+                 std::clamp(state.cutter.missing(), read_bytes_max, large_read_bytes));
   if (frames->empty()) return adjust_reading(self);
   take_frames(self, std::move(*frames));
 }

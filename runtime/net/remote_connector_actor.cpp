@@ -24,6 +24,7 @@
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/refusal_log.hpp"
 #include "runtime/net/tls_dial.hpp"
+#include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
 
@@ -75,11 +76,13 @@ void write(line_pointer self, std::vector<char> frames) {
 
 void read(line_pointer self, const std::vector<char>& received) {
   auto& state = self->state;
+  state.cutter.input(std::max(received.size(), state.cutter.missing())); // room for the whole frame
   auto frames = state.cutter.take(received);
   if (!frames) return self->quit();
   if (!frames->empty()) self->send(state.owner, frames_received{std::move(*frames)});
-  // CAF zeroes the whole buffer before each read.
-  const auto next = std::clamp(2 * received.size(), line_read_bytes_min, line_read_bytes_max);
+  // CAF zeroes the whole buffer before each read. What follows a frame would be copied once more.
+  const auto wanted = state.cutter.missing() > 0 ? state.cutter.missing() : line_read_bytes_min;
+  const auto next = std::min(wanted, line_read_bytes_max);
   self->configure_read(*state.socket, io::receive_policy::at_most(next));
 }
 
@@ -187,8 +190,12 @@ caf::expected<connector_handle> spawn_remote_connector(caf::actor_system& system
     return system.spawn<caf::detached>(remote_dialer, terms);
   };
   const bool is_verified = terms->tls && terms->tls->verifies_server;
-  return remote::spawn_remoting_connector(
-    system, {client, {config.access_key, config.secret_key, is_verified}, dialer});
+  return remote::spawn_remoting_connector(system,
+                                          {client,
+                                           {config.access_key, config.secret_key, is_verified},
+                                           dialer,
+                                           remote::routing::extended,
+                                           home_at_sockets(system)});
 }
 
 } // namespace cafmq

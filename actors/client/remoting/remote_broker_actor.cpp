@@ -6,6 +6,7 @@
 
 #include "actors/client/remoting/broker_endpoint.hpp"
 #include "actors/client/remoting/remote_broker_state_actor.hpp"
+#include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/properties.hpp"
@@ -363,7 +364,8 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
 } // namespace
 
 broker_handle spawn_remote_broker(caf::actor_system& system, remote_broker_parts parts) {
-  return caf::actor_cast<broker_handle>(system.spawn(remote_broker, std::move(parts)));
+  auto* home = parts.home;
+  return caf::actor_cast<broker_handle>(spawn_in(home, system, remote_broker, std::move(parts)));
 }
 
 } // namespace cafmq::remote

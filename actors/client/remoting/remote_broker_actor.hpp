@@ -12,6 +12,7 @@ struct remote_broker_parts {
   std::string address; ///< host:port, as the routes have it
   line_maker line;
   credentials who;
+  caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
 };
 
 /// Stands for a broker that speaks RocketMQ's protocol, Apache's or ours, and ends with its

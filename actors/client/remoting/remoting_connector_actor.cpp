@@ -47,8 +47,8 @@ void tell_name_servers(connector_pointer self, const broker_connection_changed& 
 
 broker_link add_broker(connector_pointer self, const std::string& address, const line_maker& line) {
   auto& state = self->state;
-  const auto proxy =
-    spawn_remote_broker(self->system(), {state.parts.client, address, line, state.parts.who});
+  const auto proxy = spawn_remote_broker(
+    self->system(), {state.parts.client, address, line, state.parts.who, state.parts.home});
   const auto listener = caf::actor_cast<route_listener>(proxy);
   for (const auto& [topic, route] : state.routes)
     self->send(listener, route_polled{route});

@@ -26,6 +26,7 @@ struct remoting_connector_parts {
   /// Called for each connection, so that a blocking dialer does not delay the others.
   std::function<dialer_handle()> dialer;
   routing routes = routing::extended;
+  caf::execution_unit* home = nullptr; ///< of the brokers' proxies; null: the scheduler's workers
 };
 
 /// Connects a client to servers that speak the remoting protocol, and owns their proxies.
