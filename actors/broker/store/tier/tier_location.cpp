@@ -20,7 +20,8 @@ public:
         post_(std::move(post)), done_(std::move(done)), needed_(catalog_.established) {
     std::int64_t highest = 0;
     for (const auto& range : catalog_.ranges) {
-      const auto sequence = sequence_of_object(range.index_name()).value_or(0);
+      // Not of its index: one that was written again is newer than all, and proves no data.
+      const auto sequence = sequence_of_object(range.name).value_or(0);
       if (sequence < highest || is_all_given_up(range)) continue;
       newest_ = &range;
       needed_ = highest = sequence;
@@ -66,9 +67,9 @@ private:
 
   void examine_names(const object_listing& all) {
     // A predecessor has used the sequence numbers behind a fork for other uploads.
-    const auto index = newest_ == nullptr ? std::string{} : newest_->index_name();
+    const auto upload = newest_ == nullptr ? std::string{} : newest_->name;
     const auto& lineages = catalog_.lineages;
-    const auto writer = std::ranges::find(lineages, index.substr(0, index.find('/')));
+    const auto writer = std::ranges::find(lineages, upload.substr(0, upload.find('/')));
     for (const auto& one : newest_catalogs(all, 2)) {
       const auto name = parse_catalog_name(one.name).value_or(catalog_name{});
       const auto own = std::ranges::find(lineages, name.lineage);
