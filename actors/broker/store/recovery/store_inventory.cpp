@@ -257,11 +257,15 @@ std::string incomplete_folder(const store_contents& contents,
   if (!contents.config.message_index_enable) return {};
   if (!key_index_scan::has_sound_headers(contents)) return "index";
   const auto ranges = contents.index.ranges();
-  for (const auto end : expected.index_ends)
-    if (end >= contents.log.begin() && !is_deleted(contents, end)
-        && std::ranges::none_of(
-          ranges, [end](const auto& range) { return range.first <= end && end <= range.second; }))
-      return "index";
+  // The keys of one record can be in two files, so each end needs a file of its own.
+  auto next = ranges.begin();
+  for (const auto end : expected.index_ends) {
+    if (end < contents.log.begin() || is_deleted(contents, end)) continue;
+    next = std::find_if(next, ranges.end(),
+                        [end](const auto& one) { return one.first <= end && end <= one.second; });
+    if (next == ranges.end()) return "index";
+    ++next;
+  }
   return {};
 }
 
