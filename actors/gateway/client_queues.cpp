@@ -104,10 +104,10 @@ std::optional<queue_offset> client_queues::redirect(const group_name& group,
 }
 
 bool client_queues::may_commit_again(const group_name& group, const queue_position& position,
-                                     time_point now) {
+                                     time_point now, bool is_passed_on) {
   if (!may_commit(group, position)) return false;
   const auto used = used_.find({group, position.queue});
-  if (used == used_.end()) return true;
+  if (used == used_.end()) return !is_passed_on;
   if (now - used->second.committed < between_commits) return false;
   used->second.committed = now;
   return true;

@@ -54,8 +54,11 @@ public:
   bool may_commit(const group_name& group, const queue_position& position) {
     return !redirect(group, position.queue, position.offset);
   }
-  /// Whether the group is to hear of what came with a pull.
-  bool may_commit_again(const group_name& group, const queue_position& position, time_point now);
+  /// Whether the group is to hear of what came with a pull. `is_passed_on`: a proxy or former
+  /// master has sent it, so the first one may have waited elsewhere while the client committed
+  /// more.
+  bool may_commit_again(const group_name& group, const queue_position& position, time_point now,
+                        bool is_passed_on);
 
   /// The client was told the committed offset. That includes every earlier reset, and what other
   /// consumers have committed since.

@@ -177,9 +177,10 @@ struct consumer_group_state {
   std::optional<ownership_table::time_point> overdue_check;
   std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
   std::list<group_reset> waiting_resets;
-  std::list<group_reset> unconfirmed_resets; ///< the log is asked for them
-  std::set<local_queue> reset_queues;        ///< all that an operator has moved
-  std::set<local_queue> unowned_resets;      ///< those that nobody has had since
+  std::list<group_reset> unconfirmed_resets;    ///< the log is asked for them
+  std::set<local_queue> reset_queues;           ///< all that an operator has moved
+  std::set<local_queue> unowned_resets;         ///< those that nobody has had since
+  std::optional<wall_time_ms> resets_inherited; ///< when it took some over from a former master
   std::set<client_id> joined_since_reset;
   std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;

@@ -129,12 +129,17 @@ caf::error check_carried(const consumer_group_state& state, const commit_offsets
   if (!request.client.value.empty() && std::ranges::any_of(request.positions, is_of_former_topic))
     return make_error(errc::system_busy,
                       "the topic was created again; pull from it before you commit an offset");
-  if (!doubts_positions(state) || state.resumed.contains(request.client)) return {};
-  if (request.client.value.empty()
-      && state.parts.clock() - *state.parts.lossy_takeover > anonymous_commits_wait)
-    return {};
+  const auto is_recent = [&](wall_time_ms since) {
+    return state.parts.clock() - since <= anonymous_commits_wait;
+  };
+  const bool doubts_all =
+    doubts_positions(state) && !state.resumed.contains(request.client)
+    && (!request.client.value.empty() || is_recent(*state.parts.lossy_takeover));
+  const bool may_miss_reset = state.resets_inherited && is_recent(*state.resets_inherited)
+                              && !state.joined_since_reset.contains(request.client);
   const auto is_ahead = [&](const queue_position& one) {
-    return one.offset > state.offsets.find(one.queue).offset;
+    return (doubts_all || (may_miss_reset && state.unowned_resets.contains(one.queue)))
+           && one.offset > state.offsets.find(one.queue).offset;
   };
   if (std::ranges::none_of(request.positions, is_ahead)) return {};
   return make_error(errc::system_busy,

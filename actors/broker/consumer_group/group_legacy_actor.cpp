@@ -45,9 +45,8 @@ void tell_owners(pointer self) {
   auto& state = self->state;
   auto owners = owners_to_save(state);
   std::erase_if(owners, is_reset_mark);
-  std::erase_if(state.unowned_resets, [&](const local_queue& queue) {
-    return state.owners.state_of(queue) != ownership_table::state::free;
-  });
+  std::erase_if(state.unowned_resets,
+                [&](const local_queue& queue) { return state.owners.is_in_use(queue); });
   for (const auto& queue : state.unowned_resets)
     owners.push_back({queue, {}});
   // A mark comes first, so that earlier releases take the real owner behind it.
@@ -138,6 +137,7 @@ void await_former_owners(pointer self, const broker_config& config) {
   for (const auto& one : owners)
     if (is_reset_mark(one)) state.unowned_resets.insert(one.queue);
   state.reset_queues = state.unowned_resets;
+  if (!state.reset_queues.empty()) state.resets_inherited = state.parts.clock();
   std::erase_if(owners, is_reset_mark);
   if (owners.empty()) return;
   const former_owners::time_limits limits{.locked = config.rebalance_lock_max_live_time};

@@ -175,7 +175,8 @@ void take_pull(session_pointer self, const command& request, const request_conte
   // An offset beyond the pull's own is from before the client was moved back.
   if (const queue_position position{queue, pull->committed};
       pull->committed != no_offset && pull->committed <= letter.from
-      && session.queues.may_commit_again(letter.group, position, self->clock().now()))
+      && session.queues.may_commit_again(letter.group, position, self->clock().now(),
+                                         to.via != nullptr))
     commit(self, to, letter.group, position);
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
