@@ -55,6 +55,20 @@ std::string single_fault_rule::admit(const step& what) {
   return {};
 }
 
+void single_fault_rule::announced(const reign& now) {
+  in_sync_[now.broker.value] = now.in_sync;
+  replicates(now.address.substr(0, now.address.find(':')));
+}
+
+void single_fault_rule::starts(const std::string& process) {
+  awaits_damage_.erase(process);
+  rejoined_.erase(process);
+}
+
+void single_fault_rule::replicates(const std::string& replica) {
+  rejoined_.emplace(replica, cluster_.system.now());
+}
+
 std::string single_fault_rule::admit_clock(const step& what) {
   auto errors = clock_errors_;
   for (const auto& name : what.who) {
@@ -140,6 +154,10 @@ bool single_fault_rule::has_recovered(const std::string& broker) {
   for (const auto& name : replicas) {
     const auto required = required_ends_.find(name);
     if (required == required_ends_.end()) continue;
+    // The in-sync set still lists it with its former disk, until a master has had it recorded anew.
+    constexpr std::chrono::milliseconds recording{50};
+    const auto since = rejoined_.find(name);
+    if (since == rejoined_.end() || cluster_.system.now() < since->second + recording) return false;
     auto all = contents_of(cluster_, story_, replicas);
     std::erase_if(all.records,
                   [&](const auto& one) { return std::get<0>(one.first) >= required->second; });

@@ -31,8 +31,10 @@ public:
   /// Call it before the step. Returns why the step must be left out; empty: it may be done.
   std::string admit(const step& what);
   /// A controller has announced the in-sync replicas of a broker name.
-  void announced(const reign& now) { in_sync_[now.broker.value] = now.in_sync; }
-  void starts(const std::string& process) { awaits_damage_.erase(process); }
+  void announced(const reign& now);
+  void starts(const std::string& process);
+  /// It fetches from a master.
+  void replicates(const std::string& replica);
 
 private:
   std::vector<std::string> victims_of(const step& what) const;
@@ -50,6 +52,8 @@ private:
   std::multimap<std::string, step> lasting_;  ///< by broker name: faults of links and disks
   std::map<std::string, std::int64_t> required_ends_; ///< by replica whose disk a step has changed
   std::map<std::string, std::chrono::milliseconds> clock_errors_; ///< by replica
+  /// By replica: when it first followed or was elected since its start.
+  std::map<std::string, caf::actor_clock::time_point> rejoined_;
   std::set<std::string> awaits_damage_; ///< which comes with their next start
 };
 

@@ -72,6 +72,7 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       return client != clients_.end()
              && std::holds_alternative<member_role>(client->second.role.does);
     };
+    if (what.match_elements<copy_log>()) single_fault_.replicates(who);
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
     else if (what.match_elements<register_replica>())

@@ -30,12 +30,16 @@ bool is_same_object(const bucket_objects::value_type& x, const bucket_objects::v
 }
 
 /// The intact ones, the newest first.
-std::vector<tier_catalog> catalogs_among(const bucket_objects& tier, std::size_t per_lineage) {
+object_listing listing_of(const bucket_objects& tier) {
   object_listing listed;
   for (const auto& [name, contents] : tier)
     listed.push_back({name, std::ssize(contents)});
+  return listed;
+}
+
+std::vector<tier_catalog> catalogs_among(const bucket_objects& tier, std::size_t per_lineage) {
   std::vector<tier_catalog> found;
-  for (const auto& one : newest_catalogs(listed, per_lineage))
+  for (const auto& one : newest_catalogs(listing_of(tier), per_lineage))
     if (auto saved = decode_catalog(one.name, tier.at(one.name).view()))
       found.push_back(std::move(saved->catalog));
   return found;
@@ -77,15 +81,18 @@ std::vector<std::string> tier_differences(const bucket_objects& tier, const std:
   if (!catalog.deleted.empty() || std::ranges::any_of(catalog.queues, waits))
     found.emplace_back("keeps expired messages beyond their delay");
   auto needed = objects_of(catalog);
+  const auto newest = newest_catalogs(listing_of(tier), 2);
   for (const auto& [name, bytes] : needed)
     if (!tier.contains(name)) found.push_back("lacks " + name);
   for (const auto& [name, contents] : tier) {
     const auto parsed = parse_catalog_name(name);
     const bool is_recent =
       parsed && parsed->lineage == lineage && parsed->sequence + 1 >= catalog.sequence;
-    const auto is_named = [&key = name](const auto& one) { return name_of(one) == key; };
-    if (!needed.contains(name) && !is_recent && std::ranges::none_of(catalogs, is_named))
-      found.push_back("still has " + name);
+    // The one before the newest stays unread, so it also stays if it is corrupt.
+    const bool is_kept =
+      parsed && parsed->lineage == lineage
+      && std::ranges::count(newest, name, &object_store::listed_object::name) > 0;
+    if (!needed.contains(name) && !is_recent && !is_kept) found.push_back("still has " + name);
   }
   return found;
 }
