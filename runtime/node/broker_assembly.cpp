@@ -173,19 +173,21 @@ std::size_t due_bytes_max(const store_config& store) {
 }
 
 auto delay_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
-                 const broker_parts& of,
+                 const broker_parts& of, const config_follower& live,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters,
           levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{}),
           bytes_max = due_bytes_max(config.store)](caf::actor_system& in,
                                                    const delay_host_handle& broker) {
+    auto settings = live;
+    const bool is_drained = !(settings.has_news() ? settings.take() : config).drain_to.empty();
     auto made =
       spawn_delay(in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
                        [view](std::int32_t level) {
                          return view->max({{std::string{schedule_topic}}, {level}});
                        },
                        bytes_max, [=] { return counters->moves_timers.load(); },
-                       [view] { return view->extent().begin; }});
+                       [view] { return view->extent().begin; }, is_drained});
     owned->push_back(made.address());
     return made;
   };
@@ -450,7 +452,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);
   };
-  parts.make_delays = {delay_maker(config, view, parts, owned_),
+  parts.make_delays = {delay_maker(config, view, parts, live, owned_),
                        timer_maker(config, view, parts, owned_)};
   parts.make_transactions = transactions_maker(config, view, parts, ports.disk_home, owned_);
   parts.make_drain = spawn_drain;

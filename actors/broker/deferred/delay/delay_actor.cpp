@@ -133,9 +133,9 @@ void add_levels(delay_state& state) {
     const auto known = std::ranges::find(*state.progress, queue_id{level},
                                          [](const queue_position& each) { return each.queue.id; });
     const auto at = known != state.progress->end() ? *known : queue_position{{}, {}};
-    state.levels.push_back(
-      {waiting_level{state.parts.levels.delay(level + 1), at.offset, state.parts.clock()},
-       at.history, false, false, at.offset});
+    state.levels.push_back({waiting_level{state.parts.levels.delay(level + 1), at.offset,
+                                          state.parts.clock(), state.parts.is_drained},
+                            at.history, false, false, at.offset});
   }
 }
 

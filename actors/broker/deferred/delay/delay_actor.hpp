@@ -25,6 +25,7 @@ struct delay_parts {
   /// As `broker_counters::moves_timers`.
   std::function<bool()> moves = [] { return false; };
   std::function<log_position()> log_begin = [] { return log_position{}; };
+  bool is_drained = false; ///< broker.drainTo is set
 };
 
 /// Starts the actor that brings delayed messages to their queues when they are due. It lives while

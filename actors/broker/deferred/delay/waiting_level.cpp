@@ -7,9 +7,11 @@
 
 namespace cafmq {
 
-waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now)
+waiting_level::waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now,
+                             bool is_drained)
     : delay_(delay), known_(next),
-      began_(now), next_{std::max<std::int64_t>(0, next.value - looked_back_at)}, taken_(next) {}
+      began_(now), next_{std::max<std::int64_t>(0, next.value - (is_drained ? 0 : looked_back_at))},
+      taken_(next) {}
 
 void waiting_level::take(const pulled_messages& found, log_position log_begin) {
   log_begin_ = log_begin;

@@ -18,8 +18,10 @@ namespace cafmq {
 /// back a little, and asks whether each message is there that may have been delivered by then.
 class waiting_level {
 public:
-  /// `next`: behind the last message that is known to be delivered.
-  waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now);
+  /// `next`: behind the last message that is known to be delivered. `is_drained`: those before it
+  /// may be at the target of a drain, whenever they are due, so it does not look back.
+  waiting_level(std::chrono::milliseconds delay, queue_offset next, wall_time_ms now,
+                bool is_drained = false);
 
   /// Nothing is here: pull from `next`.
   bool is_empty() const { return rest_.empty(); }
