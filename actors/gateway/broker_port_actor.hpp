@@ -130,8 +130,8 @@ public:
 
   /// Error: not_supported, if this broker does not use the controller at `address`.
   template <class Request, class OnReply, class OnError>
-  void ask_controller(const principal& who, const std::string& address, Request message,
-                      OnReply done, OnError failed) const {
+  void ask_controller(const principal& who, const std::string& address, const Request& message,
+                      const OnReply& done, const OnError& failed) const {
     if (auto refused = authorize(who, message)) return failed(refused);
     const auto ask = [=, this](const controller_link& link) {
       const auto controller = caf::actor_cast<whole_controller>(link.handle);

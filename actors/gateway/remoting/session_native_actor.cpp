@@ -41,7 +41,7 @@ void serve_native(session_pointer self, const command& request, const request_co
   if constexpr (is_for_controller<Request>) {
     const auto address =
       remoting::request_fields{request}.text_or(remoting::native_controller_field, {});
-    broker.ask_controller(to.who, std::string{address}, std::move(*message), done, failed);
+    broker.ask_controller(to.who, std::string{address}, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, update_group>) {
     broker.read_or_update(to.who, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_message>) {

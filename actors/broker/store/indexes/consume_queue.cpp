@@ -387,6 +387,29 @@ std::vector<std::string> consume_queue::take_written_files() {
   return std::exchange(written_files_, {});
 }
 
+/// Units' positions grow. Of those that were not synced before a power cut some may be missing, and
+/// others behind them not: they stand behind `position` in any case that matters.
+caf::expected<queue_offset> consume_queue::first_at_or_behind(log_position position) const {
+  if (const auto prepared = prepared_for(position)) return std::max(prepared->first_kept, min());
+  auto from = min(), to = max();
+  if (end_position() <= position) return to;
+  const auto is_before = [=](const queue_unit& unit) {
+    return is_valid(unit) && unit.position < position;
+  };
+  for (const auto first = from, last = to + -1; from < to;) {
+    const auto middle = from + (to - from) / 2;
+    // Its neighbours outvote a corrupt unit.
+    const bool is_inner = middle > first && middle < last;
+    auto units = is_inner ? read(middle + -1, 3) : read(middle, 1);
+    if (!units) return units.error();
+    if (2 * std::ranges::count_if(*units, is_before) > std::ssize(*units))
+      from = middle + 1;
+    else
+      to = middle;
+  }
+  return from;
+}
+
 caf::expected<void> consume_queue::truncate(log_position end) {
   if (end_position() <= end) return caf::unit;
   const std::lock_guard files{files_mutex_};

@@ -80,7 +80,7 @@ caf::expected<void> index_file::load_header() {
 void index_file::make_slots() {
   slots_.reset(static_cast<std::int32_t*>(
     std::calloc(static_cast<std::size_t>(config_.slots), sizeof(std::int32_t))));
-  dirty_pages_.assign(static_cast<std::size_t>(config_.slots / slots_per_page + 1), false);
+  dirty_pages_.assign(static_cast<std::size_t>(config_.slots / slots_per_page) + 1, false);
 }
 
 caf::expected<void> index_file::load_slots() {
@@ -94,7 +94,7 @@ caf::expected<void> index_file::load_slots() {
     for (std::int32_t i = 0; i < count; ++i)
       if (auto number = load_big_endian<std::int32_t>(page.data() + i * slot_bytes);
           number > 0 && number < count_)
-        slots_[static_cast<std::size_t>(first + i)] = number;
+        slots_[static_cast<std::size_t>(first) + static_cast<std::size_t>(i)] = number;
   }
   return caf::unit;
 }
@@ -157,7 +157,8 @@ std::vector<std::uint8_t> index_file::take_page(std::size_t& page) {
   const auto count = std::min(slots_per_page, config_.slots - first);
   std::vector<std::uint8_t> bytes(static_cast<std::size_t>(count * slot_bytes));
   for (std::int32_t i = 0; i < count; ++i)
-    store_big_endian(bytes.data() + i * slot_bytes, slots_[static_cast<std::size_t>(first + i)]);
+    store_big_endian(bytes.data() + i * slot_bytes,
+                     slots_[static_cast<std::size_t>(first) + static_cast<std::size_t>(i)]);
   return bytes;
 }
 
