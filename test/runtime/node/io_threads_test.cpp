@@ -174,10 +174,10 @@ TEST_CASE("node: a stalled disk holds up a send, but not routes, heartbeats or r
     if (config.broker) config.broker->store.mapped_file_size_commit_log = segment_bytes;
     node running{config};
     const auto broker = running.broker_address();
-    const auto send = send_of(segment_bytes * 2 / 3); // the second needs a new segment
-    REQUIRE(succeeds(broker, send));
+    // Below half a segment, the next one is not made ahead: only the second send opens that file.
+    REQUIRE(succeeds(broker, send_of(segment_bytes / 4)));
     const leased_file segment{directory / ("store/commitlog/" + segment_name(segment_bytes))};
-    auto stalled = std::async(std::launch::async, succeeds, broker, send);
+    auto stalled = std::async(std::launch::async, succeeds, broker, send_of(segment_bytes * 7 / 8));
     while (!segment.blocks_somebody())
       REQUIRE(stalled.wait_for(1ms) == std::future_status::timeout);
     CHECK(succeeds(running.name_server_address(), {request_code::get_cluster_info}));
