@@ -144,6 +144,15 @@ struct broker_config {
   /// Clients in zone mode are routed to the masters of their zone; empty: no zone.
   std::string zone_name{};
 
+  /// It copies confirmed records, is never waited for or elected, and serves no client. With two
+  /// sites it is only the first role: the store remembers each move.
+  bool async_learner = false;
+  /// With two sites: the name of this one, and the name servers of the other.
+  std::string site_name{};
+  std::vector<std::string> other_site_namesrv_addr{};
+
+  bool has_other_site() const { return !other_site_namesrv_addr.empty(); }
+
   /// Clients need a user. Policies would be worthless for a name that nobody has verified.
   bool authenticates() const { return authentication_enabled || authorizes(); }
   /// The policies of that user apply.

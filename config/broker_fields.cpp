@@ -165,6 +165,13 @@ void add_replication(field_builder<broker_config>& f) {
   f.addresses("controllerAddr", &config::controller_addr,
               "The controllers, which elect the master. Empty: the broker with brokerId 0 is the "
               "master, and there is no automatic failover.");
+  f.flag("asyncLearner", &config::async_learner,
+         "This replica copies confirmed records and the users. It is never waited for, never "
+         "elected, and serves no client. With two sites it is the role before the first move.");
+  f.text("siteName", &config::site_name,
+         "With two sites: the name of this broker's site, as cafmq site promote takes it.");
+  f.addresses("otherSiteNamesrvAddr", &config::other_site_namesrv_addr,
+              "With two sites: the name servers of the other one. Set it in both sites.");
   f.flag("enableSlaveActingMaster", &config::enable_slave_acting_master,
          "While the master is down, this slave serves consumers.");
   f.flag("slaveReadEnable", &config::slave_read_enable,

@@ -25,7 +25,9 @@ std::string roles_text(const settings& values) {
   if (!values.has("broker")) return text;
   const auto& broker = values.broker;
   const auto id = std::to_string(broker.broker_id);
-  if (!broker.controller_addr.empty())
+  if (broker.async_learner && !broker.has_other_site())
+    add("learner " + id + " of " + broker.broker_name);
+  else if (!broker.controller_addr.empty())
     add("replica " + id + " of " + broker.broker_name);
   else if (broker.broker_id != 0)
     add("slave " + id + " of " + broker.broker_name);

@@ -37,6 +37,8 @@ struct cluster_tls_config {
   std::string operator_names = default_operator_name;
   /// The name that a dialed node's certificate must have; empty: the host that was dialed.
   std::string server_name{};
+  /// Of the other site's nodes, which may follow this site's logs and no more.
+  std::string learner_names{};
 };
 
 /// How log lines look.

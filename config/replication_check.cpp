@@ -1,6 +1,7 @@
 #include "config/replication_check.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 #include <string_view>
 
@@ -34,6 +35,27 @@ void check_id(const broker_config& broker, fault_list& faults) {
     faults.add("broker.brokerRole", "must be SLAVE, because broker.brokerId is "
                                       + std::to_string(broker.broker_id)
                                       + "; only 0 is a master without controllerAddr");
+}
+
+void check_site(const broker_config& broker, fault_list& faults) {
+  if (broker.async_learner && broker.broker_id == 0 && broker.controller_addr.empty())
+    faults.add("broker.brokerId", "is 0, which is the master's; give a learner its own id");
+  if (!broker.has_other_site()) {
+    if (!broker.site_name.empty())
+      faults.add("broker.otherSiteNamesrvAddr", "is empty, but broker.siteName is set");
+    return;
+  }
+  const auto is_plain = [](unsigned char one) { return std::isalnum(one) != 0 || one == '-'; };
+  if (broker.site_name.empty() || !std::ranges::all_of(broker.site_name, is_plain))
+    faults.add("broker.siteName", "must name this site with letters, digits and '-', because "
+                                  "broker.otherSiteNamesrvAddr is set");
+  if (broker.controller_addr.empty())
+    faults.add("broker.controllerAddr",
+               "is empty, but each of two sites needs its own controllers");
+  for (const auto& address : broker.other_site_namesrv_addr)
+    if (std::ranges::count(broker.namesrv_addr, address) > 0)
+      faults.add("broker.otherSiteNamesrvAddr",
+                 "names " + address + ", and so does broker.namesrvAddr; each site needs its own");
 }
 
 /// A copied file whose id was not changed would make two controllers vote as one.
@@ -78,10 +100,11 @@ void check_peers(const controller_config& controller, fault_list& faults) {
 } // namespace
 
 void check_replication(const broker_config& broker, fault_list& faults) {
-  if (broker.controller_addr.empty())
-    check_id(broker, faults);
-  else
+  if (!broker.controller_addr.empty())
     check_member(broker, faults);
+  else if (!broker.async_learner)
+    check_id(broker, faults);
+  check_site(broker, faults);
   if (broker.min_in_sync_replicas > 1 && broker.broker_role == broker_role_type::async_master)
     faults.add(
       "broker.minInSyncReplicas",

@@ -68,6 +68,7 @@ void check_tls(const node_config& node, fault_list& faults) {
   require("node.clusterTlsTrustCertPath", cluster.trust_cert_path);
   check_node_names("node.clusterTlsNodeNames", cluster.node_names, faults);
   check_name_list("node.clusterTlsOperatorNames", cluster.operator_names, faults);
+  check_name_list("node.clusterTlsLearnerNames", cluster.learner_names, faults);
 }
 
 void check_tls(const client_config& client, fault_list& faults) {

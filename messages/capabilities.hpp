@@ -21,13 +21,15 @@ enum class capability : std::uint8_t {
   reachability,         ///< a name server: `report_reach` and `get_name_server_status`
   quorums,      ///< a controller: `report_replica`, `change_replica_set` and `list_replicas`
   pop_reclaims, ///< a broker: `reclaim_popped`
+  site_reports, ///< a name server: `get_site` and `report_site`
+  learners,     ///< a broker: `learner_request` and `move_site`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
 inline constexpr auto broker_capabilities = {
-  capability::metadata_log,   capability::definitions, capability::topic_recall,
-  capability::queue_layouts,  capability::group_flow,  capability::scheduled_listing,
-  capability::replica_probes, capability::pop_reclaims};
+  capability::metadata_log,   capability::definitions,  capability::topic_recall,
+  capability::queue_layouts,  capability::group_flow,   capability::scheduled_listing,
+  capability::replica_probes, capability::pop_reclaims, capability::learners};
 
 class capability_set {
 public:

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -192,6 +193,9 @@ struct follow_news {
   std::int64_t behind_bytes = -1;
   bool is_waited_for = false; ///< following: the master confirms nothing that this replica lacks
   bool is_own_fault = false;  ///< lost: the master responds, but this replica cannot store
+  /// Of a learner: when the master has last said that it has confirmed no more.
+  std::chrono::steady_clock::time_point complete_at{};
+  bool is_overtaken = false; ///< of a learner: retention has left a gap, and it copies afresh
 };
 CAFMQ_INSPECT(follow_news, state, address, was_closed, problem, behind_bytes)
 

@@ -20,6 +20,7 @@
 #include "messages/reachability.hpp"
 #include "messages/replica_state.hpp"
 #include "messages/scheduled.hpp"
+#include "messages/sites.hpp"
 #include "messages/store_findings.hpp"
 #include "messages/storing.hpp"
 #include "messages/transactions.hpp"
@@ -89,6 +90,13 @@ using replica_probe_handle =
 /// A name server with `capability::reachability`.
 using reachability_handle =
   typed_handle<reach_reported(report_reach), name_server_status(get_name_server_status)>;
+
+/// A name server with `capability::site_reports`.
+using site_registry_handle = typed_handle<site_listing(get_site), site_listing(report_site)>;
+
+/// A broker with `capability::learners`.
+using learner_source_handle =
+  typed_handle<learner_response(learner_request), site_replica(move_site)>;
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;

@@ -123,6 +123,7 @@
   X(get_records)                                                                                   \
   X(get_replication_status)                                                                        \
   X(get_settings)                                                                                  \
+  X(get_site)                                                                                      \
   X(get_store_findings)                                                                            \
   X(get_store_status)                                                                              \
   X(get_store_times)                                                                               \
@@ -151,6 +152,8 @@
   X(lane_report)                                                                                   \
   X(layout_report)                                                                                 \
   X(lead_log)                                                                                      \
+  X(learner_request)                                                                               \
+  X(learner_response)                                                                              \
   X(leave_consumer_group)                                                                          \
   X(leave_producer_group)                                                                          \
   X(level_used)                                                                                    \
@@ -180,6 +183,7 @@
   X(metadata_copy)                                                                                 \
   X(metadata_saved)                                                                                \
   X(metadata_taken)                                                                                \
+  X(move_site)                                                                                     \
   X(name_server_link)                                                                              \
   X(name_server_status)                                                                            \
   X(offsets_committed)                                                                             \
@@ -227,6 +231,7 @@
   X(report_member)                                                                                 \
   X(report_reach)                                                                                  \
   X(report_replica)                                                                                \
+  X(report_site)                                                                                   \
   X(require_copies)                                                                                \
   X(reset_offsets)                                                                                 \
   X(resign)                                                                                        \
@@ -256,6 +261,8 @@
   X(settings_changed)                                                                              \
   X(settle_popped)                                                                                 \
   X(settle_received)                                                                               \
+  X(site_listing)                                                                                  \
+  X(site_replica)                                                                                  \
   X(stop_following)                                                                                \
   X(store_findings)                                                                                \
   X(store_status)                                                                                  \

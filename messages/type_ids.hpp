@@ -28,6 +28,7 @@
 #include "messages/replica_state.hpp"
 #include "messages/replication.hpp"
 #include "messages/scheduled.hpp"
+#include "messages/sites.hpp"
 #include "messages/store_findings.hpp"
 #include "messages/storing.hpp"
 #include "messages/topic.hpp"

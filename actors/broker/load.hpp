@@ -11,8 +11,10 @@
 #include "actors/broker/queue_counts.hpp"
 #include "actors/broker/traffic_table.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/site_forwarding.hpp"
 #include "messages/admin.hpp"
 #include "messages/consuming.hpp"
+#include "messages/sites.hpp"
 
 namespace cafmq {
 
@@ -66,6 +68,14 @@ struct broker_counters {
   std::atomic<bool> moves_timers{false};
   /// The broker is new, and has not compared its groups with another broker's yet.
   std::atomic<bool> may_lack_groups{false};
+
+  /// Learners may copy what is confirmed, or the whole log of a master that has handed over.
+  std::atomic<bool> is_master{false};
+  std::atomic<bool> has_handed_over{false};
+  /// This replica if it is a learner, and the learners of the other site. Empty without either.
+  report_board<std::vector<site_replica>> learners;
+  std::atomic<bool> is_learner{false};
+  site_forwarding forwarding; ///< of clients whose routes are from before a move
 
   broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }
 

@@ -346,11 +346,14 @@ std::vector<begin_reign> reign_course::due(time_point now) {
   for (auto& [broker, name] : names_) {
     if (under_way_.contains(broker)) continue;
     const auto* former = agreed_.find(broker);
-    auto next = takeover_reign(broker, name, now);
-    if (!next && !name.takeover)
+    const auto floor = new_generation(former, name);
+    auto next =
+      floor > 0 ? generation_reign(former, name, floor, now) : takeover_reign(broker, name, now);
+    if (!next && !name.takeover && floor == 0)
       next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
     if (!next) continue;
     const auto& master = name.members.at(next->next.reign.master);
+    if (floor > 0) former = nullptr; // what it says of the replicas holds no longer
     if (former != nullptr && !former->waits_for_copies && master.standing.is_verified
         && is_in_sync_still(*former, master.report))
       name.succeeded.insert(former->reign.in_sync.begin(), former->reign.in_sync.end());

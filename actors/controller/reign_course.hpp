@@ -129,12 +129,17 @@ private:
     std::optional<time_point> faulty_since{}; ///< the master has reported a fault since
     /// The leader may share the faulty disk. A write now shows that before the election needs one.
     bool needs_record = false;
+    std::optional<time_point> promoted_at{}; ///< when its site's new generation was first reported
   };
   /// Whether a new master is known to have every acknowledged record. The replica set of a quorum
   /// stays in force only then.
   enum class has_all : std::uint8_t { perhaps, certainly };
 
   void hear(member_state one, time_point now);
+  /// The epoch floor of a site generation that has had no master yet; 0: there is none.
+  static std::int64_t new_generation(const registered_reign* former, const name_state& name);
+  std::optional<begin_reign> generation_reign(const registered_reign* former, name_state& name,
+                                              std::int64_t floor, time_point now) const;
   static replica_set set_of(const registered_reign& agreed) {
     return {agreed.reign.in_sync, agreed.quorum};
   }

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/controller/reign_course.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 
@@ -144,6 +145,35 @@ std::optional<begin_reign> reign_course::takeover_reign(const broker_name& broke
   next.next.reign.in_sync = {successor.report.member};
   next.next.copy_ids = {successor.report.copy_id};
   if (is_forced) name.forced_epoch = next.next.reign.epoch;
+  return next;
+}
+
+std::int64_t reign_course::new_generation(const registered_reign* former, const name_state& name) {
+  std::int64_t reported = 0, used = former == nullptr ? 0 : former->reign.epoch;
+  for (const auto& [id, one] : name.members) {
+    reported = std::max(reported, one.report.epoch);
+    if (one.condition) used = std::max(used, one.condition->newest_epoch);
+  }
+  return reported > used && reported == epoch_floor(generation_of(reported)) ? reported : 0;
+}
+
+/// The logs of former learners are prefixes of one log, and all are promoted at the same moment.
+std::optional<begin_reign> reign_course::generation_reign(const registered_reign* former,
+                                                          name_state& name, std::int64_t floor,
+                                                          time_point now) const {
+  const member_state* longest = nullptr;
+  for (const auto& [id, one] : name.members)
+    if (one.report.epoch == floor && lives(one, now)
+        && (longest == nullptr || is_longer(one.report, longest->report)))
+      longest = &one;
+  if (longest == nullptr || !name.promoted_at) name.promoted_at = now;
+  if (longest == nullptr || now < *name.promoted_at + rules_.lease / 4) return std::nullopt;
+  name.promoted_at.reset();
+  name.takeover.reset();
+  auto next = reign_of(*longest, former, name);
+  next.next.reign.in_sync = {longest->report.member};
+  next.next.copy_ids = {longest->report.copy_id};
+  next.next.quorum = 0;
   return next;
 }
 

@@ -245,7 +245,9 @@ void unregister(pointer self, const unregister_broker& broker) {
       && known->second == caf::actor_cast<caf::actor_addr>(self->current_sender()))
     leave_routes(self, member, state.routes.stop(member, self->clock().now()),
                  "it stopped cleanly");
-  else if (state.routes.forget_missing(broker.broker, broker.broker_id))
+  else if (const bool was_listed =
+             state.sites.forget(broker.broker, broker.broker_id, self->clock().now());
+           state.routes.forget_missing(broker.broker, broker.broker_id) || was_listed)
     log_forgotten(self, broker);
 }
 
@@ -345,6 +347,7 @@ void expire(pointer self, const name_server_config& config) {
   auto now = self->clock().now();
   auto expired = self->state.routes.expire(now);
   self->state.logs.expire(now);
+  self->state.sites.expire(now);
   for (const auto& member : expired.members) {
     log::warn("broker-expired", "broker ", member.broker, " (id ",
               log::as{"brokerId", member.broker_id}, ") at ", log::as{"address", member.address},
@@ -364,6 +367,7 @@ void begin(pointer self, const name_server_config& config, kv_storage storage,
   self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
   self->state.routes = route_table{config};
   self->state.logs = known_logs{config.broker_not_active_timeout + config.missing_broker_timeout};
+  self->state.sites = site_table{config.missing_broker_timeout};
   self->state.kv = std::move(storage);
   self->state.follows_order_config = config.order_message_enable;
   self->state.subscriptions = route_subscriptions{config};
@@ -374,7 +378,9 @@ void begin(pointer self, const name_server_config& config, kv_storage storage,
 }
 
 inbox::behavior_type name_server_actor(pointer self, const name_server_config& config,
-                                       kv_storage storage, const connector_handle& connector) {
+                                       kv_storage storage, const connector_handle& connector,
+                                       std::shared_ptr<site_forwarding> forwarding) {
+  self->state.forwarding = std::move(forwarding);
   begin(self, config, std::move(storage), connector);
   return {
     [=](await_registrations done) -> caf::result<await_registrations> {
@@ -390,6 +396,8 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     [=](round_due) { run_round(self); },
     [=](report_reach& report) { return take_report(self, std::move(report)); },
     [=](const get_name_server_status&) { return report_status(self); },
+    [=](const get_site& query) { return list_site(self, query.broker); },
+    [=](report_site& report) { return take_site_report(self, std::move(report)); },
     [=](watch_readiness) { add_watcher(self); },
     [=](const register_broker& broker) { return take_registration(self, broker); },
     [=](const register_replica& replica) { return take_replica(self, replica); },
@@ -454,9 +462,11 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
 namespace cafmq {
 
 name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
-                                     kv_storage storage, connector_handle connector) {
-  return caf::actor_cast<name_server_handle>(system.spawn(
-    name_server::name_server_actor, std::move(config), std::move(storage), std::move(connector)));
+                                     kv_storage storage, connector_handle connector,
+                                     std::shared_ptr<site_forwarding> forwarding) {
+  return caf::actor_cast<name_server_handle>(
+    system.spawn(name_server::name_server_actor, std::move(config), std::move(storage),
+                 std::move(connector), std::move(forwarding)));
 }
 
 } // namespace cafmq

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/name_server/kv_table.hpp"
+#include "actors/support/site_forwarding.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/client.hpp"
 #include "messages/handles.hpp"
@@ -15,6 +16,7 @@ namespace cafmq {
 /// Only its key-value configuration is persisted. With a connector it compares itself with the
 /// other name servers, and is not ready while they serve clients better.
 name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
-                                     kv_storage storage = {}, connector_handle connector = {});
+                                     kv_storage storage = {}, connector_handle connector = {},
+                                     std::shared_ptr<site_forwarding> forwarding = {});
 
 } // namespace cafmq

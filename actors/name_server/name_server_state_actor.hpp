@@ -13,6 +13,8 @@
 #include "actors/name_server/reach_table.hpp"
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
+#include "actors/name_server/site_table.hpp"
+#include "actors/support/site_forwarding.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/client.hpp"
 #include "messages/message_carrier.hpp"
@@ -45,7 +47,8 @@ using inbox =
                   broker_registered(register_replica), broker_registered(register_in_zone),
                   responsible_brokers(find_responsible_brokers),
                   responsible_brokers(find_registered_broker)>::
-    extend_with<name_server_local_handle, reachability_handle, readiness_source_handle>;
+    extend_with<name_server_local_handle, reachability_handle, site_registry_handle,
+                readiness_source_handle>;
 
 struct readiness_state {
   struct peer_link {
@@ -82,6 +85,8 @@ struct name_server_state {
   bool is_starting = true;
   std::vector<caf::typed_response_promise<await_registrations>> awaiting_registrations;
   readiness_state readiness;
+  site_table sites;
+  std::shared_ptr<site_forwarding> forwarding; ///< may be null
 };
 
 using pointer = inbox::stateful_pointer<name_server_state>;
@@ -91,6 +96,8 @@ void run_round(pointer self);
 reach_reported take_report(pointer self, report_reach report);
 /// A subscriber to routes that asks is also told when the name server ceases to be ready.
 name_server_status report_status(pointer self);
+site_listing list_site(pointer self, const broker_name& broker);
+site_listing take_site_report(pointer self, report_site report);
 void add_watcher(pointer self);
 void lose_peer(pointer self, const caf::actor_addr& who);
 

@@ -15,18 +15,31 @@ namespace {
 constexpr std::chrono::seconds probe_limit{5};
 
 /// At its start, a name server holds its clients' calls until the brokers have registered.
-name_server_status status_of(const name_server_state& state) {
+name_server_status status_of(pointer self) {
+  const auto& state = self->state;
   const auto& [reach, peers] = std::tie(state.readiness.reach, state.readiness.peers);
   auto result = state.is_starting ? name_server_status{} : reach.status();
+  if (auto standby = state.sites.obstacle(self->clock().now()); !standby.empty())
+    result.obstacle = std::move(standby);
   for (const auto& [address, link] : peers)
     result.peers.push_back(
       {address, !link.has_failed && !reach.is_peer_silent(address), link.obstacle});
   return result;
 }
 
+void update_forwarding(pointer self) {
+  const auto& state = self->state;
+  if (!state.forwarding) return;
+  if (const auto now = self->clock().now(); state.sites.obstacle(now).empty())
+    state.forwarding->turn_off();
+  else
+    state.forwarding->turn_on(state.sites.active_name_server(now));
+}
+
 void announce(pointer self) {
+  update_forwarding(self);
   auto& readiness = self->state.readiness;
-  auto obstacle = status_of(self->state).obstacle;
+  auto obstacle = status_of(self).obstacle;
   if (obstacle == readiness.obstacle) return;
   if (obstacle.empty())
     log::info("name-server-recovered", "the name server accepts clients again");
@@ -139,7 +152,24 @@ reach_reported take_report(pointer self, report_reach report) {
 name_server_status report_status(pointer self) {
   const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
   if (self->state.tickets.contains(sender)) self->state.readiness.clients.insert(sender);
-  return status_of(self->state);
+  return status_of(self);
+}
+
+site_listing list_site(pointer self, const broker_name& broker) {
+  const auto& state = self->state;
+  auto result = state.sites.listing(broker, self->clock().now());
+  register_broker master;
+  master.broker = broker;
+  result.master = state.routes.holder_of(master);
+  result.is_ready = state.readiness.obstacle.empty();
+  return result;
+}
+
+site_listing take_site_report(pointer self, report_site report) {
+  const auto broker = report.own.broker;
+  // Readiness depends on all reports, and the next round looks at it in any case.
+  if (self->state.sites.hear(std::move(report), self->clock().now())) announce(self);
+  return list_site(self, broker);
 }
 
 void add_watcher(pointer self) {

@@ -89,10 +89,8 @@ void respond_in_effect(keeper_pointer self, answer_promise promise, access_answe
 /// Fetches what the other brokers know, and sends them the table while changes are unconfirmed.
 void run_exchange(keeper_pointer self, const user_exchange::on_result& done) {
   auto& state = self->state;
-  access_request request{
-    static_cast<std::int32_t>(keeper_code::exchange_users),
-    {{"cluster", state.exchange->position().cluster}, {"digest", state.store->digest()}},
-    state.unconfirmed.empty() ? std::string{} : state.store->text()};
+  auto request = users_exchange(state.exchange->position().cluster, state.store->digest(),
+                                state.unconfirmed.empty() ? std::string{} : state.store->text());
   const auto changes = state.store->change_count();
   state.exchange->run(std::move(request), [=](const exchange_result& result) {
     auto& keeper = self->state;

@@ -8,6 +8,7 @@
 #include "messages/access.hpp"
 #include "messages/ids.hpp"
 #include "messages/remoting/command.hpp"
+#include "messages/user_exchange.hpp"
 
 // What the nodes of a cluster put into an `access_request`. A version without replicated users
 // answers these codes with invalid_parameter, as long as no field is named username or subject.
@@ -15,9 +16,7 @@
 namespace cafmq::gateway {
 
 enum class keeper_code : std::int32_t {
-  /// Fields: cluster, and digest of the sender's table. Body: that table, or nothing. The response
-  /// has the receiver's `replica_name` as remark, and its table if the digest is another.
-  exchange_users = 30'101,
+  exchange_users = exchange_users_code,
   /// See `signature_check`. The response has the user's name as remark.
   check_signature = 30'102,
   /// The response comes after one exchange with the other brokers.

@@ -2,6 +2,7 @@ import java.io.File;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
@@ -14,7 +15,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 /**
  * Loads a server with the official gRPC SDK at its default settings, and prints its totals each second.
  * Arguments: ENDPOINT TOPIC BODY_BYTES SENDERS [GROUP [USER SECRET]]. With a group, a push consumer reads along.
- * Senders wait while the file TOPIC.paused exists.
+ * Senders wait while the file TOPIC.paused exists. -Drate=N limits them to N messages per second in all.
  */
 public class RocketMqGrpcLoad {
   /** Senders wait while the consumer is this far behind, so that both sides consume all that they send. */
@@ -43,10 +44,12 @@ public class RocketMqGrpcLoad {
           }).build();
     Producer producer = sdk.newProducerBuilder().setClientConfiguration(config).setTopics(topic).build();
     Message message = sdk.newMessageBuilder().setTopic(topic).setBody(new byte[Integer.parseInt(arguments[2])]).build();
+    long period = Long.parseLong(arguments[3]) * 1_000_000_000 / Long.getLong("rate", Long.MAX_VALUE);
     for (int i = 0; i < Integer.parseInt(arguments[3]); i++)
       new Thread(() -> {
-        while (true) {
+        for (long due = System.nanoTime();; due = Math.max(due + period, System.nanoTime() - 100_000_000)) {
           try {
+            if (period > 0) LockSupport.parkNanos(due - System.nanoTime());
             while (isPaused) Thread.sleep(500);
             while (consumes && sent.sum() - consumed.sum() > BACKLOG_MAX) Thread.sleep(20);
             producer.send(message); // each send gets an id of its own

@@ -1,5 +1,6 @@
 import java.io.File;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
@@ -33,10 +34,12 @@ public class RocketMqRemotingLoad {
     DefaultMQProducer producer = new DefaultMQProducer("writers", user);
     producer.setNamesrvAddr(arguments[0]);
     producer.start();
+    long period = Long.parseLong(arguments[3]) * 1_000_000_000 / Long.getLong("rate", Long.MAX_VALUE);
     for (int i = 0; i < Integer.parseInt(arguments[3]); i++)
       new Thread(() -> {
-        while (true) {
+        for (long due = System.nanoTime();; due = Math.max(due + period, System.nanoTime() - 100_000_000)) {
           try {
+            if (period > 0) LockSupport.parkNanos(due - System.nanoTime());
             while (isPaused) Thread.sleep(500);
             while (sent.sum() - consumed.sum() > BACKLOG_MAX) Thread.sleep(20);
             (producer.send(new Message(topic, body)).getSendStatus() == SendStatus.SEND_OK ? sent : failed).increment();

@@ -186,6 +186,13 @@ groups:
         annotations:
           summary: "{{ $labels.node_id }} has fewer replicas in sync than it should"
           way_out: "Start the slave, or check its log."
+      - alert: CafmqStandbyBehind
+        expr: cafmq_unhealthy{state="standby_behind"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "a learner of {{ $labels.node_id }} is over 10 s behind, or missing"
+          way_out: "Run cafmq doctor, and check the link between the sites."
       - alert: CafmqBrokersDisagree
         expr: cafmq_unhealthy{state="disagreement"} == 1
         for: 5m

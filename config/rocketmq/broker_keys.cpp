@@ -124,8 +124,6 @@ void set_replication(apache_file& file, store_place& store, const std::string& a
     file.set("broker.brokerRole", is_sync ? "SYNC_MASTER" : "ASYNC_MASTER");
     if (file.flag("enableControllerMode"))
       file.set("broker.brokerId", replica_id(file, store, address));
-    if (file.flag("asyncLearner"))
-      file.refuse("asyncLearner", "is not supported: each replica can be elected here");
     if (!store.is_ours && !file.around.list_folder(store.root + "/consumequeue").empty())
       file.note("enableControllerMode", "the state of Apache's controllers is not migrated; start "
                                         "the replica that was the master first");

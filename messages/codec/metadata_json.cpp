@@ -246,6 +246,23 @@ std::string write_topics_json(const topics_document& document) {
   return text_of(out);
 }
 
+namespace {
+
+void read_site(json& source, store_identity& to) {
+  const auto name = source.find("name");
+  if (name == source.end() || !name->is_string()) throw shape_fault{"its site has no name"};
+  to.site = name->get<std::string>();
+  take(source, "generation", to.role.generation);
+  take(source, "isActive", to.role.is_active);
+  take(source, "handoverEpoch", to.role.handover.epoch);
+  take(source, "handoverEnd", to.role.handover.log_end.value);
+  if (const auto ids = source.find("handoverInSync"); ids != source.end())
+    for (const auto& id : *ids)
+      if (id.is_number_integer()) to.role.handover.in_sync.push_back(id.get<std::int64_t>());
+}
+
+} // namespace
+
 caf::expected<store_identity> read_identity_json(std::string_view text) {
   return read_document<store_identity>("storeIdentity.json", [&] {
     auto source = parse_object(text);
@@ -262,6 +279,7 @@ caf::expected<store_identity> read_identity_json(std::string_view text) {
     if (auto members = source.find("members"); members != source.end() && members->is_object())
       for (const auto& [id, address] : members->items())
         if (address.is_string()) identity.members[number_of(id)] = address.get<std::string>();
+    if (auto site = source.find("site"); site != source.end()) read_site(*site, identity);
     return identity;
   });
 }
@@ -275,6 +293,13 @@ std::string write_identity_json(const store_identity& identity) {
   if (identity.is_replaced) out["isReplaced"] = true;
   for (const auto& [id, address] : identity.members)
     out["members"][std::to_string(id)] = address;
+  if (const auto& role = identity.role; !identity.site.empty())
+    out["site"] = {{"name", identity.site},
+                   {"generation", role.generation},
+                   {"isActive", role.is_active},
+                   {"handoverEpoch", role.handover.epoch},
+                   {"handoverEnd", role.handover.log_end.value},
+                   {"handoverInSync", role.handover.in_sync}};
   return text_of(out);
 }
 

@@ -11,6 +11,7 @@
 #include "messages/groups.hpp"
 #include "messages/ids.hpp"
 #include "messages/replication.hpp"
+#include "messages/sites.hpp"
 #include "messages/topic.hpp"
 
 namespace cafmq {
@@ -63,6 +64,9 @@ struct store_identity {
   bool lacks_messages = false;
   /// The store is new or a restored copy, so it may lack any number of them. Until then, too.
   bool is_replaced = false;
+  /// The site that `role` is about; empty: it has never been moved.
+  std::string site{};
+  site_role role{};
 
   /// Of the messages in the store: another one after each lost end.
   std::string copy_id() const;

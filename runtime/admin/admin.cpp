@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/rules/site_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
 #include "messages/topic_retention.hpp"
 #include "messages/type_ids.hpp"
@@ -19,6 +20,7 @@
 #include "runtime/admin/operation_questions.hpp"
 #include "runtime/admin/replication_questions.hpp"
 #include "runtime/admin/reset_questions.hpp"
+#include "runtime/admin/site_promotion.hpp"
 #include "runtime/admin/topic_questions.hpp"
 #include "runtime/admin/transaction_questions.hpp"
 #include "runtime/admin/unread_queues.hpp"
@@ -41,6 +43,12 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
     if (!known) continue;
     auto away = known->stopped_slaves;
     away.insert(away.end(), known->missing.begin(), known->missing.end());
+    if (link->capabilities.has(capability::site_reports))
+      if (const auto site = cluster.ask<site_listing>(
+            caf::actor_cast<site_registry_handle>(link->handle), get_site{name}))
+        for (const auto& one : site->replicas)
+          if (!is_running(one))
+            away.push_back({{}, one.broker, one.member, one.address, one.silent_ms});
     for (const auto& broker : away) {
       if (broker.broker != name) continue;
       caf::anon_send(link->handle, unregister_broker{broker.cluster, broker.broker,
@@ -157,6 +165,10 @@ result<promotion> admin::force_promote(const broker_name& broker, std::int64_t m
                                        const std::string& address) {
   return result_of(
     [&] { return administration::force_promote(*cluster_, broker, member, address); });
+}
+
+result<std::vector<site_promotion>> admin::promote_site(const std::string& site, bool is_forced) {
+  return result_of([&] { return administration::promote_site(*cluster_, site, is_forced); });
 }
 
 result<done> admin::send_again(const send_batch& message, const broker_name& broker) {

@@ -94,6 +94,10 @@ public:
   /// lists, because it has no role yet. Failures: as `promote`.
   result<promotion> force_promote(const broker_name& broker, std::int64_t member,
                                   const std::string& address = {});
+  /// Makes this site the active one for all broker names, and waits until they have masters. It can
+  /// be repeated. Without `is_forced` nothing is lost, and the other site must run. Failures,
+  /// before anything has changed: invalid_parameter, for an unknown site; service_not_available.
+  result<std::vector<site_promotion>> promote_site(const std::string& site, bool is_forced = false);
   /// Stores a message that a replica has set aside, unless the master has it. `broker` may be empty
   /// if only one has the topic. Failures: those of a send.
   result<done> send_again(const send_batch& message, const broker_name& broker = {});

@@ -19,6 +19,7 @@
 #include "messages/reachability.hpp"
 #include "messages/received_message.hpp"
 #include "messages/replica_state.hpp"
+#include "messages/sites.hpp"
 #include "messages/store_findings.hpp"
 #include "messages/topic.hpp"
 #include "messages/transactions.hpp"
@@ -307,6 +308,22 @@ struct name_server_report {
   std::string address; ///< host:port
   result<cluster_info> cluster;
   name_server_status status{}; ///< empty over the remoting protocol, and before release 1.3
+  site_listing site{};         ///< likewise
+};
+
+/// What the promotion of a site has done for one broker name.
+struct site_promotion {
+  broker_name broker;
+  std::string problem{}; ///< why it has no master in that site; empty: it has one
+  std::int64_t master = 0;
+  std::string address{};
+  std::int64_t generation = 0;
+  bool was_active = false;
+  /// What the other site confirmed in so much time before the command may be missing. 0: nothing
+  /// is; -1: the learners had copied nothing.
+  std::int64_t missing_ms = 0;
+  std::int32_t replicas_min_before = 1; ///< minInSyncReplicas
+  std::int32_t replicas_min = 1;
 };
 
 /// A master that was changed on purpose.

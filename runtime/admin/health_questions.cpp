@@ -25,6 +25,10 @@ name_server_report ask_name_server_at(const cluster_questions& cluster,
     if (auto status = cluster.ask<name_server_status>(
           caf::actor_cast<reachability_handle>(link->handle), get_name_server_status{}))
       result.status = std::move(*status);
+  if (link->capabilities.has(capability::site_reports))
+    if (auto site = cluster.ask<site_listing>(caf::actor_cast<site_registry_handle>(link->handle),
+                                              get_site{}))
+      result.site = std::move(*site);
   return result;
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/console/readiness.hpp"
 
+#include "runtime/admin/reports/site_report.hpp"
 #include "runtime/format/table.hpp"
 
 namespace cafmq::web {
@@ -10,6 +11,10 @@ std::string readiness::obstacle(const node_figures& figures) {
   if (!figures.broker || !figures.broker->status) return {};
   const auto& broker = *figures.broker;
   const auto& store = broker.status->store;
+  if (broker.is_learner) {
+    const auto found = examine_learners(broker.learners);
+    return found.empty() ? "" : found.front().what;
+  }
   switch (broker.status->replication.duty) {
     case broker_duty::joining: return "the broker is starting";
     case broker_duty::leading:

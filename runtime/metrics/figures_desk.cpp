@@ -40,6 +40,8 @@ void figures_desk::count(broker_figures& found) const {
   found.messages_in = counted.messages_in;
   found.messages_out = counted.messages_out;
   found.is_in_sync = counted.is_in_sync;
+  found.is_learner = counted.is_learner;
+  found.learners = counted.learners.last();
   found.work = counted.work();
   found.traffic = counted.topics.all();
   auto log = counted.log.last();
@@ -82,6 +84,7 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
   auto cluster = ask(roles_.name_server, get_cluster_info{});
   auto reach =
     ask(caf::actor_cast<reachability_handle>(roles_.name_server), get_name_server_status{});
+  auto site = ask(caf::actor_cast<site_registry_handle>(roles_.name_server), get_site{});
   auto controller = ask(roles_.controller, get_controller_status{});
   if (status) {
     count(found.broker.emplace());
@@ -98,6 +101,7 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
     found.silent.emplace_back("name server");
   if (reach)
     found.name_server = answer_of<name_server_status>(*reach).value_or(name_server_status{});
+  if (site) found.site = answer_of<site_listing>(*site).value_or(site_listing{});
   if (controller && !(found.controller = answer_of<controller_status>(*controller)))
     found.silent.emplace_back("controller");
   return found;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "config/version.hpp"
 #include "messages/names.hpp"
@@ -227,6 +228,21 @@ void add_replication(family_list& to, const replication_status& how) {
   }
 }
 
+void add_learners(family_list& to, const std::vector<site_replica>& learners) {
+  for (const auto& one : learners) {
+    const labels learner{{"learner", std::to_string(one.member)}, {"address", one.address}};
+    const auto lag = lag_ms_of(one);
+    to.gauge("cafmq_learner_lag_seconds",
+             "A learner has all that was confirmed up to so long ago; +Inf: it has nothing",
+             lag < 0 ? std::numeric_limits<double>::infinity()
+                     : static_cast<double>(lag) / ms_a_second,
+             learner);
+    if (one.lag_bytes >= 0)
+      to.gauge("cafmq_learner_lag_bytes", "Bytes of its master's log that a learner lacks",
+               static_cast<double>(one.lag_bytes), learner);
+  }
+}
+
 void add_status(family_list& to, const broker_status& status, wall_time_ms now) {
   to.gauge("rocketmq_topic_number", "Topics", status.topics);
   to.gauge("rocketmq_consumer_group_number", "Groups", status.groups);
@@ -235,7 +251,6 @@ void add_status(family_list& to, const broker_status& status, wall_time_ms now) 
            static_cast<double>(status.delayed), store_labels());
   to.gauge("cafmq_uptime_seconds", "Time since the broker started",
            static_cast<double>(now - status.started_at) / ms_a_second);
-  add_replication(to, status.replication);
 }
 
 /// Every kind begins with 0, so that Prometheus sees the first increase.
@@ -333,7 +348,11 @@ void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now)
   add_dead_letters(to, broker);
   add_groups(to, broker.groups, names, now);
   add_lanes(to, broker.lanes);
-  if (broker.status) add_status(to, *broker.status, now);
+  add_learners(to, broker.learners);
+  if (!broker.status) return;
+  add_status(to, *broker.status, now);
+  add_replication(to, broker.is_learner ? replication_status{broker_duty::joining, 0, {}, 0, {}, {}}
+                                        : broker.status->replication);
 }
 
 void add_health(family_list& to, const node_figures& figures, wall_time_ms now) {

@@ -11,6 +11,7 @@
 #include "messages/group_flow.hpp"
 #include "messages/name_server.hpp"
 #include "messages/reachability.hpp"
+#include "messages/sites.hpp"
 
 namespace cafmq {
 
@@ -36,6 +37,8 @@ struct broker_figures {
   bool is_in_sync = false;
   broker_settings settings{};
   std::vector<lane_status> lanes{};
+  bool is_learner = false;
+  std::vector<site_replica> learners{}; ///< itself, or those of the other site
 };
 
 struct node_figures {
@@ -46,6 +49,7 @@ struct node_figures {
   /// Parts of this node that have not answered in time, such as "broker".
   std::vector<std::string> silent{};
   name_server_status name_server{};
+  site_listing site{}; ///< of its name server
 };
 
 } // namespace cafmq

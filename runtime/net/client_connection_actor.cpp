@@ -26,8 +26,9 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/basp_scribe.hpp"
+#include "runtime/net/client_admission.hpp"
 #include "runtime/net/link_scribe.hpp"
-#include "runtime/net/tls_session.hpp"
+#include "runtime/net/site_forwarder_actor.hpp"
 
 namespace cafmq {
 
@@ -64,16 +65,14 @@ constexpr std::size_t tight_open_bytes_max = std::size_t{2} * 1024 * 1024;
 constexpr std::size_t permits_max = 4;
 
 /// One connection of a client.
-struct client_connection_state {
+struct client_connection_state : client_admission {
   static inline const char* name = "client_connection";
 
   io::connection_handle socket;
   io::scribe_ptr scribe;
-  peer_address peer;
   gateway::client_session session; ///< null until the first request
   remoting::frame_cutter cutter;
   client_terms_ptr terms;
-  std::optional<tls_session> tls; ///< the client wants encryption
   /// The first bytes, while they may be a PROXY header.
   std::optional<std::vector<char>> start = std::vector<char>{};
   std::shared_ptr<gateway::memory_account> account;
@@ -86,6 +85,7 @@ struct client_connection_state {
   std::size_t heartbeat_bytes = 0; ///< the largest; a session may keep one to repeat it
   std::size_t open_bytes = 0;
   std::size_t unread_bytes = 0;
+  bool is_forwarded = false; ///< to the other site
   bool is_halted = false;
   bool is_heard = true; ///< since the last look
 };
@@ -192,25 +192,14 @@ void adjust_reading(connection_pointer self) {
     self->trigger(state.socket);
 }
 
-void begin_tls(client_connection_state& state) {
-  auto& terms = *state.terms->tls;
-  const auto identity = terms.may_encrypt() ? terms.identity() : nullptr;
-  if (!identity) return;
-  state.tls.emplace(identity);
-  // An operator's tools prove themselves with it.
-  if (terms.cluster() && !terms.verifies_clients()) state.tls->invite_certificate();
-}
-
 /// What the client says, which may be encrypted. False: nobody can understand it.
 bool understand(connection_pointer self, const std::vector<char>& received,
                 std::vector<char>& said) {
   auto& state = self->state;
-  if (!std::exchange(state.has_spoken, true) && received.front() == tls_session::first_byte) {
-    begin_tls(state);
-    if (!state.tls) {
-      state.terms->refusals.client_refused(state.peer, "it uses TLS, which is disabled here");
-      return false;
-    }
+  if (!std::exchange(state.has_spoken, true) && received.front() == tls_session::first_byte
+      && !state.begin_tls(*state.terms->tls)) {
+    state.terms->refusals.client_refused(state.peer, "it uses TLS, which is disabled here");
+    return false;
   }
   if (!state.tls) {
     said.insert(said.end(), received.begin(), received.end());
@@ -224,45 +213,44 @@ bool understand(connection_pointer self, const std::vector<char>& received,
   return is_well;
 }
 
-/// Whether the client could use the native protocol, too.
-bool is_trusted(const client_connection_state& state) {
-  const auto& terms = *state.terms->tls;
-  if (terms.policy().refusal_without_certificate(state.peer).empty()) return true;
-  const auto certificate = state.tls ? state.tls->peer_certificate() : nullptr;
-  return certificate && terms.cluster()
-         && state.tls->is_client_trusted_by(*terms.cluster()->current())
-         && terms.policy().refusal_with_certificate(state.peer, names_of(*certificate)).empty();
-}
-
-gateway::client_transport transport_of(const client_connection_state& state) {
-  using transport = gateway::client_transport;
-  if (!state.tls) return transport::clear_text;
-  return state.terms->tls->verifies_clients() ? transport::certified : transport::encrypted;
-}
-
 gateway::client_place place_of(const client_connection_state& state) {
-  gateway::client_place place;
-  place.address = state.peer.ipv4;
-  place.port = state.peer.port;
-  place.is_trusted = is_trusted(state);
-  place.host = state.peer.host;
-  place.transport = transport_of(state);
+  auto place = state.place(*state.terms->tls);
   place.memory = state.account;
   return place;
 }
 
 void open_session(connection_pointer self) {
   auto& state = self->state;
+  const auto& terms = *state.terms;
+  const bool is_proxied = state.site && state.site->is_for == site_greeting::purpose::proxy;
+  const auto& make = state.is_learner()                     ? terms.sites.make_follower
+                     : is_proxied && terms.sites.make_proxy ? terms.sites.make_proxy
+                                                            : terms.make;
   const auto place = place_of(state);
   const std::lock_guard lock{state.terms->making};
-  state.session =
-    state.terms->make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
+  state.session = make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
   self->monitor(state.session);
 }
 
-std::string clear_text_refusal(const tls_terms& terms, const char* advice) {
-  if (!terms.verifies_clients()) return std::string{"this server requires TLS: "} + advice;
-  return "this server requires TLS and a client certificate (node.tlsServerTrustCertPath)";
+void pass_bytes(connection_pointer self, std::vector<char> said) {
+  self->state.open_bytes += said.size();
+  pass_to_session(self, std::move(said));
+  adjust_reading(self);
+}
+
+/// False: the client is served here. One that was passed on already is not passed back.
+bool forward_to_other_site(connection_pointer self) {
+  auto& state = self->state;
+  const auto& sites = state.terms->sites;
+  if (state.session || !sites.forwarding || !sites.forwarding->is_on() || state.is_learner()
+      || state.lacks_tls(*state.terms->tls))
+    return state.is_forwarded;
+  if (state.site) return hang_up(self), true;
+  state.session = spawn_site_forwarder(
+    self->system(), caf::actor_cast<gateway::client_connection>(caf::actor{self}),
+    {sites.forwarded_as, state.peer, place_of(state).transport}, sites.dialer, sites.forwarding);
+  self->monitor(state.session);
+  return state.is_forwarded = true;
 }
 
 /// A gRPC session does its own framing.
@@ -276,22 +264,35 @@ void take_grpc_bytes(connection_pointer self, std::vector<char> said) {
   }
   if (!state.session) {
     std::string refusal;
-    if (!state.tls && terms.tls->must_encrypt()) {
+    if (state.lacks_tls(*terms.tls)) {
       refusal = clear_text_refusal(*terms.tls, "turn it on in the client's configuration");
       terms.refusals.client_refused(state.peer, refusal);
     }
     const auto place = place_of(state);
     const std::lock_guard lock{terms.making};
     state.session = terms.make_grpc(caf::actor_cast<gateway::client_connection>(caf::actor{self}),
-                                    place, transport_of(state), refusal);
+                                    place, place.transport, refusal);
     self->monitor(state.session);
   }
-  state.open_bytes += said.size();
-  pass_to_session(self, std::move(said));
-  adjust_reading(self);
+  pass_bytes(self, std::move(said));
 }
 
 void take_output(connection_pointer self, client_output& output);
+
+/// The other node says no more until it has the response.
+void take_greeting(connection_pointer self, std::vector<char>& said) {
+  auto& state = self->state;
+  if (said.empty() || (said.back() != '\n' && said.size() <= site_greeting::bytes_max)) return;
+  const auto peer = state.peer;
+  auto refusal = state.greet(*state.terms->tls, {said.data(), said.size()});
+  if (!state.terms->sites.make_follower) refusal = "this port serves no other site";
+  said.clear();
+  if (!refusal.empty()) state.terms->refusals.native_refused(peer, refusal);
+  if (refusal.empty() && state.is_learner()) state.account->mark_authenticated("other site");
+  const auto text = refusal.empty() ? std::string{link_accepted} : link_refusal(refusal);
+  client_output output{{text.begin(), text.end()}, 0, !refusal.empty()};
+  take_output(self, output);
+}
 
 /// Answers each request of a client that should have used TLS, so that it can say why it fails.
 void refuse_clear_text(connection_pointer self, std::span<const char> frames) {
@@ -318,7 +319,7 @@ void take_frames(connection_pointer self, std::vector<char> frames) {
   if (!screened) return disconnect_unreadable(self, screened.error());
   state.heartbeat_bytes = std::max(state.heartbeat_bytes, screened->heartbeat_bytes);
   for (auto& part : screened->admitted) {
-    if (!state.tls && state.terms->tls->must_encrypt()) {
+    if (state.lacks_tls(*state.terms->tls)) {
       refuse_clear_text(self, part.frames);
       continue;
     }
@@ -351,7 +352,13 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   const auto expected = std::clamp(state.cutter.missing(), received.size(), 8 * received.size());
   auto& said = state.cutter.input(expected);
   if (!understand(self, received, said)) return hang_up(self);
-  if (!state.is_grpc && !said.empty()) state.is_grpc = said.front() == gateway::grpc::first_byte;
+  if (state.is_site_link && !state.site) return take_greeting(self, said);
+  if (!said.empty() && forward_to_other_site(self)) {
+    if (state.is_forwarded) pass_bytes(self, std::exchange(said, {}));
+    return;
+  }
+  if (!state.is_grpc && !said.empty())
+    state.is_grpc = !state.is_learner() && said.front() == gateway::grpc::first_byte;
   if (state.is_grpc.value_or(false)) {
     size_next_read(self, received.size(), large_read_bytes);
     return take_grpc_bytes(self, std::exchange(said, {}));
@@ -384,7 +391,10 @@ void take_start(connection_pointer self, std::vector<char>& start,
     }
     state.peer = peer_behind(state.peer, header);
   }
-  const std::vector<char> rest{start.begin() + static_cast<std::ptrdiff_t>(header.bytes),
+  if (header.bytes == start.size()) return state.start.reset();
+  state.is_site_link = start[header.bytes] == site_link_mark;
+  const std::vector<char> rest{start.begin() + static_cast<std::ptrdiff_t>(header.bytes)
+                                 + (state.is_site_link ? 1 : 0),
                                start.end()};
   state.start.reset();
   if (!rest.empty()) take_bytes(self, rest);
@@ -458,6 +468,10 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
         self->send(self->state.session, client_input{{}, {}, true});
       else
         self->quit(client_cut_off());
+    },
+    [=](site_moved) {
+      if (self->state.session && !self->state.is_forwarded && !self->state.is_learner())
+        hang_up(self);
     },
     [=](look_at_client) {
       if (!std::exchange(self->state.is_heard, false)) hang_up(self);

@@ -16,6 +16,9 @@ struct look_at_client {};
 /// To a connection: the server stops. To the acceptor: the connections have had their time.
 struct stop_serving {};
 
+/// To a connection: its client belongs to the other site now.
+struct site_moved {};
+
 /// What the connections of a port share.
 struct client_terms {
   std::shared_ptr<tls_terms> tls;
@@ -24,6 +27,7 @@ struct client_terms {
   std::mutex making; ///< the makers may have state
   refusal_log refusals;
   std::shared_ptr<gateway::memory_budget> memory;
+  site_port sites;
 };
 using client_terms_ptr = std::shared_ptr<client_terms>;
 
@@ -34,4 +38,5 @@ caf::actor spawn_connection(caf::io::network::multiplexer& loop, int socket,
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::look_at_client)
+CAFMQ_LOCAL_MESSAGE(cafmq::site_moved)
 CAFMQ_LOCAL_MESSAGE(cafmq::stop_serving)

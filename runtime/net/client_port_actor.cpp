@@ -128,6 +128,10 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
       self->add_doorman(
         caf::make_counted<link_doorman>(backend, port.listener, port_guests{take, {}, false}));
     },
+    [=](site_moved news) {
+      for (const auto& [address, line] : lines->all())
+        caf::anon_send(line.connection, news);
+    },
     [=](look_at_client look) {
       for (const auto& [address, line] : lines->all())
         self->send(line.connection, look);
@@ -139,14 +143,21 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
 } // namespace
 
 client_port make_client_port(caf::actor_system& system, std::shared_ptr<tls_terms> tls,
-                             gateway::session_maker make, grpc_session_maker make_grpc) {
+                             gateway::session_maker make, grpc_session_maker make_grpc,
+                             site_port sites) {
   client_port result;
   auto terms = std::make_shared<client_terms>();
   terms->tls = std::move(tls);
   terms->memory = terms->tls->client_memory();
   terms->make = std::move(make);
   terms->make_grpc = std::move(make_grpc);
+  terms->sites = sites;
   result.acceptor = system.middleman().spawn_broker(client_acceptor, std::move(terms));
+  if (sites.forwarding)
+    sites.forwarding->listen([address = result.acceptor.address()] {
+      if (const auto acceptor = caf::actor_cast<caf::actor>(address))
+        caf::anon_send(acceptor, site_moved{});
+    });
   result.take = taker_for(result.acceptor);
   return result;
 }

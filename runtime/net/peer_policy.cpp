@@ -89,6 +89,14 @@ std::string peer_policy::refusal_with_certificate(const peer_address& peer,
   return refusal_by_list(peer);
 }
 
+std::string peer_policy::refusal_of_learner(const peer_address& peer,
+                                            const std::vector<std::string>& names) const {
+  if (!is_node(names) && !has_listed_name(names, tls_.learner_names))
+    return "the certificate for " + names_text(names)
+           + " is not that of a node of the other site (node.clusterTlsLearnerNames)";
+  return refusal_by_list(peer);
+}
+
 bool peer_policy::is_node(const std::vector<std::string>& names) const {
   return has_listed_name(names, tls_.node_names);
 }

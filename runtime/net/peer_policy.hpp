@@ -34,6 +34,9 @@ public:
   /// `names` are those of a certificate that the cluster's authorities have signed.
   std::string refusal_with_certificate(const peer_address& peer,
                                        const std::vector<std::string>& names) const;
+  /// The same for a node of the other site, which may only follow.
+  std::string refusal_of_learner(const peer_address& peer,
+                                 const std::vector<std::string>& names) const;
   bool is_node(const std::vector<std::string>& names) const;
   /// Whether it may send a PROXY header.
   bool is_balancer(const peer_address& peer) const;

@@ -42,8 +42,6 @@ namespace {
 namespace io = caf::io;
 using remote::frames_received;
 using remote::frames_to_send;
-/// Makes the scribe of a dialed connection, and closes its socket if it is never called.
-using scribe_maker = std::function<io::scribe_ptr(io::network::multiplexer&)>;
 
 constexpr std::size_t line_read_bytes_min = 16 * 1024;
 constexpr std::size_t line_read_bytes_max = 64 * 1024;
@@ -150,10 +148,7 @@ caf::expected<remote::line_maker> make_line_maker(caf::actor_system& system,
   if (!target) return target.error();
   const auto dialed = dial_line(*target, terms);
   if (!dialed) return dialed.error();
-  return remote::line_maker{[&system, make = *dialed](const remote::line_end& owner) {
-    return caf::actor_cast<remote::line_handle>(
-      system.middleman().spawn_broker(remote_line, make, owner));
-  }};
+  return line_maker_of(system, *dialed);
 }
 
 /// Dials, answers, and ends.
@@ -169,6 +164,13 @@ remote::dialer_handle::behavior_type remote_dialer(remote_dialer_pointer self,
 }
 
 } // namespace
+
+remote::line_maker line_maker_of(caf::actor_system& system, scribe_maker make) {
+  return [&system, make = std::move(make)](const remote::line_end& owner) {
+    return caf::actor_cast<remote::line_handle>(
+      system.middleman().spawn_broker(remote_line, make, owner));
+  };
+}
 
 caf::expected<remote::line_maker> dial_remote_line(caf::actor_system& system,
                                                    const std::string& address,

@@ -1,6 +1,9 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <caf/io/network/multiplexer.hpp>
+#include <caf/io/scribe.hpp>
+#include <functional>
 
 #include "actors/client/remoting/remote_line.hpp"
 #include "config/client_config.hpp"
@@ -8,6 +11,10 @@
 #include "messages/errors.hpp"
 
 namespace cafmq {
+
+/// Makes the scribe of a dialed connection, and closes its socket if it is never called.
+using scribe_maker = std::function<caf::io::scribe_ptr(caf::io::network::multiplexer&)>;
+remote::line_maker line_maker_of(caf::actor_system& system, scribe_maker make);
 
 /// Dials servers that speak RocketMQ's protocol. Clients use it in the place of `spawn_connector`,
 /// and notice no difference. Error: io_error, when a certificate cannot be read.

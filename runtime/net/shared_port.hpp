@@ -16,11 +16,14 @@ namespace cafmq {
 //   dialer  'C', CAF's protocol        node  CAF's protocol, or a refusal
 //   dialer  'S', a TLS handshake       node  within TLS: `link_accepted` and CAF's protocol, or a
 //                                            refusal. Without TLS it refuses in clear text.
+//   dialer  'L', TLS if the cluster    node  `link_accepted` and a client's protocol, or a refusal
+//           has it, a `site_greeting`
 //
 // A refusal is `link_refusal_prefix`, a reason and '\n'. CAF's protocol begins with 0.
 
 inline constexpr char native_link_mark = 'C';
 inline constexpr char secure_link_mark = 'S';
+inline constexpr char site_link_mark = 'L';
 inline constexpr std::string_view link_accepted = "accepted\n";
 inline constexpr std::string_view link_refusal_prefix = "refused: ";
 

@@ -90,6 +90,25 @@ caf::expected<std::shared_ptr<tls_socket>> shake_hands(const host_port& address,
   return connection;
 }
 
+caf::expected<std::shared_ptr<tls_socket>> dial_verified(const host_port& address,
+                                                         milliseconds limit, const tls_dialing& tls,
+                                                         char mark, std::string_view greeting) {
+  if (!tls.verifies_server) return denied(address, "client.tlsTrustCertPath is empty");
+  auto made = shake_hands(address, limit, tls, {&mark, 1});
+  if (!made) return made;
+  auto& connection = **made;
+  const auto names = names_of(*connection.session().peer_certificate());
+  if (!has_listed_name(names, tls.node_names))
+    return denied(address, "its certificate for " + names_text(names)
+                             + " is not that of a node, which needs one of the names "
+                             + tls.node_names);
+  if (!greeting.empty()) connection.say(greeting);
+  const auto end = step_until(connection, limit, [&] { return !connection.heard().empty(); });
+  if (end != wait_end::done) return failure_of_wait(end, connection, address, limit);
+  if (connection.heard() != link_accepted) return refused_by(address, connection.heard());
+  return made;
+}
+
 } // namespace
 
 caf::expected<std::shared_ptr<const tls_dialing>> tls_dialing_of(const client_config& config) {
@@ -129,19 +148,13 @@ caf::expected<std::shared_ptr<tls_socket>> dial_server(const host_port& address,
 
 caf::expected<std::shared_ptr<tls_socket>> dial_node(const host_port& address, milliseconds limit,
                                                      const tls_dialing& tls) {
-  if (!tls.verifies_server) return denied(address, "client.tlsTrustCertPath is empty");
-  auto made = shake_hands(address, limit, tls, {&secure_link_mark, 1});
-  if (!made) return made;
-  auto& connection = **made;
-  const auto names = names_of(*connection.session().peer_certificate());
-  if (!has_listed_name(names, tls.node_names))
-    return denied(address, "its certificate for " + names_text(names)
-                             + " is not that of a node, which needs one of the names "
-                             + tls.node_names);
-  const auto end = step_until(connection, limit, [&] { return !connection.heard().empty(); });
-  if (end != wait_end::done) return failure_of_wait(end, connection, address, limit);
-  if (connection.heard() != link_accepted) return refused_by(address, connection.heard());
-  return made;
+  return dial_verified(address, limit, tls, secure_link_mark, {});
+}
+
+caf::expected<std::shared_ptr<tls_socket>> dial_site(const host_port& address, milliseconds limit,
+                                                     const tls_dialing& tls,
+                                                     std::string_view greeting) {
+  return dial_verified(address, limit, tls, site_link_mark, greeting);
 }
 
 caf::error refused_by(const host_port& address, std::string_view refusal) {

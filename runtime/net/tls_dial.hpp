@@ -35,6 +35,11 @@ dial_server(const host_port& address, std::chrono::milliseconds limit, const tls
 /// A connection of the native protocol on which both sides have accepted each other.
 caf::expected<std::shared_ptr<tls_socket>>
 dial_node(const host_port& address, std::chrono::milliseconds limit, const tls_dialing& tls);
+/// A site link that the other node has accepted. `tls.node_names` are those of the other site.
+caf::expected<std::shared_ptr<tls_socket>> dial_site(const host_port& address,
+                                                     std::chrono::milliseconds limit,
+                                                     const tls_dialing& tls,
+                                                     std::string_view greeting);
 
 /// The error for a node's refusal, which begins with `link_refusal_prefix`.
 caf::error refused_by(const host_port& address, std::string_view refusal);

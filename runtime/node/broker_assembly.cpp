@@ -22,8 +22,10 @@
 #include "actors/broker/producer_group/producer_group_actor.hpp"
 #include "actors/broker/reading/group_reader_actor.hpp"
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
+#include "actors/broker/replication/learner_source_actor.hpp"
 #include "actors/broker/replication/log_healer_actor.hpp"
 #include "actors/broker/replication/log_source_actor.hpp"
+#include "actors/broker/replication/site_keeper_actor.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
@@ -33,57 +35,13 @@
 #include "actors/broker/store/tier/catalog_records.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
-#include "config/planted_bug.hpp"
 #include "config/tier_options.hpp"
-#include "messages/codec/message_id.hpp"
 #include "messages/type_ids.hpp"
-#include "runtime/storage/memory_directory.hpp"
+#include "runtime/node/store_opening.hpp"
 
 namespace cafmq {
 
 namespace {
-
-/// The store of a broker that does not know yet whether it is the master.
-caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& config,
-                                                         const broker_ports& ports) {
-  store_host host;
-  parse_ipv4(config.broker_ip1, host.address);
-  host.port = ports.port;
-  auto opened = message_store::open(ports.store, config.store, host, ports.process, ports.clock(),
-                                    store_writer::open);
-  if (opened && config.slave_read_enable) {
-    const auto kept_in_memory = machine_memory() / 100 * config.access_message_in_memory_max_ratio;
-    (*opened)->send_old_reads_to(config.which_broker_when_consume_slowly,
-                                 std::max<std::int64_t>(1, kept_in_memory));
-  }
-  return opened;
-}
-
-caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_store& store,
-                                             bool has_changed_settings) {
-  auto loaded = load_metadata(ports.metadata);
-  if (!loaded) return loaded;
-  if (has_changed_settings) loaded->found.insert(changed_settings_file);
-  for (const auto& remark : loaded->remarks)
-    log::warn("metadata-unreadable", remark);
-  const auto& roster = store.metadata_files();
-  for (const auto& name : roster->names())
-    if (!loaded->found.contains(name))
-      return incomplete_store(ports.store, "config/" + name,
-                              "is missing or unreadable, and so is its .bak");
-  for (const auto& name : loaded->found)
-    roster->add(name);
-  for (const auto& [name, text] : loaded->only_as_backup)
-    static_cast<void>(ports.metadata.replace(name, text)); // else the .bak stays the only copy
-  ports.metadata.replace = [roster, replace = ports.metadata.replace](const std::string& name,
-                                                                      const std::string& text) {
-    auto written = replace(name, text);
-    // The manifest lists a new file only at the next checkpoint. Until then its .bak shows a loss.
-    if (written && roster->add(name)) static_cast<void>(replace(name, text));
-    return written;
-  };
-  return loaded;
-}
 
 /// Without room in `responses`, a pull that would find messages waits at the cold reader.
 auto resident_reads(const std::shared_ptr<const store_view>& view,
@@ -236,12 +194,14 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
 }
 
 std::function<duty_keeper_handle(caf::actor_system&, const duty_host_handle&)>
-duty_keeper_maker(const broker_config& config, duty_keeper_parts parts) {
+duty_keeper_maker(const broker_config& config, site_keeper_parts parts) {
   const auto spawn = config.controller_addr.empty() ? spawn_duty_keeper : spawn_controlled_keeper;
   return [=](caf::actor_system& system, const duty_host_handle& front_door) {
     auto complete = parts;
-    complete.host = front_door;
-    return spawn(system, config, std::move(complete));
+    complete.duty.host = front_door;
+    return config.async_learner || config.has_other_site()
+             ? spawn_site_keeper(system, config, std::move(complete))
+             : spawn(system, config, std::move(complete.duty));
   };
 }
 
@@ -307,18 +267,6 @@ metadata_store_parts open_metadata(loaded_metadata loaded, const message_store& 
   return parts;
 }
 
-store_past past_of(const message_store& store, const broker_config& config) {
-  const auto& recovered = store.recovered();
-  store_past past;
-  past.is_restored = store.is_restored() && !planted(bug::elect_the_first_replica);
-  past.has_crashed = recovered.exit == last_exit::crash;
-  past.syncs_each_message = config.store.flush_disk == flush_disk_type::sync_flush;
-  // A log without messages may have lost all that it had, and nothing is left to tell.
-  past.has_lost_bytes =
-    recovered.cut_bytes > 0 || recovered.damaged_bytes > 0 || !store.view()->extent().has_messages;
-  return past;
-}
-
 } // namespace
 
 caf::expected<broker_assembly>
@@ -326,6 +274,7 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   auto configured = ports.configured.value_or(settings{});
   configured.broker = config;
   configured.sections.insert("broker");
+  ports.configured = configured;
   const auto repaired_files = std::make_shared<std::int64_t>(0); // they are read only here
   ports.metadata = with_checksums(ports.metadata, [=] { ++*repaired_files; });
   auto stored = load_overlay(ports.metadata, configured);
@@ -426,19 +375,29 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.live = live;
   parts.lease = lease;
   add_surroundings(ports, parts);
-  parts.make_duty_keeper = duty_keeper_maker(config, {commit_log_,
-                                                      log_source_,
-                                                      metadata_store_,
-                                                      cold_reader_,
-                                                      ports.connector,
-                                                      {},
-                                                      ports.address,
-                                                      loaded.identity,
-                                                      lease,
-                                                      ports.home,
-                                                      counters,
-                                                      live,
-                                                      clock_check_});
+  parts.learner_source = spawn_learner_source(
+    system, config, {view, cold_reader_, metadata_store_, ports.access, counters});
+  owned_->push_back(parts.learner_source.address());
+  parts.make_duty_keeper = duty_keeper_maker(
+    config,
+    {{commit_log_,
+      log_source_,
+      metadata_store_,
+      cold_reader_,
+      ports.connector,
+      {},
+      ports.address,
+      loaded.identity,
+      lease,
+      ports.home,
+      counters,
+      live,
+      clock_check_},
+     config.has_other_site() && ports.site_connector ? ports.site_connector : ports.connector,
+     ports.access,
+     view,
+     ports.clock,
+     ports.configured->broker.min_in_sync_replicas});
   parts.identity = loaded.identity;
   parts.lossy_takeover = std::make_shared<std::optional<wall_time_ms>>();
   parts.topics_version = loaded.tables.topics_version();

@@ -63,6 +63,7 @@ struct broker_ports {
   std::vector<reader_place> readers{}; ///< empty: the queues read the log themselves
   read_budgets reads{};
   std::shared_ptr<object_store> tier{}; ///< null: tieredStoreFilePath is empty
+  connector_handle site_connector{};    ///< to the other site; null: `connector` reaches it
 };
 
 /// The actors of a broker, wired. A node, an embedded node and a simulated cluster all build their

@@ -24,6 +24,7 @@
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/port_reservation.hpp"
 #include "runtime/net/publish.hpp"
+#include "runtime/net/site_link_actor.hpp"
 #include "runtime/node/broker_assembly.hpp"
 #include "runtime/node/log_host.hpp"
 #include "runtime/storage/apache_timers.hpp"
@@ -226,6 +227,7 @@ struct broker_role::parts {
   broker_assembly broker;
   std::optional<gateway::access_keeper> access;
   client_port clients;
+  connector_handle other_site; ///< null: there is none
 
   explicit parts(caf::actor_system& in) : system(in) {}
   ~parts() {
@@ -269,6 +271,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
     if (!keeper) return keeper.error();
     inside.access = std::move(*keeper);
   }
+  if (config.has_other_site()) inside.other_site = spawn_site_connector(system, terms.other_site);
   inside.reads = read_budgets_of(*terms.tls->client_memory(), system);
   auto made = broker_assembly::make(
     system, config,
@@ -295,7 +298,8 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .disk_home = disk_home_of(system.middleman().backend()),
      .readers = reader_places(system),
      .reads = inside.reads,
-     .tier = inside.tier});
+     .tier = inside.tier,
+     .site_connector = inside.other_site});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);
@@ -332,7 +336,17 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                       home_at_sockets(system),
                                       terms.tls->client_memory(),
                                       clients});
-  inside.clients = make_client_port(system, terms.tls, sessions);
+  const auto follower_sessions = [&system, source = caf::actor_cast<learner_source_handle>(broker)](
+                                   const gateway::client_connection& client,
+                                   const gateway::client_place&) {
+    return spawn_site_session(system, client, {}, source);
+  };
+  inside.clients = make_client_port(system, terms.tls, sessions, {},
+                                    {follower_sessions,
+                                     nullptr,
+                                     {inside.counters, &inside.counters->forwarding},
+                                     site_greeting::purpose::client,
+                                     terms.other_site});
   const auto opened = publish(system, broker, config.bind_address, inside.port,
                               {inside.clients.take, terms.link}, broker_capabilities);
   if (!opened) return opened.error();
@@ -362,6 +376,9 @@ bool broker_role::stop(std::chrono::steady_clock::time_point deadline) {
   ended = inside.broker.stop([&](const caf::actor& who, std::string_view name) {
     return end_actor(inside.system, who, name, deadline);
   }) && ended;
+  ended =
+    end_actor(inside.system, std::exchange(inside.other_site, nullptr), "site connector", deadline)
+    && ended;
   if (inside.tier) inside.tier->stop();
   // A store that is still in use keeps its directory; the process is about to end anyway.
   if (!ended) {

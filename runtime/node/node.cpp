@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "actors/broker/load.hpp"
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
@@ -21,6 +22,8 @@
 #include "runtime/net/link_verifier.hpp"
 #include "runtime/net/port_reservation.hpp"
 #include "runtime/net/publish.hpp"
+#include "runtime/net/site_dial.hpp"
+#include "runtime/net/site_link_actor.hpp"
 #include "runtime/net/tls_dial.hpp"
 #include "runtime/node/broker_role.hpp"
 #include "runtime/node/controller_role.hpp"
@@ -121,6 +124,7 @@ public:
         port_.link.verifier = value_or_fail(link_verifier::start(port_.tls, {}));
       connector_ =
         spawn_node_connector(*system_, dial_limit, tls_dialing_of(config_.cluster_tls, *port_.tls));
+      port_.other_site = std::make_shared<site_dialer>(config_.cluster_tls, *port_.tls);
       if (config_.name_server) start_name_server();
       if (config_.controller) start_controller();
       if (config_.broker) start_broker();
@@ -200,8 +204,14 @@ public:
 
 private:
   void start_name_server() {
-    name_server_ = spawn_name_server(*system_, *config_.name_server,
-                                     value_or_fail(open_kv_file(kv_path_of(config_))), connector_);
+    name_server_ =
+      spawn_name_server(*system_, *config_.name_server,
+                        value_or_fail(open_kv_file(kv_path_of(config_))), connector_, forwarding_);
+    const auto follower_sessions =
+      [&system = *system_, name_server = caf::actor_cast<site_registry_handle>(name_server_)](
+        const gateway::client_connection& client, const gateway::client_place&) {
+        return spawn_site_session(system, client, name_server, {});
+      };
     route_clients_ = make_client_port(
       *system_, port_.tls,
       [&system = *system_, name_server = name_server_](const gateway::client_connection& client,
@@ -209,11 +219,14 @@ private:
         return gateway::spawn_name_server_session(
           system, {client, name_server, home_at_sockets(system), place});
       },
-      grpc_sessions_of(*system_, name_server_));
-    name_server_port_ = value_or_fail(
-      publish(*system_, name_server_, config_.name_server->bind_address,
-              config_.name_server->listen_port, {route_clients_.take, port_.link},
-              {capability::replica_registration, capability::zones, capability::reachability}));
+      grpc_sessions_of(*system_, name_server_),
+      {follower_sessions, proxy_sessions(), forwarding_, site_greeting::purpose::client,
+       port_.other_site});
+    name_server_port_ =
+      value_or_fail(publish(*system_, name_server_, config_.name_server->bind_address,
+                            config_.name_server->listen_port, {route_clients_.take, port_.link},
+                            {capability::replica_registration, capability::zones,
+                             capability::reachability, capability::site_reports}));
     report_->watch(caf::actor_cast<caf::strong_actor_ptr>(name_server_), "name server");
     log::info("name-server-ready", "name server serves at ",
               log::as{"address", name_server_address()});
@@ -224,19 +237,29 @@ private:
     if (config_.name_server->proxy_listen_port != 0) start_proxy(*config_.name_server);
   }
 
+  std::string proxy_address() const {
+    const auto& config = *config_.name_server;
+    return config.proxy_advertised_address.empty()
+             ? local_address(config.bind_address, config.proxy_listen_port)
+             : config.proxy_advertised_address;
+  }
+
+  /// Null without a proxy port.
+  gateway::session_maker proxy_sessions() {
+    if (config_.name_server->proxy_listen_port == 0) return nullptr;
+    return [&system = *system_, name_server = name_server_, address = proxy_address()](
+             const gateway::client_connection& client, const gateway::client_place& place) {
+      return gateway::spawn_proxy_session(
+        system, {client, name_server, address, place, home_at_sockets(system)});
+    };
+  }
+
   /// Many programs use 8080, and direct clients need no proxy, so a taken port is only a warning.
   void start_proxy(const name_server_config& config) {
-    const auto address = config.proxy_advertised_address.empty()
-                           ? local_address(config.bind_address, config.proxy_listen_port)
-                           : config.proxy_advertised_address;
+    const auto address = proxy_address();
     proxy_clients_ = make_client_port(
-      *system_, port_.tls,
-      [&system = *system_, name_server = name_server_,
-       address](const gateway::client_connection& client, const gateway::client_place& place) {
-        return gateway::spawn_proxy_session(
-          system, {client, name_server, address, place, home_at_sockets(system)});
-      },
-      grpc_sessions_of(*system_, name_server_));
+      *system_, port_.tls, proxy_sessions(), grpc_sessions_of(*system_, name_server_),
+      {nullptr, nullptr, forwarding_, site_greeting::purpose::proxy, port_.other_site});
     if (const auto taken = open_more(proxy_clients_, config.bind_address, config.proxy_listen_port))
       log::warn("proxy-port-taken",
                 "this name server has no proxy for remoting clients: ", sentence(taken));
@@ -307,7 +330,7 @@ private:
         .receive([&](const cluster_info& info) { registered = knows(info, broker_->address()); },
                  [&](const caf::error&) { servers.clear(); });
       if (const auto failure = report_->happened()) throw node_failed(*failure);
-      if (registered) return;
+      if (registered || broker_->counters()->is_learner) return;
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
     }
     log::warn("broker-not-registered", "the broker is not registered yet; it keeps trying");
@@ -320,6 +343,7 @@ private:
   connector_handle connector_;
   name_server_handle name_server_;
   std::uint16_t name_server_port_ = 0;
+  std::shared_ptr<site_forwarding> forwarding_ = std::make_shared<site_forwarding>();
   client_port route_clients_;
   client_port proxy_clients_;
   std::unique_ptr<controller_role> controller_;

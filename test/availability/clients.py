@@ -16,7 +16,7 @@ class Client:
 
     def __init__(self, cluster: Any, name: str, server: str, password: str) -> None:
         self.name, self.output = name, cluster.work / f"{name}.out"
-        program, jars = CLIENTS[name]
+        program, jars = CLIENTS[name.split("-")[0]]
         with self.output.open("wb") as output, (cluster.work / f"{name}.log").open("wb") as log:
             self.process = cluster.spawn(*grpc_checks.JAVA, f"-Duser.home={cluster.work}",
                                          "-cp", f"{CLASSES}:{jars}/*", program, server,

@@ -322,6 +322,20 @@ tests:
         exp_samples: [] # alertname: CafmqNameServerCutOff
   - interval: 1m
     input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="standby_behind"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqStandbyBehind",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqStandbyBehind
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{instance="a:1",state="standby_behind"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqStandbyBehind",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqStandbyBehind
+  - interval: 1m
+    input_series:
       - {series: 'cafmq_unhealthy{instance="a:1",state="controller_problem"}', values: '1x40'}
     promql_expr_test:
       - expr: count(ALERTS{alertname="CafmqControllerProblem",alertstate="firing"})

@@ -148,6 +148,12 @@ caf::result<Reply> serve_copy(pointer self, const Request& request) {
   return self->delegate(source, request);
 }
 
+caf::result<learner_response> serve_learner(pointer self, learner_request& request) {
+  const auto& source = self->state.parts.learner_source;
+  if (!source) return make_error(errc::not_supported, "this broker serves no learners");
+  return self->delegate(source, std::move(request));
+}
+
 caf::result<metadata_copy> serve_metadata(pointer self, const copy_metadata& request) {
   return self->delegate(self->state.parts.metadata_store, request);
 }
@@ -156,6 +162,7 @@ caf::result<access_answer> take_access(pointer self, access_request& request) {
   if (request.code == tunnel_probe_code || request.code == announce_client_code
       || request.code == query_software_code)
     return pass_to_tunnel_host(self, request);
+  if (auto refused = check_duty(self->state, service::looking_up)) return refused;
   return ask_for_access(self, request);
 }
 
@@ -197,8 +204,8 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     while_serving(self, service::groups, take_list),
     while_serving(self, service::groups, describe),
     while_serving(self, service::writing, take_group_deletion),
-    [=](const view_message& query) { return view(self, query); },
-    [=](const query_messages& query) { return find_by_key(self, query); },
+    while_serving(self, service::looking_up, view),
+    while_serving(self, service::looking_up, find_by_key),
     while_serving(self, service::writing, take_recall),
     while_serving(self, service::writing, find_scheduled),
     while_serving(self, service::writing, change_group),
@@ -243,6 +250,8 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](const end_acting& request) { return pass_to_keeper(self, request); },
     [=](const return_groups& request) { return pass_to_keeper(self, request); },
     [=](const force_master& request) { return pass_to_keeper(self, request); },
+    [=](const move_site& order) { return pass_to_keeper(self, order); },
+    [=](learner_request& request) { return serve_learner(self, request); },
     [=](const change_duty& wanted) { return take_duty(self, wanted); },
     [=](const take_metadata& request) { return take_copy(self, request); },
     [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },

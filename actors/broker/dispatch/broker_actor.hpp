@@ -97,6 +97,7 @@ struct broker_parts {
   std::function<drain_handle(caf::actor_system&, const broker_config&, drain_host_handle,
                              connector_handle)>
     make_drain;
+  typed_handle<learner_response(learner_request)> learner_source; ///< null: no learner can copy
 };
 
 /// Starts the front door of a broker; publish it at the listen port. It takes sends at once,

@@ -59,9 +59,10 @@ bool is_for_groups(broker_duty duty) {
 
 caf::error not_the_master(const state& broker) {
   const auto& master = broker.duty->now.master;
+  const auto* role = broker.parts.counters->is_learner ? "learner" : name_of(duty_of(broker));
   return make_error(errc::is_slave, "broker " + broker.config.broker_name + " at "
-                                      + broker.parts.address + " is not the master now ("
-                                      + name_of(duty_of(broker)) + ")"
+                                      + broker.parts.address + " is not the master now (" + role
+                                      + ")"
                                       + (master.empty() ? "" : "; the master is at " + master));
 }
 
@@ -114,6 +115,8 @@ void set_duty(pointer self, const change_duty& wanted) {
               log::as{"address", self->state.parts.address}, " is now: ", name_of(wanted.duty),
               wanted.reign == 0 ? "" : ", master epoch " + std::to_string(wanted.reign));
   desk.now = wanted;
+  self->state.parts.counters->is_master =
+    wanted.duty == broker_duty::leading || wanted.duty == broker_duty::pausing;
   revoke_all_reads(self->state);
   tell_tunnel_host(self);
 }
@@ -265,6 +268,7 @@ caf::error check_duty(const state& broker, service wanted) {
   const auto duty = duty_of(broker);
   auto may = duty == broker_duty::leading;
   if (wanted == service::groups) may = broker.duty->leads_groups;
+  if (wanted == service::looking_up) may = !broker.parts.counters->is_learner;
   if (wanted == service::reading)
     may = may || duty == broker_duty::pausing || duty == broker_duty::acting
           || (duty == broker_duty::following && broker.config.slave_read_enable);
@@ -324,6 +328,17 @@ caf::result<reign> pass_to_keeper(pointer self, const force_master& request) {
     return make_error(errc::not_supported, "this broker does not support promotion");
   self->state.duty->was_forced |= request.member == 0 && self->state.config.broker_id == 0;
   return self->delegate(caf::actor_cast<overruling_handle>(keeper), request);
+}
+
+caf::result<site_replica> pass_to_keeper(pointer self, const move_site& order) {
+  const auto& broker = self->state;
+  audit::native_change(self->system(), self->current_sender(),
+                       std::string{order.is_active ? "promote" : "demote"} + " site "
+                         + broker.config.site_name + " in generation "
+                         + std::to_string(order.generation));
+  if (!broker.duty->keeper || !broker.config.has_other_site())
+    return make_error(errc::not_supported, "this broker has no broker.otherSiteNamesrvAddr");
+  return self->delegate(caf::actor_cast<learner_source_handle>(broker.duty->keeper), order);
 }
 
 void tell_keeper(pointer self, const std::string& master) {

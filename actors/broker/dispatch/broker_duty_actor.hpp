@@ -8,9 +8,10 @@ namespace cafmq::front_door {
 
 /// What a broker does only while that is its duty.
 enum class service : std::uint8_t {
-  writing, ///< sends, and changes of topics and groups: the master
-  groups,  ///< consumer groups: the master, or who stands in for it
-  reading, ///< messages by offset: likewise, and slaves where `slaveReadEnable` is set
+  writing,    ///< sends, and changes of topics and groups: the master
+  groups,     ///< consumer groups: the master, or who stands in for it
+  reading,    ///< messages by offset: likewise, and slaves where `slaveReadEnable` is set
+  looking_up, ///< messages by id or key, and users: all but learners
 };
 
 std::shared_ptr<duty_desk> make_duty_desk();
@@ -41,6 +42,7 @@ election_description own_election(const state& broker);
 
 caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request);
 caf::result<groups_returned> pass_to_keeper(pointer self, const return_groups& request);
+caf::result<site_replica> pass_to_keeper(pointer self, const move_site& order);
 caf::result<reign> pass_to_keeper(pointer self, const force_master& request);
 /// A name server says where the master of this name is; empty: nowhere.
 void tell_keeper(pointer self, const std::string& master);

@@ -59,7 +59,7 @@ using inbox = extended_handle<
   send_receipt(send_ordered), layout_report(get_layout), lane_report(describe_lanes),
   group_demand(get_group_demand), replica_probed(probe_replica), store_findings(get_store_findings),
   read_granted(get_read_grant), unfinished_messages(check_barrier), other_demands(exchange_demands),
-  void(layout_reminder), void(tick)>;
+  learner_response(learner_request), site_replica(move_site), void(layout_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

@@ -121,16 +121,27 @@ caf::result<copy_complete> hand_over_to(pointer self, std::int64_t member) {
   return promise;
 }
 
-caf::result<metadata_saved> keep_members(pointer self, const save_members& request) {
+caf::result<metadata_saved> keep_identity(pointer self, store_identity changed) {
   auto& parts = self->state.parts;
-  auto changed = parts.identity;
-  for (const auto& [member, address] : request.members)
-    changed.members.insert_or_assign(member, address);
-  if (changed.members == parts.identity.members) return metadata_saved{};
+  if (changed == parts.identity) return metadata_saved{};
   if (auto written = parts.files.replace(identity_file, write_identity_json(changed)); !written)
     return written.error();
   parts.identity = std::move(changed);
   return metadata_saved{};
+}
+
+caf::result<metadata_saved> keep_members(pointer self, const save_members& request) {
+  auto changed = self->state.parts.identity;
+  for (const auto& [member, address] : request.members)
+    changed.members.insert_or_assign(member, address);
+  return keep_identity(self, std::move(changed));
+}
+
+caf::result<metadata_saved> keep_site_role(pointer self, const save_site_role& request) {
+  auto changed = self->state.parts.identity;
+  changed.site = request.site;
+  changed.role = request.role;
+  return keep_identity(self, std::move(changed));
 }
 
 caf::result<offsets_committed> save_light(pointer self, save_light_offsets& request) {
@@ -228,6 +239,7 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     },
     [=](const merge_progress& theirs) { return merge(self, theirs); },
     [=](const save_members& request) { return keep_members(self, request); },
+    [=](const save_site_role& request) { return keep_site_role(self, request); },
     [=](const log_completed&) { complete_log(self); },
     [=](append_epoch_record) { mark_epoch(self); },
     [=](const change_metadata_role& wanted) { return take_role(self, wanted.role); },

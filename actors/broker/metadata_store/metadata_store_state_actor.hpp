@@ -17,6 +17,7 @@
 #include "actors/broker/metadata_store/legacy/copy_state_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/retention_messages.hpp"
+#include "actors/broker/site_messages.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -40,7 +41,7 @@ using inbox =
                   void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
                   void(end_topic_wait), retention_facts(get_consumer_positions),
                   offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
-                  void(append_epoch_record)>;
+                  void(append_epoch_record), metadata_saved(save_site_role)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;

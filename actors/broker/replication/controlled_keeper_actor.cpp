@@ -9,12 +9,14 @@
 
 #include "actors/broker/damage_restoring.hpp"
 #include "actors/broker/epoch_record.hpp"
+#include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
 #include "actors/broker/second_clock.hpp"
 #include "actors/rules/quorum.hpp"
 #include "actors/rules/replica_standing.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
@@ -41,8 +43,10 @@ void change_to(
   const auto epoch = state.now.epoch;
   state.duty = duty;
   const auto master = duty == broker_duty::following ? state.now.address : std::string{};
-  const change_duty wanted{duty, epoch, master, !state.election.is_lossless,
-                           state.election.is_forced};
+  const bool is_lossless =
+    state.election.is_lossless
+    || (state.parts.was_handed_over && epoch == epoch_floor(state.parts.generation) + 1);
+  const change_duty wanted{duty, epoch, master, !is_lossless, state.election.is_forced};
   make_request(self, state.parts.host, caf::infinite, wanted)
     .then(
       [=](const duty_changed&) {
@@ -152,6 +156,12 @@ void follow(pointer self) {
   change_to(self, broker_duty::following, [=] { order_following(self); });
 }
 
+/// It is from before this site was promoted, or the other site is about to take over.
+bool is_void(const controlled_keeper_state& state, const reign& told) {
+  return state.has_stood_down
+         || (told.epoch > 0 && told.epoch <= epoch_floor(state.parts.generation));
+}
+
 /// The operator has decided for the present master.
 void discard_and_follow(pointer self) {
   auto& state = self->state;
@@ -164,7 +174,9 @@ void discard_and_follow(pointer self) {
 
 void take_reign(pointer self, const reign& told, std::int32_t quorum) {
   auto& state = self->state;
-  if (told.broker.value != state.config.broker_name || told.epoch < state.now.epoch) return;
+  if (told.broker.value != state.config.broker_name || told.epoch < state.now.epoch
+      || is_void(state, told))
+    return;
   if (told.epoch == state.now.epoch) {
     if (!is_master(state) || !state.members.learn(told, quorum)) return;
     state.now = told;
@@ -194,7 +206,7 @@ void take_reign(pointer self, const reign& told, std::int32_t quorum) {
 void take_directive(pointer self, const replica_directive& directive) {
   auto& state = self->state;
   const auto& told = directive.told;
-  if (told.reign.broker.value != state.config.broker_name) return;
+  if (told.reign.broker.value != state.config.broker_name || is_void(state, told.reign)) return;
   if (told.reign.epoch >= state.now.epoch && told.reign.epoch > 0)
     state.replicas = directive.replicas;
   take_reign(self, told.reign, directive.quorum);
@@ -282,6 +294,37 @@ void begin_hand_over(pointer self, const hand_over& order) {
   });
 }
 
+/// Progress goes into the log, and sends that are under way get their responses. Whatever is
+/// unconfirmed after that is part of the handover, too.
+caf::result<stood_down> stand_down_now(pointer self) {
+  auto& state = self->state;
+  if (state.duty != broker_duty::leading || state.successor != 0 || state.has_stood_down)
+    return make_error(errc::is_slave, "this replica is not the master");
+  state.has_stood_down = true;
+  auto promise = self->make_response_promise<stood_down>();
+  const auto finish = [=](const auto&) mutable {
+    stop_storing(self->state);
+    self->state.has_resigned = true;
+    const auto& now = self->state.now;
+    auto electable = now.in_sync;
+    for (const auto& set : self->state.members.required())
+      for (const auto id : set.members)
+        if (std::ranges::count(electable, id) == 0) electable.push_back(id);
+    promise.deliver(stood_down{{now.epoch, {}, std::move(electable)}});
+  };
+  const auto confirm = [=](const auto&) {
+    using confirmer = typed_handle<send_receipt(confirm_metadata)>;
+    make_request(self, caf::actor_cast<confirmer>(self->state.parts.metadata_store), pause_limit,
+                 confirm_metadata{pause_limit})
+      .then(finish, finish);
+  };
+  change_to(self, broker_duty::pausing, [=] {
+    make_request(self, self->state.parts.metadata_store, pause_limit, await_copy{-1})
+      .then(confirm, confirm);
+  });
+  return promise;
+}
+
 // -- status ---------------------------------------------------------------------------------------
 
 std::vector<std::string> problems(pointer self) {
@@ -360,7 +403,8 @@ void start(pointer self, const broker_config& config, duty_keeper_parts parts) {
   state.follower = spawn_log_follower(
     self->system(), config,
     {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
-     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home});
+     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home, false,
+     false, state.parts.generation});
   self->send(self, keep_duty{});
 }
 
@@ -418,11 +462,14 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
     },
     [=](const controllers_changed& news) { take_controllers(self, news); },
     [=](const hand_over& order) { begin_hand_over(self, order); },
+    [=](stand_down) { return stand_down_now(self); },
     [=](const get_replication_status&) { return describe(self); },
     [=](const keep_duty& reminder) {
       report(self);
-      if (self->state.has_resigned) resign_now(self); // until there is another reign
-      settle_members(self);
+      if (!self->state.has_stood_down) {
+        if (self->state.has_resigned) resign_now(self); // until there is another reign
+        settle_members(self);
+      }
       self->delayed_send(self, std::max(self->state.lease / 4, report_interval_min), reminder);
     },
   };

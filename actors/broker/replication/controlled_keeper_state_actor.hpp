@@ -12,6 +12,7 @@
 #include "actors/broker/replication/disk_watch.hpp"
 #include "actors/broker/replication/sync_members.hpp"
 #include "actors/broker/replication_messages.hpp"
+#include "actors/broker/site_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/type_ids.hpp"
 
@@ -85,12 +86,13 @@ struct controlled_keeper_state {
   /// The controllers were asked to end this reign, and may do it at any moment: this broker never
   /// acknowledges anything in it again.
   bool has_resigned = false;
+  bool has_stood_down = false; ///< as in `stand_down`
 };
 
 namespace controlled_keeper {
 
 using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(controllers_changed),
-                              void(replica_directive)>;
+                              void(replica_directive), stood_down(stand_down)>;
 using pointer = inbox::stateful_pointer<controlled_keeper_state>;
 
 /// How long a replica is without a controller leader before it logs that.

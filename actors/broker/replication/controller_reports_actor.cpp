@@ -4,6 +4,7 @@
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/rules/replica_standing.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/field_table.hpp"
@@ -20,7 +21,7 @@ report_member make_report(const controlled_keeper_state& state, std::size_t to) 
   report.member = config.broker_id;
   report.address = state.parts.address;
   report.copy_id = state.parts.identity.copy_id();
-  report.epoch = state.now.epoch;
+  report.epoch = std::max(state.now.epoch, epoch_floor(state.parts.generation));
   // Damage decides only between logs of one length. It may be old, with acknowledged messages after
   // it, and a new master first repairs it from the other replicas.
   // A log with only metadata counts as empty: every master writes some.

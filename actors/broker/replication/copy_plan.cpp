@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/rules/replica_standing.hpp"
 #include "config/planted_bug.hpp"
 
 namespace cafmq {
@@ -78,6 +79,13 @@ bool loses_to_stale_master(const log_extent& own, const followed_log& other, boo
     return false;
   if (own.doubtful_bytes > 0 && kept >= own.end + -own.doubtful_bytes) return false;
   return is_synchronous || (kept.value == 0 && own.end > other.log.end);
+}
+
+std::string stale_master_problem(const std::string& broker, std::int64_t member) {
+  return "the master lacks acknowledged messages of this replica, so this replica does not follow "
+         "it. Choose the log to keep: "
+         + force_command(broker, "ID") + ", with " + std::to_string(member)
+         + " for this replica, or with the master's id. The other log is set aside";
 }
 
 } // namespace cafmq

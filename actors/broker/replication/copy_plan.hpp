@@ -35,4 +35,12 @@ bool can_replace_damaged_end(const log_extent& own, const followed_log& other);
 /// Otherwise a failover may lose the newest ones, but a shorter log must not replace a whole one.
 bool loses_to_stale_master(const log_extent& own, const followed_log& other, bool is_synchronous);
 
+/// What such a replica tells the operator.
+std::string stale_master_problem(const std::string& broker, std::int64_t member);
+
+/// In the place of `copy_plan::problem` for a learner.
+inline constexpr const char* unrelated_master_problem =
+  "the master's log has nothing in common with this learner's, which is kept. If the master has "
+  "lost its disks, use cafmq site promote --force. Otherwise, empty the learner's store";
+
 } // namespace cafmq

@@ -35,6 +35,10 @@ struct duty_keeper_parts {
   std::shared_ptr<broker_counters> counters{};
   config_follower live{};
   caf::actor clock_check{}; ///< null: the replicas do not compare their clocks
+  /// With two sites: that in which this replica is active, and whether the other site has handed
+  /// its whole log over to it.
+  std::int64_t generation = 0;
+  bool was_handed_over = false;
 };
 
 /// Starts the keeper of a broker without controllers: the id 0 is the master, the others are

@@ -8,9 +8,10 @@
 
 #include "actors/broker/metadata_store/legacy/metadata_fetch_actor.hpp"
 #include "actors/broker/replication/copy_plan.hpp"
+#include "actors/broker/replication/learner_requests_actor.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/broker/retention_messages.hpp"
-#include "actors/rules/replica_standing.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -111,25 +112,37 @@ void give_up(follower_pointer self, follow_state what, std::string problem,
   tell(self, what, std::move(problem), was_closed);
 }
 
+template <class Answer, class Request, class Then, class Fail>
+void request_master(follower_pointer self, Request request, Then then, Fail fail) {
+  const auto& state = self->state;
+  if (state.parts.is_learner)
+    return ask_as_learner<Answer>(self, state.master, state.parts.address, request, then, fail);
+  make_request(self, caf::actor_cast<typed_handle<Answer(Request)>>(state.master), caf::infinite,
+               std::move(request))
+    .then(then, fail);
+}
+
 /// `then` for an answer that still counts, else a new attempt.
 template <class Answer, class Target, class Request, class Then>
 void ask(follower_pointer self, const Target& target, Request request, Then then) {
   const bool is_local = target.address() == self->state.parts.commit_log.address()
                         || target.address() == self->state.parts.host.address();
-  make_request(self, target, caf::infinite, std::move(request))
-    .then(
-      [=, attempt = self->state.attempt](const Answer& answer) {
-        if (attempt == self->state.attempt) then(answer);
-      },
-      [=, attempt = self->state.attempt](const caf::error& why) {
-        if (attempt != self->state.attempt) return;
-        const bool is_misfit =
-          code_of(why) == errc::store_corrupt || code_of(why) == errc::invalid_parameter;
-        self->state.has_misfit |= is_misfit;
-        if constexpr (std::is_same_v<Request, begin_copy>) self->state.logs_differ = is_misfit;
-        self->state.last.is_own_fault = is_local;
-        give_up(self, is_misfit ? follow_state::refused : follow_state::lost, sentence(why));
-      });
+  const auto take = [=, attempt = self->state.attempt](const Answer& answer) {
+    if (attempt == self->state.attempt) then(answer);
+  };
+  const auto fail = [=, attempt = self->state.attempt](const caf::error& why) {
+    if (attempt != self->state.attempt) return;
+    const bool is_misfit =
+      code_of(why) == errc::store_corrupt || code_of(why) == errc::invalid_parameter;
+    self->state.has_misfit |= is_misfit;
+    if constexpr (std::is_same_v<Request, begin_copy>) self->state.logs_differ = is_misfit;
+    self->state.last.is_own_fault = is_local;
+    give_up(self, is_misfit ? follow_state::refused : follow_state::lost, sentence(why));
+  };
+  if constexpr (std::is_same_v<Target, broker_handle>)
+    request_master<Answer>(self, std::move(request), take, fail);
+  else
+    make_request(self, target, caf::infinite, std::move(request)).then(take, fail);
 }
 
 void copy_next(follower_pointer self);
@@ -146,7 +159,9 @@ void take_piece(follower_pointer self, const log_piece& piece) {
   state.heard = self->clock().now();
   state.received = end_of(piece);
   state.last.behind_bytes = std::max<std::int64_t>(0, piece.end - state.received);
+  if (state.last.behind_bytes == 0) state.last.is_overtaken = false;
   const bool is_idle = piece.bytes.empty() && piece.deletions.empty();
+  if (is_idle && state.appended >= piece.end) state.last.complete_at = state.heard;
   if (is_idle && state.order.mode == follow_mode::catch_up && !state.wants_metadata)
     return tell(self, follow_state::caught_up);
   if (is_idle && piece.confirmed.value == 0) return finish_fetch(self);
@@ -195,9 +210,10 @@ void begin_fetching(follower_pointer self, log_position from) {
   auto& state = self->state;
   state.received = state.appended = from;
   state.fetches = 0;
-  state.fetches_max = 1;
+  state.fetches_max = state.parts.is_learner ? ha_fetches_in_flight_max : 1;
   copy_next(self);
-  if (state.order.mode == follow_mode::follow && state.config.ha_fetches_in_flight > 1)
+  if (state.order.mode == follow_mode::follow
+      && state.config.ha_fetches_in_flight > state.fetches_max)
     open_more_fetches(self);
 }
 
@@ -225,12 +241,11 @@ void follow_metadata(follower_pointer self) {
     return;
   }
   if (!state.describes_log) return copy_metadata_beside_log(self);
-  ask<log_description>(self, caf::actor_cast<metadata_log_handle>(state.master),
-                       describe_log{state.config.broker_id}, [=](const log_description& master) {
-                         ask<metadata_taken>(
-                           self, caf::actor_cast<metadata_listener_handle>(self->state.parts.host),
-                           follow_metadata_log{master.snapshot}, [](const metadata_taken&) {});
-                       });
+  ask<log_description>(
+    self, state.master, describe_log{state.config.broker_id}, [=](const log_description& master) {
+      ask<metadata_taken>(self, caf::actor_cast<metadata_listener_handle>(self->state.parts.host),
+                          follow_metadata_log{master.snapshot}, [](const metadata_taken&) {});
+    });
 }
 
 /// D23: the pending records of segments that the master has deleted come before its log.
@@ -238,40 +253,40 @@ void copy_retained(follower_pointer self, byte_block records, log_position log_b
                    const std::function<void()>& then) {
   if (log_begin.value == 0) return then();
   const auto ask_master = [=](const copy_appended& copied) {
-    make_request(self, self->state.master, caf::infinite, retained_request(copied.end, log_begin))
-      .then(
-        [=, attempt = self->state.attempt](const log_piece& piece) {
-          if (attempt != self->state.attempt) return;
-          self->state.heard = self->clock().now();
-          copy_retained(self, piece.bytes, log_begin, then);
-        },
-        [=, attempt = self->state.attempt](const caf::error& why) {
-          if (attempt != self->state.attempt) return;
-          if (code_of(why) == errc::message_not_found) return then();
-          give_up(self, follow_state::lost, sentence(why));
-        });
+    request_master<log_piece>(
+      self, retained_request(copied.end, log_begin),
+      [=, attempt = self->state.attempt](const log_piece& piece) {
+        if (attempt != self->state.attempt) return;
+        self->state.heard = self->clock().now();
+        copy_retained(self, piece.bytes, log_begin, then);
+      },
+      [=, attempt = self->state.attempt](const caf::error& why) {
+        if (attempt != self->state.attempt) return;
+        if (code_of(why) == errc::message_not_found) return then();
+        give_up(self, follow_state::lost, sentence(why));
+      });
   };
   ask<copy_appended>(self, caf::actor_cast<retained_copy_handle>(self->state.parts.commit_log),
                      append_retained{std::move(records)}, ask_master);
 }
 
-std::string stale_master_problem(const broker_config& config) {
-  return "the master lacks acknowledged messages of this replica, so this replica does not follow "
-         "it. Choose the log to keep: "
-         + force_command(config.broker_name, "ID") + ", with " + std::to_string(config.broker_id)
-         + " for this replica, or with the master's id. The other log is set aside";
-}
-
 copy_plan choose_plan(log_follower_state& state, const log_extent& own, const followed_log& other) {
-  const auto& order = state.order;
+  auto order = state.order;
+  order.may_discard |=
+    !own.epochs.empty() && own.epochs.back().number < epoch_floor(state.parts.generation);
   if (order.reign > 0 && !order.may_discard) {
     state.is_master_stale |=
       loses_to_stale_master(own, other, state.config.broker_role == broker_role_type::sync_master);
-    if (state.is_master_stale) return {copy_plan::how::refuse, stale_master_problem(state.config)};
+    if (state.is_master_stale)
+      return {copy_plan::how::refuse,
+              stale_master_problem(state.config.broker_name, state.config.broker_id)};
   }
   if ((order.may_discard || !own.has_messages) && state.logs_differ)
     return {copy_plan::how::begin_anew};
-  return plan_copy(own, other, order.mode, order.reign > 0 || order.may_discard);
+  auto plan = plan_copy(own, other, order.mode, order.reign > 0 || order.may_discard);
+  if (plan.next == copy_plan::how::refuse && state.parts.is_learner)
+    plan.problem = unrelated_master_problem;
+  return plan;
 }
 
 void introduce_sound_part(follower_pointer self, const log_extent& own);
@@ -289,6 +304,11 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
     return give_up(self, follow_state::refused, plan.problem);
   if (plan.next == copy_plan::how::nothing_more) return tell(self, follow_state::caught_up);
   const bool is_anew = plan.next == copy_plan::how::begin_anew;
+  if (is_anew && state.parts.is_learner && own.has_messages && own.end < other.log.begin) {
+    state.last.is_overtaken = true;
+    log::warn("learner-overtaken", "the master has deleted ", other.log.begin - own.end,
+              " bytes that this learner had not copied yet; it copies the log afresh");
+  }
   begin_copy how;
   how.keep_until = std::min(other.common_end, own.end);
   how.common_bytes = other.common_bytes;
@@ -368,7 +388,7 @@ void compare_logs(follower_pointer self, const log_description& other) {
 /// Without controllers, a slave that has refused its master asks whether an operator has forced it.
 void ask_if_forced(follower_pointer self, const log_description& other) {
   auto& state = self->state;
-  if (state.order.reign > 0 || state.order.mode != follow_mode::follow)
+  if (state.order.reign > 0 || state.order.mode != follow_mode::follow || state.parts.is_learner)
     return compare_logs(self, other);
   state.order.may_discard = false;
   if (state.last.state != follow_state::refused) return compare_logs(self, other);
@@ -392,7 +412,7 @@ void dial(follower_pointer self) {
       self->state.describes_log = link.capabilities.has(capability::metadata_log);
       self->monitor(link.handle);
       if (!self->state.describes_log) return compare_logs(self, {});
-      ask<log_description>(self, caf::actor_cast<metadata_log_handle>(link.handle), describe_log{},
+      ask<log_description>(self, link.handle, describe_log{},
                            [=](const log_description& other) { ask_if_forced(self, other); });
     });
 }

@@ -22,6 +22,8 @@ struct log_follower_parts {
   bool lacks_messages = false;         ///< what the disk has damaged is copied anew
   caf::execution_unit* home = nullptr; ///< where it runs; null: on the scheduler's workers
   bool is_replaced = false; ///< the store is an old copy, so a slave with more has newer metadata
+  bool is_learner = false;  ///< it asks with `learner_request`
+  std::int64_t generation = 0; ///< a log that is from an earlier one gives way to the master's
 };
 
 /// Starts the actor that copies log and metadata of another member, once `follow_member` names one.

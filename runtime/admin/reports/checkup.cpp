@@ -5,10 +5,12 @@
 #include <set>
 
 #include "actors/rules/definition_rules.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "config/store_config.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/group_report.hpp"
+#include "runtime/admin/reports/site_report.hpp"
 #include "runtime/format/table.hpp"
 
 namespace cafmq {
@@ -59,6 +61,7 @@ public:
       has_master[one.broker.name] |= is_master(one);
     look_at_routes(has_master);
     look_at_stopped(has_master);
+    std::ranges::move(examine_sites(report.sites), std::back_inserter(found_));
     const auto leads = [](const auto& one) {
       return one.status && one.status->leader == one.status->id;
     };
@@ -80,9 +83,11 @@ public:
       add(state::controller_down, weight::trouble, "this controller knows no leader");
     for (const auto& part : node.silent)
       add(state::unresponsive, weight::trouble, "the " + part + " does not respond");
+    if (node.broker) look_at_learners(*node.broker);
     for (const auto& one : cluster_.report.brokers) {
       const auto& how = one.status->replication;
-      if (how.duty == broker_duty::joining || how.duty == broker_duty::acting
+      if ((how.duty == broker_duty::joining && !node.broker->is_learner)
+          || how.duty == broker_duty::acting
           || (how.duty == broker_duty::following && how.behind_bytes < 0))
         add(state::no_master, weight::trouble, "this replica reaches no master");
     }
@@ -108,9 +113,18 @@ private:
     return std::move(found_);
   }
 
+  void look_at_learners(const broker_figures& broker) {
+    std::ranges::move(examine_learners(broker.learners), std::back_inserter(found_));
+    if (broker.learners.empty()
+        && !setting_in(broker.settings, "broker.siteName").value_or("").empty())
+      add(state::standby_behind, weight::risk, "no learner of the other site copies this broker");
+  }
+
   void look_at_routes(const std::map<broker_name, bool>& has_master) {
     const auto& report = cluster_.report;
-    if (has_master.empty() && report.missing.empty())
+    const bool has_standby = std::ranges::any_of(
+      report.name_servers, [](const auto& one) { return is_standby(one.site.replicas); });
+    if (has_master.empty() && report.missing.empty() && !has_standby)
       add(state::no_broker, weight::trouble, "no broker is registered",
           "Start one: cafmq node --config FILE");
     for (const auto& broker : report.missing)
@@ -349,7 +363,7 @@ std::vector<symptom> examine_node(const node_figures& node, wall_time_ms now) {
   seen.report.answered = now; // its own clock is never wrong
   if (node.cluster) {
     seen.report.missing = node.cluster->missing;
-    seen.report.name_servers.push_back({"this node", *node.cluster, node.name_server});
+    seen.report.name_servers.push_back({"this node", *node.cluster, node.name_server, node.site});
   }
   if (node.controller) seen.report.controllers.push_back({{}, *node.controller});
   if (node.broker && node.broker->status) {

@@ -7,8 +7,10 @@
 #include <tuple>
 
 #include "actors/rules/definition_rules.hpp"
+#include "actors/rules/site_move.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/cluster_questions.hpp"
+#include "runtime/admin/reports/site_report.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -105,6 +107,7 @@ bool reaches(const name_server_report& server, const broker_report& master) {
 name_server_view view_of(const name_server_report& server, const cluster_report& report) {
   using state = name_server_view::state;
   if (!server.cluster) return {server.address, state::down, server.cluster.sentence()};
+  if (is_standby(server.site.replicas)) return {server.address, state::standby};
   for (const auto& one : report.brokers)
     if (one.status && one.broker.id == 0 && is_master(one) && !reaches(server, one))
       return {server.address, state::cut_off,
@@ -222,6 +225,11 @@ result<cluster_report> look_at(admin& cluster) {
   auto servers = cluster.name_servers();
   if (!servers) return servers.error();
   report.name_servers = *std::move(servers);
+  std::vector<site_listing> listings;
+  listings.reserve(report.name_servers.size());
+  for (const auto& one : report.name_servers)
+    listings.push_back(one.site);
+  report.sites = merged(listings);
   const auto* known = best_informed(report.name_servers);
   if (known == nullptr) return failure{errc::no_name_server, "no name server responds"};
   const auto brokers = brokers_of(*known);
@@ -264,7 +272,9 @@ std::vector<name_server_view> name_servers_of(const cluster_report& report) {
   for (const auto& server : report.name_servers)
     for (const auto& [address, responds, obstacle] : server.status.peers) {
       if (std::ranges::count(result, address, &name_server_view::address) > 0) continue;
-      if (responds)
+      if (responds && is_standby(server.site.replicas))
+        result.push_back({address, state::standby});
+      else if (responds)
         result.push_back({address, obstacle.empty() ? state::ready : state::cut_off, obstacle});
       else if (server.status.obstacle.empty())
         result.push_back({address, state::down, server.address + " cannot reach it"});
@@ -358,8 +368,12 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now) 
   return aligned(rows);
 }
 
+std::string site_drawing(const cluster_report& report) {
+  return report.sites.empty() ? "" : aligned(site_rows(report.sites)) + "\n";
+}
+
 std::string name_server_drawing(const cluster_report& report) {
-  constexpr const char* states[] = {"ready", "cut off", "not responding"};
+  constexpr const char* states[] = {"ready", "cut off", "not responding", "standby"};
   std::vector<std::vector<std::string>> rows;
   for (const auto& one : name_servers_of(report))
     rows.push_back(

@@ -26,6 +26,7 @@ struct cluster_report {
   std::vector<broker_replicas> replicas{}; ///< as the controllers have recorded them
   /// Of replicas in other processes that have any, by address.
   std::map<std::string, std::vector<store_finding>> findings{};
+  std::vector<site_replica> sites{}; ///< learners, and all replicas of a cluster with two sites
 
   /// Empty if they are unknown.
   const broker_settings& settings_of(const broker_info& broker) const;
@@ -33,7 +34,7 @@ struct cluster_report {
 
 /// A name server of the client's list, or one that those know.
 struct name_server_view {
-  enum class state : std::uint8_t { ready, cut_off, down };
+  enum class state : std::uint8_t { ready, cut_off, down, standby };
 
   std::string address;
   state is = state::ready;
@@ -73,6 +74,9 @@ std::string refusal_of(const broker_report& one, const cluster_report& report);
 ///               ├─ slave 1   127.0.0.1:10931  in step
 ///               └─ slave 2   127.0.0.1:10951  1.2 MiB behind
 std::string replication_drawing(const cluster_report& report, wall_time_ms now);
+
+/// A row for each site and each learner; empty without any.
+std::string site_drawing(const cluster_report& report);
 
 /// A row for each name server.
 std::string name_server_drawing(const cluster_report& report);

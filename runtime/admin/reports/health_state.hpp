@@ -32,6 +32,7 @@ enum class health_state : std::uint8_t {
   dead_letters,
   name_server_down,
   name_server_cut_off, ///< it cannot reach a master that serves
+  standby_behind,      ///< a learner lags, or is missing
   other,               ///< a note, or a finding about one machine or connection
 };
 
@@ -70,6 +71,7 @@ inline constexpr auto health_states = std::to_array<health_state_names>({
   {"dead_letters", "CafmqDeadLetters"},
   {"name_server_down", "CafmqNameServerDown"},
   {"name_server_cut_off", "CafmqNameServerCutOff"},
+  {"standby_behind", "CafmqStandbyBehind"},
 });
 static_assert(health_states.size() == static_cast<std::size_t>(health_state::other));
 

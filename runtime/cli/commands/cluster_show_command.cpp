@@ -7,6 +7,7 @@
 
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/json_views.hpp"
+#include "runtime/admin/reports/site_report.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/watch.hpp"
 #include "runtime/format/printable.hpp"
@@ -69,10 +70,13 @@ std::string advice_for(const cluster_report& report) {
 
 std::string text_of(const cluster_report& report) {
   if (report.brokers.empty() && report.missing.empty())
-    return "no broker is registered; start one\n\n" + name_server_drawing(report);
+    return report.sites.empty()
+             ? "no broker is registered; start one\n\n" + name_server_drawing(report)
+             : site_drawing(report) + name_server_drawing(report) + advice_for(report);
   auto text = replication_drawing(report, wall_time());
   if (!text.empty()) text += "\n";
-  return text + table_of(report) + "\n" + name_server_drawing(report) + advice_for(report);
+  return text + table_of(report) + "\n" + site_drawing(report) + name_server_drawing(report)
+         + advice_for(report);
 }
 
 exit_code show_cluster(const show_options& options) {
@@ -88,6 +92,8 @@ exit_code show_cluster(const show_options& options) {
       print(json_of(one, servers) + "\n");
     print_all(report.missing);
     print_all(report.controllers);
+    for (const auto& one : report.sites)
+      if (!one.role.is_active) print(json_of(one) + "\n");
   } else {
     print(text_of(report));
   }
@@ -121,7 +127,7 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
   auto drawing = replication_drawing(report, wall_time());
   if (!drawing.empty()) drawing += "\n";
   return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render()) + "\n"
-         + name_server_drawing(report) + advice_for(report)
+         + site_drawing(report) + name_server_drawing(report) + advice_for(report)
          + "\nmessages per second; Ctrl-C exits\n";
 }
 

@@ -30,6 +30,7 @@ struct init_options {
 
   fs::path own_folder() const { return fs::path{folder} / "operator"; }
   fs::path layout_file() const { return own_folder() / "layout.json"; }
+  fs::path standby_file() const { return own_folder() / "standby-layout.json"; }
   fs::path file_of(const std::string& host, const std::string& node) const {
     return fs::path{folder} / host / (node + ".json");
   }
@@ -111,7 +112,8 @@ void make_private_folder(const fs::path& folder) {
 /// It gets its own key and no other.
 void write_machine(const init_options& options, const cluster_layout& layout,
                    const layout_machine& machine, security_folder& keys) {
-  std::vector<std::string> hosts{default_node_name, "localhost", "127.0.0.1"};
+  std::vector<std::string> hosts{layout.is_second_site ? second_site_node_name : default_node_name,
+                                 "localhost", "127.0.0.1"};
   for (const auto& host : {machine.host, machine.address, layout.balancer})
     if (!host.empty() && std::ranges::count(hosts, host) == 0) hosts.push_back(host);
   keys.ensure_node(machine.host, hosts);
@@ -129,10 +131,10 @@ void write_machine(const init_options& options, const cluster_layout& layout,
 }
 
 void write_for_operator(const init_options& options, const cluster_layout& layout,
-                        security_folder& keys) {
+                        const cluster_layout& second, security_folder& keys) {
   const auto monitoring = options.own_folder() / "prometheus";
   fs::create_directories(monitoring);
-  keys.write(monitoring / "prometheus.yml", prometheus_text(layout), readable);
+  keys.write(monitoring / "prometheus.yml", prometheus_text(layout, second), readable);
   keys.write(monitoring / "alerts.yml", alerts_text(), readable);
   keys.write(monitoring / "authority.pem", read_file(keys.path() + "/authority.pem"), readable);
   if (!layout.balancer.empty())
@@ -146,8 +148,16 @@ bool has_changed(const security_folder& keys, const fs::path& path) {
   });
 }
 
-std::string steps_text(const init_options& options, const cluster_layout& before,
-                       const cluster_layout& layout, const security_folder& keys) {
+cluster_layout with_machines_of(cluster_layout first, const cluster_layout& second) {
+  first.machines.insert(first.machines.end(), second.machines.begin(), second.machines.end());
+  return first;
+}
+
+std::string steps_text(const init_options& options, const cluster_layout& first_before,
+                       const cluster_layout& first, const cluster_layout& second_before,
+                       const cluster_layout& second, const security_folder& keys) {
+  const auto before = with_machines_of(first_before, second_before);
+  const auto layout = with_machines_of(first, second);
   std::string added, changed, text;
   const auto folder_of_machine = [&](const auto& one) {
     return fs::path{options.folder} / one.host;
@@ -162,11 +172,13 @@ std::string steps_text(const init_options& options, const cluster_layout& before
   text += "Operate the cluster with:\n  export CAFMQ_CONFIG=" + keys.path() + "/operator.json\n";
   for (const auto& old : before.machines) {
     if (layout.machine(old.host) != nullptr) continue;
+    const auto& site = first_before.machine(old.host) != nullptr ? first : second;
     if (old.controller_id > 0)
       text +=
-        "Then replace the controller (if the cluster was never started, delete " + options.folder
+        "Then" + (site.site.empty() ? "" : ", while site " + site.site + " is active,")
+        + " replace the controller (if the cluster was never started, delete " + options.folder
         + " and begin again):\n  cafmq cluster controller replace " + controller_address(old) + " "
-        + controller_address(std::ranges::max(layout.machines, {}, &layout_machine::controller_id))
+        + controller_address(std::ranges::max(site.machines, {}, &layout_machine::controller_id))
         + "\n";
     text += "Keep the nodes of " + old.host + " stopped, and delete "
             + folder_of_machine(old).string() + ".\n";
@@ -190,10 +202,8 @@ void check_distinct(const cluster_layout& layout) {
                                                    + " are the same machine, " + one.address);
 }
 
-/// Checks everything before it writes anything. A repeated command completes an interrupted one.
-exit_code init_cluster(const init_options& options) {
-  const auto before = stored_layout(options);
-  auto layout = updated(before, options.request);
+/// Returns notes on those that have none.
+std::string find_addresses(cluster_layout& layout) {
   std::string notes;
   for (auto& one : layout.machines) {
     if (auto address = ipv4_address_of(one.host); !address.empty()) one.address = address;
@@ -201,7 +211,19 @@ exit_code init_cluster(const init_options& options) {
       notes += "note: " + one.host + " has no IPv4 address here. Check the name; all machines and "
                + "clients must resolve it.\n";
   }
-  check_distinct(layout);
+  return notes;
+}
+
+/// Checks everything before it writes anything. A repeated command completes an interrupted one.
+exit_code init_cluster(const init_options& options) {
+  const auto before = stored_layout(options);
+  const auto second_file = options.standby_file();
+  const auto second_before =
+    fs::exists(second_file) ? read_layout(read_file(second_file), second_file) : cluster_layout{};
+  auto layout = updated(before, options.request);
+  auto second = updated_standby(second_before, layout, options.request);
+  const auto notes = find_addresses(layout) + find_addresses(second);
+  check_distinct(with_machines_of(layout, second));
   security_folder keys{options.own_folder(), std::chrono::days{options.days}, std::nullopt};
   if (!fs::exists(keys.path() + "/admin-password") && fs::exists(keys.path() + "/admin.json"))
     throw command_failed(exit_code::wrong_use,
@@ -209,9 +231,14 @@ exit_code init_cluster(const init_options& options) {
                            + "/admin-password is missing; write the admin's password into it, "
                              "which admin.json there has as secretKey");
   const security_choice choice{.admin = "admin:" + keys.admin_password()};
-  const auto nodes = plan_nodes(options, before, layout, choice);
+  auto nodes = plan_nodes(options, before, layout, choice);
+  // The replicas of a new standby get the settings of the first site's.
+  for (auto& one :
+       plan_nodes(options, second_before.machines.empty() ? before : second_before, second, choice))
+    nodes.push_back(std::move(one));
   make_private_folder(options.own_folder());
   keys.write(options.layout_file(), to_text(layout), readable);
+  if (!second.machines.empty()) keys.write(second_file, to_text(second), readable);
   keys.create();
   keys.ensure_operator();
   std::vector<settings> all;
@@ -219,12 +246,14 @@ exit_code init_cluster(const init_options& options) {
   for (const auto& node : nodes)
     all.push_back(node.values);
   write_client_files(keys, all, choice);
-  for (const auto& machine : layout.machines)
-    write_machine(options, layout, machine, keys);
+  for (const auto* site : {&layout, &second})
+    for (const auto& machine : site->machines)
+      write_machine(options, *site, machine, keys);
   for (const auto& node : nodes)
     keys.write(node.path, node.text, node.values.has("broker") ? secret : readable);
-  write_for_operator(options, layout, keys);
-  if (!options.json) print(notes + steps_text(options, before, layout, keys));
+  write_for_operator(options, layout, second, keys);
+  if (!options.json)
+    print(notes + steps_text(options, before, layout, second_before, second, keys));
   for (const auto& [path, result] : keys.written())
     if (options.json) print(json_line{}.text("file", path).text("result", result).str() + "\n");
   return exit_code::ok;
@@ -247,6 +276,9 @@ void add_cluster_init_command(CLI::App& cluster, action& chosen) {
   add_list("--zones", request.zones, "A,B,C", "The zone of each machine, in the same order");
   add_list("--brokers", request.brokers, "A,B",
            "Broker names, each with three replicas; default: broker-a");
+  add_list("--standby-hosts", request.standby_hosts, "D,E,F",
+           "The machines of a second site, which begins as the standby");
+  add_list("--sites", request.sites, "FIRST,SECOND", "The names of both; default: site-a,site-b");
   init
     ->add_option("--balancer", request.balancer,
                  "The load balancer that clients dial; its HAProxy file is written, too")

@@ -191,14 +191,55 @@ cluster_layout updated(cluster_layout layout, const layout_request& request) {
   return layout;
 }
 
+cluster_layout updated_standby(cluster_layout second, cluster_layout& first,
+                               const layout_request& request) {
+  if (second.machines.empty() && request.standby_hosts.empty()) {
+    if (!request.sites.empty()) refuse_layout("--sites: it needs --standby-hosts");
+    return second;
+  }
+  layout_request own{request.standby_hosts, {}, {}, first.balancer, first.tier};
+  for (const auto& one : first.brokers)
+    own.brokers.push_back(one.name);
+  second.id = first.id;
+  try {
+    second = updated(std::move(second), own);
+  } catch (const command_failed& fault) {
+    refuse_layout(std::string{"the standby site: "} + fault.what());
+  }
+  const auto& names = request.sites;
+  if (!names.empty()
+      && (names.size() != 2 || names[0] == names[1] || !is_plain_word(names[0], "-", 64)
+          || !is_plain_word(names[1], "-", 64)))
+    refuse_layout("--sites: give two different names of letters, digits and -, such as east,west");
+  if (!names.empty() && !second.site.empty() && names != std::vector{first.site, second.site})
+    refuse_layout("--sites: they are " + first.site + "," + second.site
+                  + ", and cannot be renamed");
+  if (second.site.empty()) {
+    first.site = names.empty() ? "site-a" : names[0];
+    second.site = names.empty() ? "site-b" : names[1];
+  }
+  second.is_second_site = true;
+  for (const auto& one : first.machines) {
+    if (second.machine(one.host) != nullptr)
+      refuse_layout("--standby-hosts: " + one.host + " is a machine of the first site");
+    second.other_hosts.push_back(one.host);
+  }
+  for (const auto& one : second.machines)
+    first.other_hosts.push_back(one.host);
+  return second;
+}
+
 std::string to_text(const cluster_layout& layout) {
-  return nlohmann::json(layout).dump(2, ' ', false, nlohmann::json::error_handler_t::replace)
-         + "\n";
+  nlohmann::json stored = layout;
+  if (!layout.site.empty()) stored["site"] = layout.site;
+  return stored.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
 cluster_layout read_layout(const std::string& text, const std::string& file) {
   try {
-    auto layout = nlohmann::json::parse(text).get<cluster_layout>();
+    const auto stored = nlohmann::json::parse(text);
+    auto layout = stored.get<cluster_layout>();
+    layout.site = stored.value("site", "");
     check_layout(layout);
     return layout;
   } catch (const std::exception& problem) {

@@ -29,6 +29,9 @@ struct cluster_layout {
   std::vector<layout_broker> brokers{}; ///< their places give their ports
   std::string balancer{};
   std::string tier{};
+  std::string site{};          ///< empty: the cluster has only one
+  bool is_second_site = false; ///< it begins as the standby. Not stored, like the next
+  std::vector<std::string> other_hosts{};
 
   /// Null: there is none.
   const layout_machine* machine(const std::string& host) const;
@@ -43,11 +46,18 @@ struct layout_request {
   std::vector<std::string> brokers;
   std::string balancer;
   std::string tier;
+  std::vector<std::string> standby_hosts{};
+  std::vector<std::string> sites{};
 };
 
 /// A new host takes the replicas and the controller of a host that is no longer listed. A new
 /// broker name gets the machines with the fewest replicas, in different zones if it can.
 cluster_layout updated(cluster_layout layout, const layout_request& request);
+
+/// The same for the second site, which has the broker names, the balancer and the tier of `first`.
+/// It tells each site about the other. Without machines if there is none.
+cluster_layout updated_standby(cluster_layout second, cluster_layout& first,
+                               const layout_request& request);
 
 std::string to_text(const cluster_layout& layout);
 /// `file` is only named in errors.

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "config/config_check.hpp"
+#include "runtime/cli/security/secured_settings.hpp"
 
 // CMake says where the embedded files are: CAFMQ_SOURCE_DIR.
 #define CAFMQ_EMBED(name, path)                                                                    \
@@ -100,6 +101,14 @@ void set_broker(const cluster_layout& layout, const layout_machine& machine,
   set_or_erase("brokerIP1", machine.address);
   set_or_erase("advertisedHost", machine.host == machine.address ? "" : machine.host);
   set_or_erase("zoneName", machine.zone);
+  if (!layout.site.empty()) {
+    auto others = layout.other_hosts;
+    for (auto& one : others)
+      one = at_port(one, name_server_port);
+    broker.update({{"siteName", layout.site},
+                   {"asyncLearner", layout.is_second_site},
+                   {"otherSiteNamesrvAddr", others}});
+  }
   broker.emplace("brokerRole", "SYNC_MASTER");
   broker.emplace("minInSyncReplicas", 2);
   broker.emplace("autoCreateTopicEnable", false);
@@ -128,6 +137,11 @@ std::string node_text(const cluster_layout& layout, const layout_machine& machin
     set_name_server(layout, machine, file);
   else
     set_broker(layout, machine, node, file);
+  if (!layout.site.empty())
+    file["node"].update(
+      {{"clusterTlsNodeNames", layout.is_second_site ? second_site_node_name : default_node_name},
+       {"clusterTlsLearnerNames",
+        layout.is_second_site ? default_node_name : second_site_node_name}});
   file["console"].update(
     {{"bindAddress", bind_address_of(machine)}, {"listenPort", console_port_of(layout, node)}});
   file["console"].emplace("useTLS", true);
@@ -166,11 +180,13 @@ defaults
     text += std::string{"\nlisten "} + name + "\n  bind " + at_port("", port) + "\n";
     for (const auto& one : layout.machines)
       text += "  server " + one.host + " " + at_port(one.host, port) + "\n";
+    for (const auto& host : layout.other_hosts)
+      text += "  server " + host + " " + at_port(host, port) + "\n";
   }
   return text;
 }
 
-std::string prometheus_text(const cluster_layout& layout) {
+std::string prometheus_text(const cluster_layout& first, const cluster_layout& second) {
   std::string text = R"(# Written by cafmq cluster init.
 global:
   scrape_interval: 15s
@@ -182,9 +198,10 @@ scrape_configs:
     static_configs:
       - targets:
 )";
-  for (const auto& one : layout.machines)
-    for (const auto& node : nodes_on(layout, one))
-      text += "          - \"" + at_port(one.host, console_port_of(layout, node)) + "\"\n";
+  for (const auto* layout : {&first, &second})
+    for (const auto& one : layout->machines)
+      for (const auto& node : nodes_on(*layout, one))
+        text += "          - \"" + at_port(one.host, console_port_of(*layout, node)) + "\"\n";
   return text;
 }
 

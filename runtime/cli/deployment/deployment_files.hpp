@@ -26,7 +26,7 @@ std::string node_text(const cluster_layout& layout, const layout_machine& machin
 std::string install_text(const cluster_layout& layout, const layout_machine& machine);
 std::string unit_text();
 std::string haproxy_text(const cluster_layout& layout);
-std::string prometheus_text(const cluster_layout& layout);
+std::string prometheus_text(const cluster_layout& first, const cluster_layout& second = {});
 std::string alerts_text();
 
 } // namespace cafmq::program

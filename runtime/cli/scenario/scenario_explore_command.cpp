@@ -377,16 +377,15 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
     {"short", scenario::family::short_running}, {"long", scenario::family::long_running},
     {"strict", scenario::family::strict},       {"grpc", scenario::family::grpc},
     {"lanes", scenario::family::lanes},         {"liveness", scenario::family::liveness},
-    {"crossings", scenario::family::crossings}};
+    {"crossings", scenario::family::crossings}, {"sites", scenario::family::sites}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
       "Only short scenarios, long-running ones with retention and operator steps, strict ones "
       "that accept no loss, those strict ones that check liveness or that cross the features of "
-      "the read path, or ones with gRPC clients or "
-      "lanes; default: the seed chooses short or "
-      "long-running")
+      "the read path, or ones with gRPC clients, lanes or two sites; default: the seed chooses "
+      "short or long-running")
     ->check(CLI::IsMember(families));
   command->add_flag(
     "--coverage", options->lists_coverage,

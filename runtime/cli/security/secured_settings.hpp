@@ -10,6 +10,9 @@ namespace cafmq::program {
 
 // What `cafmq security init` writes into a deployment. These functions touch no files.
 
+/// In the place of `default_node_name`, so that each site can tell its own nodes from the other's.
+inline constexpr const char* second_site_node_name = "cafmq-second-site-node";
+
 /// Where the files of one certificate are.
 struct certificate_paths {
   std::string certificate;

@@ -57,7 +57,9 @@ certified_key new_authority() {
 }
 
 certificate_request node_request(std::vector<std::string> hosts) {
-  return {certificate_kind::server_and_client, default_node_name, std::move(hosts)};
+  const bool is_second = std::ranges::count(hosts, second_site_node_name) > 0;
+  return {certificate_kind::server_and_client,
+          is_second ? second_site_node_name : default_node_name, std::move(hosts)};
 }
 
 certificate_request operator_request() { return {certificate_kind::client, default_operator_name}; }
@@ -150,8 +152,12 @@ void security_folder::ensure_console_users(const std::string& name, const std::s
 
 void security_folder::renew() {
   issue(operator_paths(path_), operator_request());
-  for (const auto& name : node_names())
-    issue(node_paths(path_, name), node_request({default_node_name}));
+  for (const auto& name : node_names()) {
+    const auto paths = node_paths(path_, name);
+    const auto present = certificate_at(paths.certificate);
+    const bool is_second = present && is_for_host(*present, second_site_node_name);
+    issue(paths, node_request({is_second ? second_site_node_name : default_node_name}));
+  }
 }
 
 void security_folder::add_authority() {
@@ -251,7 +257,9 @@ void security_folder::ensure(const certificate_paths& paths, certificate_request
 void security_folder::issue(const certificate_paths& paths, certificate_request request) {
   if (const auto present = certificate_at(paths.certificate))
     for (auto& host : hosts_of(*present))
-      if (std::ranges::count(request.hosts, host) == 0) request.hosts.push_back(std::move(host));
+      if (std::ranges::count(request.hosts, host) == 0 && host != default_node_name
+          && host != second_site_node_name)
+        request.hosts.push_back(std::move(host));
   request.lifetime = lifetime_;
   const auto authority = signer();
   if (expiry_of(*authority.certificate) <= system_wall_clock()())
@@ -272,6 +280,8 @@ void write_client_files(security_folder& folder, const std::vector<settings>& al
   auto person = admin;
   person.use_tls = choice.mode == cluster_tls_mode::required;
   person.tls_if_offered = !person.use_tls;
+  if (std::ranges::any_of(all, [](const settings& one) { return one.broker.has_other_site(); }))
+    person.tls_node_names += std::string{";"} + second_site_node_name;
   person.tls_cert_path = paths.certificate;
   person.tls_key_path = paths.key;
   folder.write(folder.path() + "/operator.json", client_text(person),

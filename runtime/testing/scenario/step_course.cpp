@@ -25,6 +25,8 @@ step_course::step_course(const story& of, std::vector<config_fault>& faults)
     add(broker.name);
   for (const auto& controller : controllers_of(of))
     add(controller);
+  for (const auto& node : nodes_of_site(of, true))
+    add(node);
   for (const auto& client : of.clients)
     add(client.name);
   for (const auto& topic : of.topics)

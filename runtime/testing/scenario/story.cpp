@@ -51,7 +51,7 @@ bool is_long_running(const story& of) {
   };
   return std::ranges::any_of(of.steps, [](const step& one) { return one.what >= deed::skip; })
          || std::ranges::any_of(of.clients, needs_ledger)
-         || std::ranges::any_of(of.topics, &topic_role::is_compacted);
+         || std::ranges::any_of(of.topics, &topic_role::is_compacted) || has_standby(of);
 }
 
 bool has_tier(const story& of) {
@@ -71,7 +71,7 @@ bool has_strict_cluster(const story& of) {
   const auto has_three = [&](const std::string& name) { return members_of(of, name).size() == 3; };
   const bool has_three_machines = of.name_servers.size() == 3 && of.controllers == 3;
   return (of.pause_max ? has_three_machines : of.controllers > 0)
-         && !has_step(of, {deed::join_controllers})
+         && !has_step(of, {deed::join_controllers}) && !has_standby(of)
          && std::ranges::all_of(broker_names(of), has_three)
          && is_always("brokerRole", "SYNC_MASTER") && is_always("minInSyncReplicas", "2");
 }
@@ -105,6 +105,25 @@ std::vector<std::string> controllers_of(const story& of) {
   for (std::int32_t i = 1; i <= of.controllers; ++i)
     names.push_back("controller-" + std::to_string(i));
   return names;
+}
+
+std::vector<std::string> nodes_of_site(const story& of, bool is_standby) {
+  const auto is_learner = [](const broker_role& one) {
+    return setting(one.settings, "asyncLearner") == "true";
+  };
+  if (std::ranges::none_of(of.brokers, is_learner)) return {};
+  std::vector<std::string> result{standby_name_server, standby_controller};
+  if (!is_standby) {
+    result = controllers_of(of);
+    result.insert(result.begin(), of.name_servers.begin(), of.name_servers.end());
+  }
+  for (const auto& one : of.brokers)
+    if (is_learner(one) == is_standby) result.push_back(one.name);
+  return result;
+}
+
+bool is_in_standby_site(const story& of, const std::string& node) {
+  return std::ranges::count(nodes_of_site(of, true), node) > 0;
 }
 
 const std::string& broker_name_of(const broker_role& broker) {

@@ -152,10 +152,12 @@ enum class deed : std::uint8_t {
   drain,            ///< a broker name, into the first other one
   cancel_drain,     ///< of a broker name
   set_controllers,  ///< these are all controllers from now on
-  force_master,     ///< the fullest running replica, if this broker name has no master
-  back_up,          ///< the disk of a stopped broker or controller
-  restore,          ///< its last backup
-  delete_file,      ///< `file` of a stopped broker
+  promote_site, ///< that of this broker, without a loss; the operator repeats it until it is done
+  force_site,   ///< the same with what its learners have
+  force_master, ///< the fullest running replica, if this broker name has no master
+  back_up,      ///< the disk of a stopped broker or controller
+  restore,      ///< its last backup
+  delete_file,  ///< `file` of a stopped broker
   empty_file,
   truncate_file, ///< to a length that the seed chooses
   revert_file,   ///< to its version in the last backup
@@ -168,7 +170,7 @@ constexpr bool needs_controllers(deed what) {
 /// Whether the step can set the offsets or pops in a store back.
 constexpr bool loses_metadata(deed what) {
   return what == deed::wipe_disk || what == deed::power_cut || what == deed::tear_disk
-         || what == deed::force_master || what >= deed::restore;
+         || what == deed::force_site || what == deed::force_master || what >= deed::restore;
 }
 
 /// A moment in a broker's work on its log. Only virtual time can stop there.
@@ -295,6 +297,17 @@ bool is_there_at_first(const story& of, const std::string& process);
 
 /// The processes of the controllers: `controller-1` and so on.
 std::vector<std::string> controllers_of(const story& of);
+
+/// Brokers with `asyncLearner=true` form a second site, which has these two nodes besides.
+inline constexpr const char* standby_name_server = "standby-name-server";
+inline constexpr const char* standby_controller = "standby-controller";
+/// As an end of a link, these stand for all nodes of a site.
+inline constexpr const char* first_site = "first-site";
+inline constexpr const char* standby_site = "standby-site";
+/// Empty without a second site.
+std::vector<std::string> nodes_of_site(const story& of, bool is_standby);
+bool is_in_standby_site(const story& of, const std::string& node);
+inline bool has_standby(const story& of) { return !nodes_of_site(of, true).empty(); }
 
 /// The name under which clients know a broker: its own, or its master's.
 const std::string& broker_name_of(const broker_role& broker);

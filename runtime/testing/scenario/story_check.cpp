@@ -116,6 +116,9 @@ private:
       add_process("controllers", controller);
       disks_.push_back(controller);
     }
+    if (has_standby(of_))
+      for (const auto* name : {standby_name_server, standby_controller, first_site, standby_site})
+        add_process("brokers", name);
     for (const auto& client : of_.clients) {
       add_process("clients." + client.name, client.name);
       if (const auto* member = std::get_if<member_role>(&client.does))
@@ -170,6 +173,8 @@ private:
     else if (!role.empty() && is_slave && of_.controllers == 0)
       fault(path + "brokerRole", "sets when a master acknowledges, and " + broker.name
                                    + " is always a slave; set it at " + broker.slave_of);
+    if (is_in_standby_site(of_, broker.name) && (!is_slave || of_.controllers == 0))
+      fault(path + "asyncLearner", "makes a standby site, which needs slaveOf and controllers");
     if (!is_slave) return;
     const auto master = std::ranges::find(of_.brokers, broker.slave_of, &broker_role::name);
     if (master == of_.brokers.end())
@@ -376,6 +381,12 @@ private:
     const auto& form = form_of(what.what);
     if (what.what >= deed::skip && what.point)
       fault(path + "at", "must be a time for the step " + std::string{form.key});
+    if ((what.what == deed::promote_site || what.what == deed::force_site) && !has_standby(of_))
+      fault(path + std::string{form.key}, "needs a broker with the setting asyncLearner");
+    for (const auto* site : {first_site, standby_site})
+      if (form.of != step_object::links && has_standby(of_)
+          && std::ranges::count(what.who, site) > 0)
+        fault(path + std::string{form.key}, std::string{site} + " can only be the end of a link");
     if (what.what == deed::drain && broker_names(of_).size() < 2)
       fault(path + "drain", "needs a second broker name, which takes over");
     const auto is_broker = [&](const std::string& name) {

@@ -34,6 +34,7 @@ bool is_setting(std::string_view key) {
     "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "bindAddress", "listenPort",
     "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
     "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
+    "siteName", "otherSiteNamesrvAddr",
     // Scenarios have no second port, authentication or TLS.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
     "authenticationEnabled", "authorizationEnabled", "secretKey", "useTLS", "tlsTrustCertPath",
@@ -179,6 +180,8 @@ constexpr step_form all_step_forms[] = {
   {deed::drain, "drain", about::brokers, "", "{who} is drained"},
   {deed::cancel_drain, "cancelDrain", about::brokers, "", "the drain of {who} is cancelled"},
   {deed::set_controllers, "setControllers", about::disks, "", "the controllers become {who}"},
+  {deed::promote_site, "promoteSite", about::brokers, "", "the site of {who} is promoted"},
+  {deed::force_site, "forceSite", about::brokers, "", "the site of {who} is promoted by force"},
   {deed::force_master, "forceMaster", about::brokers, "", "a master is forced for {who}"},
   {deed::back_up, "backUp", about::disks, "", "the disk of {who} is backed up"},
   {deed::restore, "restore", about::disks, "", "the disk of {who} is restored"},

@@ -75,15 +75,6 @@ broker_config named(broker_config config, const std::string& process) {
 
 } // namespace
 
-store_config small_store() {
-  store_config config;
-  config.mapped_file_size_commit_log = 1 << 20;
-  config.mapped_file_size_consume_queue = 20'000;
-  config.max_hash_slot_num = 1'000;
-  config.max_index_num = 4'000;
-  return config;
-}
-
 simulated_cluster::simulated_cluster(std::optional<std::uint64_t> seed)
     : system(seed), network(system, system.random()) {}
 
@@ -232,18 +223,17 @@ void simulated_cluster::wipe(const std::string& name) {
   broker.disk->serial_number = std::to_string(++broker.disks);
 }
 
-std::vector<std::string> simulated_cluster::name_servers() const {
+template <class Role>
+std::vector<std::string> simulated_cluster::addresses_of(std::optional<bool> is_standby) const {
   std::vector<std::string> result;
   for (const auto& [name, one] : machines_)
-    if (std::holds_alternative<name_server_machine>(one->role)) result.push_back(one->address());
+    if (std::holds_alternative<Role>(one->role) && is_standby != !standby_nodes.contains(name))
+      result.push_back(one->address());
   return result;
 }
 
-std::vector<std::string> simulated_cluster::controllers() const {
-  std::vector<std::string> result;
-  for (const auto& [name, one] : machines_)
-    if (std::holds_alternative<controller_machine>(one->role)) result.push_back(one->address());
-  return result;
+std::vector<std::string> simulated_cluster::name_servers() const {
+  return addresses_of<name_server_machine>({});
 }
 
 caf::error simulated_cluster::start(const std::string& name) {
@@ -282,7 +272,7 @@ caf::error simulated_cluster::start(const std::string& name) {
 void simulated_cluster::start_controller(machine& one) {
   auto& role = std::get<controller_machine>(one.role);
   auto config = role.config;
-  config.controller_peers = controllers();
+  config.controller_peers = addresses_of<controller_machine>(standby_nodes.contains(one.name));
   const auto own = std::ranges::find(config.controller_peers, one.address());
   config.controller_id = 1 + (own - config.controller_peers.begin());
   role.disk->now.is_deaf = false;
@@ -304,9 +294,13 @@ void simulated_cluster::start_controller(machine& one) {
 caf::error simulated_cluster::start_broker(machine& one) {
   auto& role = std::get<broker_machine>(one.role);
   auto config = role.config;
-  if (!role.is_isolated) config.namesrv_addr = name_servers();
+  const bool is_standby = config.async_learner && !standby_nodes.empty();
+  if (!role.is_isolated) config.namesrv_addr = addresses_of<name_server_machine>(is_standby);
+  if (!role.is_isolated)
+    config.other_site_namesrv_addr = addresses_of<name_server_machine>(!is_standby);
+  if (config.has_other_site()) config.site_name = is_standby ? "standby" : "first";
   if (role.tier_location) config.store.tiered_store_file_path = *role.tier_location;
-  if (role.uses_controllers) config.controller_addr = controllers();
+  if (role.uses_controllers) config.controller_addr = addresses_of<controller_machine>(is_standby);
   role.disk->now.is_deaf = role.metadata->is_deaf = false;
   const auto& tier = config.store.tiered_store_file_path;
   auto made = inside(one.name, [&] {

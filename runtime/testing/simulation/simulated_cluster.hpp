@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -119,6 +120,8 @@ public:
   bool has_proxies = false;
   /// Nodes serve gRPC and remoting without a client of ours that needs it. Set it likewise.
   bool has_sdk_clients = false;
+  /// The name servers and controllers of a second site, whose brokers are the learners. Likewise.
+  std::set<std::string> standby_nodes;
   event_port tell = log_event; ///< of clients that are started from now on
 
 private:
@@ -135,7 +138,9 @@ private:
   void listen_for_grpc(machine& one);
   void stop_grpc(machine& one);
   static faulty_directory* disk_of(machine& one);
-  std::vector<std::string> controllers() const;
+  /// `is_standby`: only those of one site.
+  template <class Role>
+  std::vector<std::string> addresses_of(std::optional<bool> is_standby) const;
 
   bool has_remoting_clients_ = false;
   random_source random_ = system.random();

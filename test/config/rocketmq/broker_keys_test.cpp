@@ -79,7 +79,7 @@ TEST_CASE("broker_keys: a send waits for at least as many replicas as with Apach
   const std::string adapting = "\nbrokerRole=SYNC_MASTER\nenableAutoInSyncReplicas=true";
   CHECK(machine.broker("inSyncReplicas=2" + adapting).min_in_sync_replicas == 1);
   CHECK(machine.refuses("inSyncReplicas=3" + adapting));
-  CHECK(machine.refuses("asyncLearner=true\n" + text));
+  CHECK(machine.broker("asyncLearner=true\n" + text).async_learner);
   CHECK(machine.broker("minInSyncReplicas=2").min_in_sync_replicas == 1);
 }
 

@@ -11,6 +11,7 @@
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
+#include "runtime/testing/scenario/explore/site_scenario.hpp"
 #include "runtime/testing/scenario/explore/storage_scenario.hpp"
 #include "runtime/testing/scenario/explore/strict_scenario.hpp"
 #include "runtime/testing/scenario/play.hpp"
@@ -325,6 +326,7 @@ story invent(std::uint64_t seed, family of) {
     return invent_crossing(seed);
   if (of == family::liveness || (of == family::strict && seed % 7 >= 5))
     return invent_liveness(seed);
+  if (of == family::sites) return invent_sites(seed);
   if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);
   // 7 is coprime to the periods of the short family's features.

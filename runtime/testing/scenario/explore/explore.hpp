@@ -20,6 +20,7 @@ enum class family : std::uint8_t {
   lanes,         ///< `invent_lanes`: the same with lanes, and also with push consumers
   liveness,      ///< `invent_liveness`: strict ones in which a fault stays, and service must go on
   crossings,     ///< `invent_crossing`: strict ones with any features of the read path together
+  sites,         ///< `invent_sites`: a standby site is promoted, as planned or by force
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

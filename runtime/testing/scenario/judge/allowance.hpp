@@ -45,6 +45,7 @@ enum class allowance : std::uint8_t {
   timed_out_delivery,
   parked_transaction,
   // A message is stored or delivered again.
+  forced_site,
   resend_elsewhere,
   remoting_resend,
   grpc_resend,
@@ -105,6 +106,7 @@ inline constexpr std::array allowance_table{
   allowance_row{allowance::invisible_pop, "invisible-pop"},
   allowance_row{allowance::timed_out_delivery, "timed-out-delivery"},
   allowance_row{allowance::parked_transaction, "parked-transaction"},
+  allowance_row{allowance::forced_site, "forced-site"},
   allowance_row{allowance::resend_elsewhere, "resend-elsewhere"},
   allowance_row{allowance::remoting_resend, "remoting-resend"},
   allowance_row{allowance::grpc_resend, "grpc-resend"},

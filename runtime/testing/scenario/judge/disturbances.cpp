@@ -83,6 +83,8 @@ void disturbances::add_step(std::size_t index) {
   if (fault == nullptr) return periods_.push_back({{}, done.at, done.at});
   if (is_harmless(*fault)) return;
   auto to = done.at;
+  // The operator's command goes on in the background.
+  if (fault->what == deed::promote_site || fault->what == deed::force_site) to = run_.healed;
   if (lasts(*fault)) {
     const auto later = std::span{run_.events}.subspan(index + 1);
     const auto repair = std::ranges::find_if(later, [&](const event& one) {

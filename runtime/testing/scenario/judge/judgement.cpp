@@ -35,6 +35,11 @@ std::vector<verdict> long_running_verdicts(const evidence& seen) {
   auto verdicts = judge_ledger(seen.of, seen.run);
   verdicts.insert(verdicts.begin(), everything_is_quiet(seen.run));
   verdicts.push_back(commits_are_not_ahead_of_the_log(seen));
+  if (has_step(seen.of, {deed::force_site})) {
+    verdicts.push_back(slaves_have_what_their_masters_have(seen));
+    verdicts.back().allowed.add(allowance::forced_site);
+    return verdicts;
+  }
   if (broker_names(seen.of).size() < seen.of.brokers.size())
     verdicts.insert(verdicts.end(),
                     {slaves_have_what_their_masters_have(seen), synchronous_sends_are_copied(seen),
@@ -81,6 +86,7 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
 
 std::vector<verdict> judge(const story& of, const chronicle& run) {
   auto verdicts = lane_parents(of).empty() ? judge_groups(of, run) : judge_with_lanes(of, run);
+  if (has_step(of, {deed::force_site})) return verdicts;
   std::ranges::move(model_verdicts(of, run), std::back_inserter(verdicts));
   return verdicts;
 }
@@ -91,6 +97,11 @@ std::vector<verdict> judge_groups(const story& of, const chronicle& run) {
   const auto add = [&](std::vector<verdict> more) {
     std::move(more.begin(), more.end(), std::back_inserter(verdicts));
   };
+  // Two sites may serve at once, and what the first has set aside is sent again later.
+  if (has_step(of, {deed::force_site})) {
+    add(storage_verdicts(of, run));
+    return verdicts;
+  }
   if (std::ranges::any_of(seen.messages,
                           [&](const auto& one) { return seen.role_of(one).message_groups > 0; }))
     add({message_groups_keep_their_order(seen)});

@@ -91,14 +91,17 @@ std::optional<broker_status> status_of(deterministic_system& system, const broke
 bool has_damage(const broker_status& broker) { return damage_count(broker.store) > 0; }
 
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
-                            const std::string& name, const std::function<bool()>& logs_differ) {
+                            const std::string& name, const std::function<bool()>& logs_differ,
+                            bool is_learner) {
   if (!slave) return name + " does not respond";
-  if (slave->replication.duty != broker_duty::following)
-    return name + " is not a slave yet, but " + name_of(slave->replication.duty);
+  if (slave->replication.duty != (is_learner ? broker_duty::joining : broker_duty::following))
+    return name + (is_learner ? " is not a learner yet, but " : " is not a slave yet, but ")
+           + name_of(slave->replication.duty);
   const auto behind = master.store.log_max - slave->store.log_max;
   if (behind != 0) return name + " is " + std::to_string(behind) + " bytes behind its master";
   if (has_damage(*slave) != has_damage(master) && logs_differ())
     return name + " and its master have not repaired their corrupt records yet";
+  if (is_learner) return slave->replication.behind_bytes == 0 ? "" : name + " does not follow yet";
   const auto& copies = master.replication.copies;
   const bool is_known = std::ranges::any_of(copies, [&](const copy_status& one) {
     return one.member == slave->replication.member && one.is_in_sync;

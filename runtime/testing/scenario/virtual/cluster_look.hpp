@@ -20,7 +20,8 @@ bool has_damage(const broker_status& broker);
 /// What a slave lacks of what its master has, in a sentence; empty: nothing.
 /// Replicas with equal bytes cannot mend each other, though only one may know of the damage.
 std::string unfinished_copy(const broker_status& master, const std::optional<broker_status>& slave,
-                            const std::string& name, const std::function<bool()>& logs_differ);
+                            const std::string& name, const std::function<bool()>& logs_differ,
+                            bool is_learner = false);
 
 /// Which group of the story has messages to consume on this broker, in a sentence; empty: none.
 std::string unfinished_group(simulation::deterministic_system& system, const broker_handle& broker,

@@ -150,6 +150,10 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
     case deed::cancel_drain: return cancel_drain(broker_name_of(story_, name));
     case deed::resend: resend(name); return {};
     case deed::recall: recall(name); return {};
+    case deed::promote_site:
+    case deed::force_site:
+      sites_.promote(is_in_standby_site(story_, name), what.what == deed::force_site);
+      return {};
     case deed::force_master:
       if (!master_of(broker_name_of(story_, name)).empty())
         return make_error(errc::invalid_parameter, "it has a master");
@@ -298,7 +302,7 @@ bool virtual_performance::may_have_unrelated_logs() const {
 
 bool virtual_performance::may_have_set_aside() const {
   return records_.has_unrelated_logs() || records_.has_late_slave() || has_elected_by_hand_
-         || has_step(story_, {deed::wipe_disk, deed::restore});
+         || has_step(story_, {deed::wipe_disk, deed::restore, deed::force_site});
 }
 
 /// A fixed master that began empty or restored while nobody knew of its slave has a log of its own,
@@ -396,7 +400,8 @@ void virtual_performance::help_to_settle(settling& so_far) {
       const auto resends = [&](const broker_role* replica) {
         return (replica->name == master && !uses_controllers(broker)
                   ? has_step(story_, {deed::wipe_disk, deed::restore})
-                  : may_have_unrelated_logs() || records_.has_late_slave() || has_elected_by_hand_)
+                  : may_have_unrelated_logs() || records_.has_late_slave() || has_elected_by_hand_
+                      || has_step(story_, {deed::force_site}))
                && resend_truncated(replica->name);
       };
       if (may_have_set_aside()) records_.look(); // before the files are deleted

@@ -81,6 +81,9 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
     else if (what.match_elements<send_batch>())
       records_.sends(who, cluster_.system.scheduler().name_of(to), what.get_as<send_batch>(0));
+    else if (what.match_elements<learner_request>()
+             && what.get_as<learner_request>(0).type == remoting::native_type<follow_log>)
+      records_.will_copy(who);
     else if (what.match_elements<followed_log>())
       records_.will_copy(cluster_.system.scheduler().name_of(to));
     else if (what.match_elements<member_told>())
@@ -132,7 +135,7 @@ caf::error virtual_performance::open(const story& of) {
         &virtual_performance::configure_groups, &virtual_performance::create_lanes,
         &virtual_performance::set_first_offsets})
     if (auto problem = (this->*step)()) return problem;
-  if (story_.pause_max) cluster_.balancer.start_health_checks();
+  if (story_.pause_max || has_standby(story_)) cluster_.balancer.start_health_checks();
   cluster_.system.advance(10ms);
   for (const auto& client : story_.clients)
     if (is_there_at_first(story_, client.name))
@@ -151,6 +154,12 @@ caf::error virtual_performance::add_nodes() {
   for (const auto& name : controllers_of(story_)) {
     cluster_.add_controller(name);
     processes_.push_back(name);
+  }
+  if (has_standby(story_)) {
+    cluster_.standby_nodes = {standby_name_server, standby_controller};
+    cluster_.add_name_server(standby_name_server);
+    cluster_.add_controller(standby_controller);
+    processes_.insert(processes_.end(), {standby_name_server, standby_controller});
   }
   for (const auto& broker : broker_names(story_))
     for (const auto* member : members_of(story_, broker)) {
@@ -293,6 +302,7 @@ bool virtual_performance::is_quiet(std::string& problem) {
         name + " still waits for the outcome of " + std::to_string(client.sent->open) + " messages";
       return false;
     }
+  if (!(problem = sites_.awaited()).empty()) return false;
   for (const auto& broker : broker_names(story_))
     if (!(problem = unfinished_at(broker)).empty()) return false;
   return true;
@@ -309,7 +319,7 @@ std::string virtual_performance::unfinished_at(const std::string& broker) {
     if (const auto* role = std::get_if<member_role>(&client.role.does);
         role && role->broadcasting && client.consumer && problem.empty())
       problem = unfinished_member(system, client.consumer, name, handle, broker, *role);
-  for (const auto& server : story_.name_servers)
+  for (const auto& server : sites_.name_servers())
     if (problem.empty())
       problem = untold_topic(system, cluster_.name_server(server), server, handle, broker);
   if (problem.empty()) problem = unfinished_copies(broker);
@@ -331,7 +341,10 @@ std::string virtual_performance::unfinished_copies(const std::string& broker) {
     const auto logs_differ = [&] {
       return !log_difference(cluster_.disk(master), cluster_.disk(member->name)).empty();
     };
-    if (auto problem = unfinished_copy(*own, copy, member->name, logs_differ); !problem.empty())
+    const bool is_learner =
+      is_in_standby_site(story_, member->name) != is_in_standby_site(story_, master);
+    if (auto problem = unfinished_copy(*own, copy, member->name, logs_differ, is_learner);
+        !problem.empty())
       return problem;
   }
   return {};
@@ -412,7 +425,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   if (result.is_quiet) result.problem.clear();
   for (const auto& broker : broker_names(story_))
     look_at_replicas(broker, result);
-  for (const auto& server : story_.name_servers)
+  for (const auto& server : sites_.name_servers())
     look_at(cluster_.system, cluster_.name_server(server), server, result);
   records_.look();
   result.audit = records_.take();
@@ -452,44 +465,6 @@ void virtual_performance::look_at_replicas(const std::string& broker, last_look&
       difference = progress_beyond_master(cluster_.system, cluster_.metadata_store(slave),
                                           cluster_.broker(master));
   }
-}
-
-/// A frozen process is not asked: time would pass until the answer is given up.
-std::string virtual_performance::describe() {
-  std::string result;
-  const auto why_silent = [this](const std::string& name) -> std::string {
-    if (!cluster_.runs(name)) return name + " does not run\n";
-    return cluster_.is_frozen(name) ? name + " is frozen\n" : "";
-  };
-  for (const auto& broker : story_.brokers) {
-    const auto silence = why_silent(broker.name);
-    result += silence.empty() ? description_of_broker(broker) : silence;
-  }
-  for (const auto& [name, client] : clients_) {
-    if (const auto silence = why_silent(name); !silence.empty())
-      result += silence;
-    else if (client.consumer)
-      result += description_of(cluster_.system, client.consumer, name);
-    else if (std::holds_alternative<member_role>(client.role.does))
-      result += name + " pops with the " + client.role.sdk + " SDK\n";
-    else
-      result += name + " has sent " + std::to_string(client.sent->next) + " messages; "
-                + std::to_string(client.sent->open) + " have no outcome yet\n";
-  }
-  return result;
-}
-
-/// A slave has the same queues, so only how it stands to its master is of interest.
-std::string virtual_performance::description_of_broker(const broker_role& broker) {
-  const auto handle = cluster_.broker(broker.name);
-  const auto now = status_of(cluster_.system, handle);
-  if (!now) return broker.name + " does not respond\n";
-  const auto duty = now->replication.duty;
-  const bool has_others = members_of(story_, broker_name_of(broker)).size() > 1;
-  const auto as = has_others ? " (" + std::string{name_of(duty)} + ")" : "";
-  if (duty == broker_duty::leading || duty == broker_duty::acting)
-    return description_of(cluster_.system, handle, broker.name + as);
-  return broker.name + as + ": its log ends at " + std::to_string(now->store.log_max.value) + "\n";
 }
 
 std::unique_ptr<stage> make_virtual_stage(std::uint64_t seed) {

@@ -17,6 +17,7 @@
 #include "runtime/testing/scenario/virtual/duty_watch.hpp"
 #include "runtime/testing/scenario/virtual/record_watch.hpp"
 #include "runtime/testing/scenario/virtual/single_fault_rule.hpp"
+#include "runtime/testing/scenario/virtual/site_operator.hpp"
 #include "runtime/testing/scenario/virtual/store_steps.hpp"
 #include "runtime/testing/scenario/virtual/topic_changes.hpp"
 #include "runtime/testing/scenario/virtual/virtual_clients_actor.hpp"
@@ -208,6 +209,7 @@ private:
   record_watch records_{cluster_, story_, [this] { return now(); }};
   store_steps stores_{cluster_, story_};
   single_fault_rule single_fault_{cluster_, story_};
+  site_operator sites_{cluster_, story_};
   bool has_elected_by_hand_ = false;
   std::map<std::string, std::vector<std::string>> changed_settings_; ///< by broker process
   std::set<std::string> joined_; ///< brokers whose joinControllers step is done

@@ -256,7 +256,16 @@ void virtual_performance::change_links(const step& what) {
     cluster_.change_link(from, to, how);
     if (!what.one_way) cluster_.change_link(to, from, how);
   };
-  if (what.who.size() == 2) return change(what.who[0], what.who[1]);
+  const auto nodes_at = [&](const std::string& end) {
+    const bool is_site = has_standby(story_) && (end == first_site || end == standby_site);
+    return is_site ? nodes_of_site(story_, end == standby_site) : std::vector{end};
+  };
+  if (what.who.size() == 2) {
+    for (const auto& from : nodes_at(what.who[0]))
+      for (const auto& to : nodes_at(what.who[1]))
+        if (from != to) change(from, to);
+    return;
+  }
   for (auto one = processes_.begin(); one != processes_.end(); ++one)
     for (auto other = one + 1; other != processes_.end(); ++other)
       change(*one, *other);

@@ -1,0 +1,126 @@
+#include "actors/broker/replication/learner_actor.hpp"
+
+#include <algorithm>
+#include <caf/send.hpp>
+#include <utility>
+
+#include "actors/broker/replication/learner_requests_actor.hpp"
+#include "actors/broker/replication/log_follower_actor.hpp"
+#include "messages/codec/digest.hpp"
+#include "messages/user_exchange.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr std::chrono::seconds users_interval{1};
+constexpr std::chrono::seconds users_limit{5};
+/// Its master responds five times a second.
+constexpr std::chrono::milliseconds master_patience{5'000};
+
+template <class Message>
+void tell(caf::scheduled_actor* self, const log_follower_handle& to, Message message) {
+  to->eq_impl(caf::make_message_id(), self->ctrl(), self->context(), std::move(message));
+}
+
+} // namespace
+
+learner_role::learner_role(caf::scheduled_actor* self, const broker_config& config,
+                           const site_keeper_parts& parts, std::int64_t generation)
+    : self_(self), cluster_(config.broker_cluster_name), parts_(parts) {
+  auto own = config;
+  own.ha_housekeeping_interval = std::min(own.ha_housekeeping_interval, master_patience);
+  const auto& duty = parts.duty;
+  follower_ = spawn_log_follower(self->system(), own,
+                                 {duty.commit_log, duty.host, parts.master_connector, duty.address,
+                                  duty.identity.copy_id(), duty.identity.lacks_messages, duty.home,
+                                  false, true, generation});
+}
+
+learner_role::~learner_role() { caf::anon_send_exit(follower_, caf::exit_reason::user_shutdown); }
+
+void learner_role::follow(const std::string& master) {
+  auto& now = *known_;
+  if (!master.empty() && master != now.master) {
+    now.master = master;
+    now.news.state = follow_state::lost;
+    now.users_source = nullptr;
+    now.next_users = {};
+    tell(self_, follower_, follow_member{master});
+  }
+  if (now.master.empty()) return;
+  make_request(self_, follower_, caf::infinite, get_follow_state{})
+    .then(
+      [to = known_](follow_news& news) {
+        news.complete_at = std::max(news.complete_at, to->news.complete_at);
+        to->news = std::move(news);
+      },
+      [](const caf::error&) {});
+  if (follows(now.master) && self_->clock().now() >= now.next_users) fetch_users([](bool) {});
+}
+
+void learner_role::fetch_users(const std::function<void(bool)>& then) {
+  if (!parts_.access) return then(true);
+  if (std::exchange(known_->is_fetching_users, true)) return then(false);
+  const auto finish = [self = self_, to = known_, then](const caf::error& why) {
+    to->is_fetching_users = false;
+    to->next_users = self->clock().now() + users_interval;
+    to->users_problem = why ? "the users are not copied: " + sentence(why) : "";
+    if (why) to->users_source = nullptr;
+    then(!why);
+  };
+  const auto refusal = [](const access_answer& answer) {
+    return answer.code == 0 ? caf::error{} : make_error(errc::invalid_parameter, answer.remark);
+  };
+  const auto merge = [=, self = self_, to = known_, access = parts_.access,
+                      cluster = cluster_](const access_answer& theirs) {
+    if (theirs.code != 0 || theirs.body.empty()) return finish(refusal(theirs));
+    make_request(self, access, caf::infinite, users_exchange(cluster, {}, theirs.body))
+      .then(
+        [=, digest = sha256_hex(theirs.body)](const access_answer& own) {
+          if (own.code == 0) to->users_digest = digest;
+          finish(refusal(own));
+        },
+        finish);
+  };
+  const auto ask = [=, self = self_, to = known_,
+                    address = parts_.duty.address](const broker_link& link) {
+    ask_as_learner<access_answer>(self, link.handle, address, to->users_digest, merge, finish,
+                                  caf::duration{users_limit});
+  };
+  if (known_->users_source) return ask({known_->users_source});
+  make_request(self_, parts_.master_connector, caf::infinite, connect_broker{known_->master})
+    .then(
+      [=, to = known_, master = known_->master](const broker_link& link) {
+        if (to->master == master) to->users_source = link.handle;
+        ask(link);
+      },
+      finish);
+}
+
+void learner_role::stop(const std::function<void()>& then) {
+  tell(self_, follower_, stop_following{});
+  make_request(self_, follower_, caf::infinite, get_follow_state{})
+    .then([=](const follow_news&) { then(); }, [=](const caf::error&) { then(); });
+}
+
+bool learner_role::follows(const std::string& master) const {
+  return known_->news.state == follow_state::following && known_->news.address == master;
+}
+
+void learner_role::describe(site_replica& to) const {
+  const auto& news = known_->news;
+  if (const auto newest = parts_.view->newest_time(); newest > 0)
+    to.lag_ms = std::max<std::int64_t>(0, parts_.clock() - newest);
+  if (news.complete_at != caf::actor_clock::time_point{}) {
+    const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(self_->clock().now()
+                                                                             - news.complete_at);
+    to.lag_ms = to.lag_ms < 0 ? since.count() : std::min(to.lag_ms, since.count());
+  }
+  to.lag_bytes = news.behind_bytes;
+  to.problem = !news.problem.empty() ? news.problem
+               : news.is_overtaken   ? "retention has overtaken it, and it copies the log afresh"
+                                     : known_->users_problem;
+}
+
+} // namespace cafmq

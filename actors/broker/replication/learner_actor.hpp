@@ -1,0 +1,52 @@
+#pragma once
+
+#include <caf/actor_clock.hpp>
+#include <functional>
+#include <string>
+
+#include "actors/broker/replication/site_keeper_actor.hpp"
+
+namespace cafmq {
+
+/// A replica while it is a learner: it copies the log and the users of the master that it is told.
+/// It lives in the state of the site keeper, which gets the `follow_news`.
+class learner_role {
+public:
+  learner_role(caf::scheduled_actor* self, const broker_config& config,
+               const site_keeper_parts& parts, std::int64_t generation);
+  ~learner_role();
+  learner_role(const learner_role&) = delete;
+  learner_role& operator=(const learner_role&) = delete;
+
+  /// Call it several times a second. An empty address changes nothing.
+  void follow(const std::string& master);
+  /// `then` gets whether this replica has the users that its master has now.
+  void fetch_users(const std::function<void(bool)>& then);
+  /// `then` when it appends nothing more.
+  void stop(const std::function<void()>& then);
+
+  bool follows(const std::string& master) const;
+  /// Fills in the lag and the problem.
+  void describe(site_replica& to) const;
+  const std::string& master() const { return known_->master; }
+
+private:
+  /// Responses may come after the role has ended.
+  struct known {
+    std::string master;
+    follow_news news;
+    broker_handle users_source; ///< null: not connected
+    std::string users_digest;
+    std::string users_problem;
+    bool is_fetching_users = false;
+    caf::actor_clock::time_point next_users{};
+  };
+
+  caf::scheduled_actor* self_;
+  std::string cluster_;
+  site_keeper_parts parts_;
+  log_follower_handle follower_;
+  std::shared_ptr<known> known_ = std::make_shared<known>();
+};
+
+} // namespace cafmq

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <caf/actor_cast.hpp>
+#include <string>
+#include <type_traits>
+
+#include "actors/support/request_actor.hpp"
+#include "messages/handles.hpp"
+#include "messages/remoting/native_request.hpp"
+
+namespace cafmq {
+
+/// Sends `request` to a master in a `learner_request`. A string is the digest of the users that
+/// the learner has.
+template <class Answer, class Request, class Then, class Fail>
+void ask_as_learner(caf::scheduled_actor* self, const broker_handle& master,
+                    const std::string& learner, const Request& request, Then then, Fail fail,
+                    caf::duration limit = caf::infinite) {
+  learner_request whole{learner};
+  if constexpr (std::is_same_v<Request, std::string>)
+    whole = {learner, learner_users_type, request};
+  else
+    whole = {learner, std::string{remoting::native_type<Request>},
+             remoting::encode_native(request)};
+  make_request(self, caf::actor_cast<learner_source_handle>(master), limit, std::move(whole))
+    .then(
+      [=](const learner_response& response) {
+        const auto answer = remoting::decode_native<Answer>(response.body, SIZE_MAX);
+        answer ? then(*answer) : fail(answer.error());
+      },
+      fail);
+}
+
+} // namespace cafmq

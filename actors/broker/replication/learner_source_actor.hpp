@@ -1,0 +1,30 @@
+#pragma once
+
+#include <memory>
+
+#include "actors/broker/load.hpp"
+#include "actors/broker/store/store_view.hpp"
+#include "config/broker_config.hpp"
+#include "messages/handles.hpp"
+
+namespace caf {
+class actor_system;
+}
+
+namespace cafmq {
+
+struct learner_source_parts {
+  std::shared_ptr<const store_view> view;
+  cold_reader_handle cold_reader;
+  metadata_store_handle metadata_store;
+  access_keeper_handle access; ///< null: the broker has no users
+  std::shared_ptr<const broker_counters> counters;
+};
+
+/// Starts the actor that lets learners copy a master's confirmed records and its users. It only
+/// reads, and nothing else in the broker knows of the learners, so none can delay a send.
+typed_handle<learner_response(learner_request)> spawn_learner_source(caf::actor_system& system,
+                                                                     const broker_config& config,
+                                                                     learner_source_parts parts);
+
+} // namespace cafmq

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <caf/actor_clock.hpp>
+#include <caf/fwd.hpp>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/rules/site_rules.hpp"
+#include "messages/client.hpp"
+
+namespace cafmq {
+
+/// What the name servers of both sites say about one broker name. It lives in the state of an
+/// actor, which passes on its down messages.
+class site_directory {
+public:
+  struct site {
+    connector_handle connector;
+    std::vector<std::string> name_servers;
+  };
+
+  /// `on_news` is called after each response.
+  site_directory(caf::scheduled_actor* self, const site& own, const site& other,
+                 std::function<void()> on_news);
+
+  /// Reports to the own name servers, and asks the others. One that owes a response is left out.
+  void poll(const report_site& report);
+  void take_down(const caf::actor_addr& who);
+
+  site_view view() const;
+  /// The registered master of the other site, or of the own one if there is no other.
+  std::string registered_master() const;
+  /// One of the other site that is ready; empty: there is none.
+  std::string ready_name_server() const;
+  /// A name server of each site has responded, or all of that site have failed.
+  bool has_asked_all() const;
+  /// Why no name server of the other site responds; empty: one does, or none has failed yet.
+  std::string failure() const;
+
+private:
+  using time_point = caf::actor_clock::time_point;
+
+  struct server {
+    std::string address;
+    bool is_own = false;
+    connector_handle connector;
+    site_registry_handle handle{}; ///< monitored; null: not connected
+    bool is_asked = false;
+    time_point next_dial{};
+    std::optional<site_listing> listing{};
+    time_point heard{};
+    std::string failure{}; ///< of the last attempt
+  };
+
+  void ask(std::size_t index, const report_site& report);
+  void fail(std::size_t index, const caf::error& why);
+  bool responds(const server& one) const;
+
+  caf::scheduled_actor* self_;
+  std::vector<server> servers_;
+  std::function<void()> on_news_;
+};
+
+} // namespace cafmq

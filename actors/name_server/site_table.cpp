@@ -1,0 +1,102 @@
+#include "actors/name_server/site_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/rules/site_rules.hpp"
+
+namespace cafmq {
+
+namespace {
+
+constexpr std::size_t entries_max = 10'000;
+
+} // namespace
+
+bool site_table::hear(report_site report, time_point now) {
+  const auto& own = report.own;
+  const std::tuple key{own.broker, own.member};
+  const auto known = entries_.find(key);
+  if (known == entries_.end() && entries_.size() >= entries_max) return false;
+  if (own.role.generation > generation_) {
+    generation_ = own.role.generation;
+    if (own.role.is_active && known != entries_.end()) promoted_at_ = now;
+  }
+  const auto* before = known == entries_.end() ? nullptr : &known->second.report;
+  const bool is_news = before == nullptr || before->own.role != own.role
+                       || before->own.is_master != own.is_master
+                       || before->active_name_server != report.active_name_server;
+  entries_.insert_or_assign(key, entry{std::move(report), now});
+  return is_news;
+}
+
+void site_table::expire(time_point now) {
+  std::erase_if(entries_, [&](const auto& one) { return now - one.second.heard > kept_for_; });
+}
+
+bool site_table::forget(const broker_name& broker, std::int64_t member, time_point now) {
+  const auto known = entries_.find({broker, member});
+  if (known == entries_.end()
+      || is_running(aged(known->second.report.own, now - known->second.heard)))
+    return false;
+  entries_.erase(known);
+  return true;
+}
+
+std::vector<site_replica> site_table::own_site(time_point now) const {
+  std::vector<site_replica> result;
+  result.reserve(entries_.size());
+  for (const auto& [key, one] : entries_)
+    result.push_back(aged(one.report.own, now - one.heard));
+  return result;
+}
+
+site_listing site_table::listing(const broker_name& broker, time_point now) const {
+  site_listing result;
+  if (!broker.value.empty()) {
+    const site_replica* newest = nullptr;
+    for (const auto& [key, one] : entries_)
+      if (newest == nullptr || one.report.own.role.generation > newest->role.generation)
+        newest = &one.report.own;
+    for (const auto& [key, one] : entries_)
+      if (one.report.own.broker == broker || &one.report.own == newest)
+        result.replicas.push_back(aged(one.report.own, now - one.heard));
+    return result;
+  }
+  result.replicas = own_site(now);
+  std::map<std::tuple<broker_name, std::int64_t>, site_replica> others;
+  for (const auto& [key, one] : entries_)
+    for (const auto& told : one.report.others) {
+      const auto other = aged(told, now - one.heard);
+      const auto [known, is_new] = others.try_emplace({other.broker, other.member}, other);
+      if (other.silent_ms < known->second.silent_ms) known->second = other;
+    }
+  for (auto& [key, one] : others)
+    result.others.push_back(std::move(one));
+  return result;
+}
+
+std::string site_table::obstacle(time_point now) const {
+  auto replicas = own_site(now);
+  std::erase_if(replicas, [](const site_replica& one) { return one.site.empty(); });
+  if (replicas.empty()) return {};
+  const auto& site = replicas.front().site;
+  if (is_standby(replicas)) return "site " + site + " is the standby";
+  const bool lacks_master = std::ranges::any_of(replicas, [&](const site_replica& one) {
+    return is_running(one) && master_in(replicas, one.broker) == nullptr;
+  });
+  if (lacks_master && promoted_at_ && now < *promoted_at_ + promotion_wait)
+    return "site " + site + " is being promoted";
+  return {};
+}
+
+std::string site_table::active_name_server(time_point now) const {
+  const entry* freshest = nullptr;
+  for (const auto& [key, one] : entries_)
+    if (!one.report.active_name_server.empty() && is_running(aged(one.report.own, now - one.heard))
+        && (freshest == nullptr || one.heard > freshest->heard))
+      freshest = &one;
+  return freshest == nullptr ? std::string{} : freshest->report.active_name_server;
+}
+
+} // namespace cafmq

@@ -1,0 +1,154 @@
+#include "actors/rules/site_rules.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace cafmq {
+
+namespace {
+
+// Controllers begin with the seconds since 2024, and RocketMQ's epochs have 31 bits.
+constexpr std::int64_t first_floor = std::int64_t{1} << 30;
+constexpr std::int64_t epochs_per_generation = std::int64_t{1} << 18;
+
+/// Of this name, and with the highest generation that `fits`; null: none does.
+template <class Fits>
+const site_replica* newest_of(const std::vector<site_replica>& site, const broker_name& broker,
+                              Fits fits) {
+  const site_replica* result = nullptr;
+  for (const auto& one : site)
+    if (one.broker == broker && fits(one)
+        && (result == nullptr || one.role.generation > result->role.generation))
+      result = &one;
+  return result;
+}
+
+site_step as_learner(std::int64_t generation) {
+  return {site_step::kind::adopt, {generation, false}};
+}
+
+/// The newest role that another replica of this name has stored, if it is news.
+site_step step_from_peers(const site_replica& self, const site_view& sites) {
+  const auto own = self.role.generation;
+  const auto* rival =
+    newest_of(sites.other, self.broker, [](const site_replica& one) { return one.role.is_active; });
+  // A learner that joins before there is a master could be elected with a part of the log.
+  const auto* peer = newest_of(sites.own, self.broker, [&](const site_replica& one) {
+    return !one.role.is_active || self.role.is_active
+           || one.epoch > epoch_floor(one.role.generation);
+  });
+  const auto of_rival = rival == nullptr ? 0 : rival->role.generation;
+  if (peer != nullptr && peer->role.generation > std::max(own, of_rival)) {
+    const bool hands_over = self.is_master && !peer->role.is_active;
+    return {hands_over ? site_step::kind::hand_over : site_step::kind::adopt,
+            {peer->role.generation, peer->role.is_active}};
+  }
+  const bool is_taken_over =
+    self.role.handover.epoch > 0 && master_in(sites.other, self.broker, own) != nullptr;
+  return of_rival > own || is_taken_over ? as_learner(std::max(of_rival, own)) : site_step{};
+}
+
+} // namespace
+
+std::int64_t epoch_floor(std::int64_t generation) {
+  return generation <= 0 ? 0 : first_floor + generation * epochs_per_generation;
+}
+
+std::int64_t generation_of(std::int64_t epoch) {
+  return epoch < first_floor ? 0 : (epoch - first_floor) / epochs_per_generation;
+}
+
+site_replica aged(site_replica one, std::chrono::steady_clock::duration by) {
+  one.silent_ms += std::chrono::duration_cast<std::chrono::milliseconds>(by).count();
+  return one;
+}
+
+std::int64_t lag_ms_of(const site_replica& learner) {
+  if (learner.lag_ms < 0) return -1;
+  return learner.lag_ms + (is_running(learner) ? 0 : learner.silent_ms);
+}
+
+newest_move newest_move_in(const site_view& sites) {
+  newest_move result;
+  for (const auto* site : {&sites.own, &sites.other})
+    for (const auto& one : *site)
+      result.generation = std::max(result.generation, one.role.generation);
+  const auto has = [&](const std::vector<site_replica>& site, bool is_active) {
+    return std::ranges::any_of(site, [&](const site_replica& one) {
+      return one.role.generation == result.generation && one.role.is_active == is_active;
+    });
+  };
+  result.is_to_own_site = !has(sites.other, true) && !has(sites.own, false)
+                          && (has(sites.own, true) || has(sites.other, false));
+  return result;
+}
+
+bool is_standby(const std::vector<site_replica>& site) {
+  std::optional<std::pair<std::int64_t, bool>> newest;
+  for (const auto& one : site)
+    if (!one.site.empty())
+      newest = std::max(newest, std::optional{std::pair{one.role.generation, one.role.is_active}});
+  return newest && !newest->second;
+}
+
+const site_replica* master_in(const std::vector<site_replica>& site, const broker_name& broker,
+                              std::int64_t generation) {
+  const site_replica* result = nullptr;
+  for (const auto& one : site)
+    if (one.broker == broker && one.is_master && one.role.is_active && is_running(one)
+        && one.role.generation >= generation && (result == nullptr || one.epoch > result->epoch))
+      result = &one;
+  return result;
+}
+
+const site_replica* handover_in(const std::vector<site_replica>& other, const broker_name& broker,
+                                std::int64_t generation) {
+  for (const auto& one : other) {
+    const auto is_later = [&](const site_replica& peer) {
+      return peer.broker == broker
+             && (peer.epoch > one.role.handover.epoch
+                 || peer.role.generation > one.role.generation);
+    };
+    if (one.broker == broker && one.role.handover.epoch > 0 && one.role.generation > generation
+        && std::ranges::none_of(other, is_later))
+      return &one;
+  }
+  return nullptr;
+}
+
+std::vector<std::int64_t> still_electable(const site_replica& former,
+                                          const std::vector<site_replica>& site) {
+  auto result = former.role.handover.in_sync;
+  std::erase_if(result, [&](std::int64_t id) {
+    return id == former.member || std::ranges::any_of(site, [&](const site_replica& one) {
+             return one.broker == former.broker && one.member == id && !one.role.is_active
+                    && one.role.generation >= former.role.generation;
+           });
+  });
+  return result;
+}
+
+site_step next_step(const site_replica& self, const site_view& sites, bool has_copied) {
+  if (auto step = step_from_peers(self, sites); step.what != site_step::kind::stay) return step;
+  const auto newest = newest_move_in(sites);
+  if (!self.role.is_active) {
+    const auto* former = handover_in(sites.other, self.broker, self.role.generation);
+    const bool is_complete = former != nullptr && has_copied
+                             && self.log_end >= former->role.handover.log_end
+                             && still_electable(*former, sites.other).empty();
+    if (!is_complete) return {};
+    return {site_step::kind::take_over, {former->role.generation, true}};
+  }
+  // This store is new, or has missed a move and the way back.
+  if (std::ranges::any_of(sites.other, [&](const site_replica& one) {
+        return one.broker == self.broker && one.role.generation > self.role.generation;
+      }))
+    return as_learner(self.role.generation);
+  // Other broker names have moved, so this one follows them, and loses nothing.
+  if (self.is_master && newest.generation > self.role.generation && !newest.is_to_own_site)
+    return {site_step::kind::hand_over, {newest.generation, false}};
+  return {};
+}
+
+} // namespace cafmq

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "messages/access.hpp"
+
+namespace cafmq {
+
+inline constexpr std::int32_t exchange_users_code = 30'101;
+
+/// Gives a broker a table of users, unless that is empty. The response has the broker's
+/// `replica_name` as remark, and its table if that has another SHA-256 digest.
+inline access_request users_exchange(const std::string& cluster, const std::string& digest,
+                                     std::string table) {
+  return {exchange_users_code, {{"cluster", cluster}, {"digest", digest}}, std::move(table)};
+}
+
+} // namespace cafmq

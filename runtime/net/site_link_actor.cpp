@@ -1,0 +1,216 @@
+#include "runtime/net/site_link_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <map>
+#include <utility>
+
+#include "actors/client/remoting/remote_calls.hpp"
+#include "actors/gateway/remoting/session_input.hpp"
+#include "actors/gateway/remoting/session_output.hpp"
+#include "actors/support/request_actor.hpp"
+#include "actors/support/safe_actor.hpp"
+#include "messages/remoting/request_fields.hpp"
+#include "messages/type_ids.hpp"
+#include "runtime/net/site_dial.hpp"
+
+namespace cafmq::site_link {
+
+/// A reminder to itself.
+struct look_at_link {};
+
+} // namespace cafmq::site_link
+
+CAFMQ_LOCAL_MESSAGE(cafmq::site_link::look_at_link)
+
+namespace cafmq::site_link {
+
+namespace {
+
+constexpr std::chrono::seconds silence_limit{10};
+
+// -- the dialing end ------------------------------------------------------------------------------
+
+struct link_state {
+  static inline const char* name = "site_link";
+
+  remote::remote_calls calls{{}};
+  remote::line_handle line;
+  std::map<std::uint64_t, caf::response_promise> open;
+  std::uint64_t requests = 0;
+  bool is_heard = true;
+};
+
+using link_inbox = typed_handle<site_listing(get_site), learner_response(learner_request),
+                                void(remote::frames_received), void(look_at_link)>;
+using link_pointer = link_inbox::stateful_pointer<link_state>;
+
+template <class Reply, class Request>
+caf::result<Reply> call(link_pointer self, const Request& request) {
+  auto& state = self->state;
+  auto promise = self->make_response_promise<Reply>();
+  const auto number = ++state.requests;
+  state.open.emplace(number, promise);
+  auto frames =
+    state.calls.ask(remote::native_call(request), [=](const remoting::command& response) mutable {
+      self->state.open.erase(number);
+      auto reply = remoting::native_reply_in<Reply>(response);
+      reply ? promise.deliver(std::move(*reply)) : promise.deliver(std::move(reply.error()));
+    });
+  self->send(state.line, remote::frames_to_send{std::move(frames)});
+  return promise;
+}
+
+void end_link(link_pointer self) {
+  for (auto& [number, promise] : std::exchange(self->state.open, {}))
+    promise.deliver(
+      make_error(errc::broker_not_exist, "the connection to the other site was lost"));
+  self->state.line = nullptr;
+  self->quit(caf::exit_reason::remote_link_unreachable);
+}
+
+link_inbox::behavior_type link_actor(link_pointer self, const remote::line_maker& make,
+                                     const caf::actor_addr& connector) {
+  make_safe(self);
+  self->state.line = make(caf::actor_cast<remote::line_end>(self));
+  self->monitor(self->state.line);
+  self->monitor(caf::actor_cast<caf::strong_actor_ptr>(connector));
+  self->set_down_handler([=](const caf::down_msg&) { end_link(self); });
+  self->delayed_send(self, silence_limit, look_at_link{});
+  return {
+    [=](const get_site& query) { return call<site_listing>(self, query); },
+    [=](const learner_request& request) { return call<learner_response>(self, request); },
+    [=](const remote::frames_received& news) {
+      self->state.is_heard = true;
+      if (!self->state.calls.take(news, [](const remoting::command&) {})) end_link(self);
+    },
+    [=](look_at_link reminder) {
+      if (!std::exchange(self->state.is_heard, false)) return end_link(self);
+      self->delayed_send(self, silence_limit, reminder);
+    },
+  };
+}
+
+/// It blocks, responds, and ends.
+template <class Link, class Connect>
+caf::result<Link> dial_link(connector_handle::pointer self, site_dialer& dialer,
+                            const caf::actor_addr& connector, const Connect& to) {
+  self->quit();
+  auto opened = dialer.open(to.address, {});
+  if (!opened) return opened.error();
+  if (!caf::actor_cast<caf::strong_actor_ptr>(connector))
+    return make_error(errc::service_not_available, "the node is stopping");
+  auto& system = self->system();
+  const auto link = system.spawn(link_actor, line_maker_of(system, std::move(*opened)), connector);
+  return Link{caf::actor_cast<decltype(Link::handle)>(link), capability_set::all()};
+}
+
+caf::result<controller_link> refuse_controller(const connect_controller&) {
+  return make_error(errc::not_supported, "each site has its own controllers");
+}
+
+connector_handle::behavior_type dialer_actor(connector_handle::pointer self,
+                                             const std::shared_ptr<site_dialer>& dialer,
+                                             const caf::actor_addr& connector) {
+  make_safe(self);
+  return {
+    [=](const connect_name_server& to) {
+      return dial_link<name_server_link>(self, *dialer, connector, to);
+    },
+    [=](const connect_broker& to) { return dial_link<broker_link>(self, *dialer, connector, to); },
+    [](const connect_controller& to) { return refuse_controller(to); },
+  };
+}
+
+connector_handle::behavior_type connector_actor(connector_handle::pointer self,
+                                                const std::shared_ptr<site_dialer>& dialer) {
+  make_safe(self);
+  const auto next = [=] {
+    return self->spawn<caf::detached>(dialer_actor, dialer, self->address());
+  };
+  return {
+    [=](const connect_name_server& to) { return self->delegate(next(), to); },
+    [=](const connect_broker& to) { return self->delegate(next(), to); },
+    [](const connect_controller& to) { return refuse_controller(to); },
+  };
+}
+
+// -- the serving end ------------------------------------------------------------------------------
+
+struct session_state {
+  static inline const char* name = "site_session";
+
+  gateway::session_output output;
+  gateway::client_connection client;
+};
+
+using session_pointer = gateway::client_session::stateful_pointer<session_state>;
+
+void respond(session_pointer self, const remoting::answer_slip& to, const remoting::answer& what,
+             std::string_view body = {}) {
+  self->state.output.answer(to, what, body);
+  self->send(self->state.client, self->state.output.take());
+}
+
+/// False: the request is of another type, or this node does not serve it here.
+template <class Request, class Handle>
+bool pass_on(session_pointer self, const Handle& server, const remoting::command& request,
+             const remoting::answer_slip& to) {
+  const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
+  if (!server || type != remoting::native_type<Request>) return false;
+  const auto fail = [=](const caf::error& why) {
+    respond(self, to, remoting::native_failure(why));
+  };
+  if (auto message = remoting::decode_native<Request>(request.body))
+    make_request(self, server, caf::infinite, std::move(*message))
+      .then([=](const auto& reply) { respond(self, to, {}, remoting::encode_native(reply)); },
+            fail);
+  else
+    fail(message.error());
+  return true;
+}
+
+gateway::client_session::behavior_type session_actor(session_pointer self,
+                                                     const gateway::client_connection& client,
+                                                     const site_registry_handle& name_server,
+                                                     const learner_source_handle& broker) {
+  make_safe(self);
+  self->state.client = client;
+  self->monitor(client);
+  self->set_down_handler([=](const caf::down_msg&) { self->quit(); });
+  const auto serve = [=](const remoting::command& request, const remoting::answer_slip& to) {
+    if (!pass_on<get_site>(self, name_server, request, to)
+        && !pass_on<learner_request>(self, broker, request, to))
+      respond(
+        self, to,
+        remoting::native_failure(make_error(
+          errc::no_permission, broker ? "this is a broker, and the other site may only follow it"
+                                      : "this is a name server, and the other site may only "
+                                        "look up its masters")));
+  };
+  return {[=](const gateway::client_input& input) {
+    if (!gateway::read_requests(input, serve, serve)) self->quit();
+  }};
+}
+
+} // namespace
+
+} // namespace cafmq::site_link
+
+namespace cafmq {
+
+connector_handle spawn_site_connector(caf::actor_system& system,
+                                      std::shared_ptr<site_dialer> dialer) {
+  return system.spawn(site_link::connector_actor, std::move(dialer));
+}
+
+gateway::client_session spawn_site_session(caf::actor_system& system,
+                                           const gateway::client_connection& client,
+                                           const site_registry_handle& name_server,
+                                           const learner_source_handle& broker) {
+  return system.spawn(site_link::session_actor, client, name_server, broker);
+}
+
+} // namespace cafmq

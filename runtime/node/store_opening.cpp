@@ -1,0 +1,67 @@
+#include "runtime/node/store_opening.hpp"
+
+#include <algorithm>
+
+#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/store/message_store.hpp"
+#include "actors/support/log.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/codec/message_id.hpp"
+#include "runtime/storage/memory_directory.hpp"
+
+namespace cafmq {
+
+caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& config,
+                                                         const broker_ports& ports) {
+  store_host host;
+  parse_ipv4(config.broker_ip1, host.address);
+  host.port = ports.port;
+  auto opened = message_store::open(ports.store, config.store, host, ports.process, ports.clock(),
+                                    store_writer::open);
+  if (opened && config.slave_read_enable) {
+    const auto kept_in_memory = machine_memory() / 100 * config.access_message_in_memory_max_ratio;
+    (*opened)->send_old_reads_to(config.which_broker_when_consume_slowly,
+                                 std::max<std::int64_t>(1, kept_in_memory));
+  }
+  return opened;
+}
+
+caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_store& store,
+                                             bool has_changed_settings) {
+  auto loaded = load_metadata(ports.metadata);
+  if (!loaded) return loaded;
+  if (has_changed_settings) loaded->found.insert(changed_settings_file);
+  for (const auto& remark : loaded->remarks)
+    log::warn("metadata-unreadable", remark);
+  const auto& roster = store.metadata_files();
+  for (const auto& name : roster->names())
+    if (!loaded->found.contains(name))
+      return incomplete_store(ports.store, "config/" + name,
+                              "is missing or unreadable, and so is its .bak");
+  for (const auto& name : loaded->found)
+    roster->add(name);
+  for (const auto& [name, text] : loaded->only_as_backup)
+    static_cast<void>(ports.metadata.replace(name, text)); // else the .bak stays the only copy
+  ports.metadata.replace = [roster, replace = ports.metadata.replace](const std::string& name,
+                                                                      const std::string& text) {
+    auto written = replace(name, text);
+    // The manifest lists a new file only at the next checkpoint. Until then its .bak shows a loss.
+    if (written && roster->add(name)) static_cast<void>(replace(name, text));
+    return written;
+  };
+  return loaded;
+}
+
+store_past past_of(const message_store& store, const broker_config& config) {
+  const auto& recovered = store.recovered();
+  store_past past;
+  past.is_restored = store.is_restored() && !planted(bug::elect_the_first_replica);
+  past.has_crashed = recovered.exit == last_exit::crash;
+  past.syncs_each_message = config.store.flush_disk == flush_disk_type::sync_flush;
+  // A log without messages may have lost all that it had, and nothing is left to tell.
+  past.has_lost_bytes =
+    recovered.cut_bytes > 0 || recovered.damaged_bytes > 0 || !store.view()->extent().has_messages;
+  return past;
+}
+
+} // namespace cafmq

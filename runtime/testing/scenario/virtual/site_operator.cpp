@@ -1,0 +1,48 @@
+#include "runtime/testing/scenario/virtual/site_operator.hpp"
+
+#include <caf/actor_cast.hpp>
+
+#include "actors/rules/site_move.hpp"
+
+namespace cafmq::scenario {
+
+std::vector<std::string> site_operator::name_servers() const {
+  return is_standby_site_ ? std::vector<std::string>{standby_name_server} : story_.name_servers;
+}
+
+void site_operator::promote(bool is_standby_site, bool is_forced) {
+  is_standby_site_ = is_standby_site;
+  is_forced_ = is_forced;
+  awaited_ = "no name server of the promoted site lists all broker names";
+  look(++moves_);
+}
+
+void site_operator::look(std::uint64_t move) {
+  if (move != moves_ || awaited_.empty()) return;
+  cluster_.system.later(std::chrono::milliseconds{100}, [=, this] { look(move); });
+  const auto servers = name_servers();
+  const auto& server = servers[looks_++ % servers.size()];
+  if (!cluster_.runs(server) || cluster_.is_frozen(server)) return;
+  cluster_.system.request_then<site_listing>(cluster_.name_server(server), get_site{},
+                                             [=, this](const caf::expected<site_listing>& listing) {
+                                               if (listing && move == moves_ && !awaited_.empty())
+                                                 give_orders(*listing);
+                                             });
+}
+
+void site_operator::give_orders(const site_listing& listing) {
+  const auto sites = seen_from(is_standby_site_ ? "standby" : "first", merged({listing}));
+  const auto plan = plan_move(sites, is_forced_);
+  if (plan.size() < broker_names(story_).size()) return;
+  awaited_.clear();
+  for (const auto& one : plan) {
+    if (one.is != broker_move::state::done)
+      awaited_ = one.broker.value + " has not moved: " + one.awaited;
+    for (const auto& [address, order] : one.orders)
+      if (const auto process = address.substr(0, address.find(':'));
+          cluster_.runs(process) && !cluster_.is_frozen(process))
+        cluster_.system.request_then(cluster_.broker(process), order, [] {});
+  }
+}
+
+} // namespace cafmq::scenario

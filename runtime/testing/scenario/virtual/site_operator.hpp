@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "runtime/testing/scenario/story.hpp"
+#include "runtime/testing/simulation/simulated_cluster.hpp"
+
+namespace cafmq::scenario {
+
+/// An operator who repeats `cafmq site promote` until it succeeds, while everything else goes on.
+class site_operator {
+public:
+  /// `cluster` and `of` must outlive it.
+  site_operator(simulation::simulated_cluster& cluster, const story& of)
+      : cluster_(cluster), story_(of) {}
+
+  /// It takes the place of a move that is not finished.
+  void promote(bool is_standby_site, bool is_forced);
+
+  /// What the move still waits for; empty: there is none under way.
+  const std::string& awaited() const { return awaited_; }
+  /// Those of the site that was promoted last.
+  std::vector<std::string> name_servers() const;
+
+private:
+  void look(std::uint64_t move);
+  void give_orders(const site_listing& listing);
+
+  simulation::simulated_cluster& cluster_;
+  const story& story_;
+  bool is_standby_site_ = false;
+  bool is_forced_ = false;
+  std::uint64_t moves_ = 0;
+  std::size_t looks_ = 0;
+  std::string awaited_;
+};
+
+} // namespace cafmq::scenario

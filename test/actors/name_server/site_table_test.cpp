@@ -1,0 +1,41 @@
+#include <doctest/doctest.h>
+
+#include "actors/name_server/site_table.hpp"
+#include "test/support/site_replicas.hpp"
+
+namespace site_table_test {
+
+using namespace cafmq;
+using namespace cafmq::site_replicas;
+using namespace std::chrono_literals;
+
+const site_table::time_point start{};
+
+TEST_CASE("site_table: a standby sends clients on, until its site has masters") {
+  site_table table{1h};
+  CHECK(table.obstacle(start).empty());
+  auto one = learner("west", 1);
+  CHECK(table.hear({one, {master("east", 1)}, "east:9876"}, start));
+  CHECK(!table.hear({one, {master("east", 1)}, "east:9876"}, start));
+  CHECK(table.obstacle(start) == "site west is the standby");
+  CHECK(table.active_name_server(start) == "east:9876");
+  CHECK(table.active_name_server(start + 1min).empty());
+  CHECK(table.listing({}, start + 2s).others.at(0).silent_ms == 2'000);
+  one.role = {1, true};
+  table.hear({one}, start + 1s);
+  CHECK(table.obstacle(start + 1s) == "site west is being promoted");
+  table.hear({master("west", 1, 1)}, start + 2s);
+  CHECK(table.obstacle(start + 2s).empty());
+}
+
+TEST_CASE("site_table: a learner without a site stops no client, and is forgotten only if silent") {
+  site_table table{1h};
+  table.hear({learner("", 4)}, start);
+  CHECK(table.obstacle(start).empty());
+  CHECK(!table.forget({"broker-a"}, 4, start));
+  SUBCASE("by an operator") { CHECK(table.forget({"broker-a"}, 4, start + 1min)); }
+  SUBCASE("in time") { table.expire(start + 2h); }
+  CHECK(table.listing({}, start + 2h).replicas.empty());
+}
+
+} // namespace site_table_test

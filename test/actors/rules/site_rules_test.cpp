@@ -1,0 +1,65 @@
+#include <doctest/doctest.h>
+
+#include "actors/rules/site_rules.hpp"
+#include "test/support/site_replicas.hpp"
+
+namespace site_rules_test {
+
+using namespace cafmq;
+using namespace cafmq::site_replicas;
+using kind = site_step::kind;
+
+TEST_CASE("site_rules: the epochs of a generation lie above all earlier ones, in 31 bits") {
+  CHECK(epoch_floor(0) == 0);
+  for (const std::int64_t generation : {1, 2, 4'095}) {
+    CHECK(generation_of(epoch_floor(generation)) == generation);
+    CHECK(generation_of(epoch_floor(generation) - 1) == generation - 1);
+    CHECK(epoch_floor(generation) < (std::int64_t{1} << 31));
+  }
+}
+
+TEST_CASE("site_rules: a silent learner's lag grows, and one without a copy has none") {
+  auto one = learner("west", 1);
+  CHECK(lag_ms_of(aged(one, std::chrono::seconds{1})) == one.lag_ms);
+  CHECK(lag_ms_of(aged(one, std::chrono::seconds{60})) == one.lag_ms + 60'000);
+  one.lag_ms = -1;
+  CHECK(lag_ms_of(aged(one, std::chrono::seconds{60})) == -1);
+}
+
+TEST_CASE("site_rules: a master that meets a later active site becomes a learner at once") {
+  const auto old = master("east", 1);
+  CHECK(next_step(old, {{old}, {learner("west", 1)}}, false).what == kind::stay);
+  const auto step = next_step(old, {{old}, {master("west", 1, 1)}}, false);
+  CHECK(step.what == kind::adopt);
+  CHECK(step.role == site_role{1, false});
+  const auto promoted = master("west", 1, 1);
+  CHECK(next_step(promoted, {{promoted}, {old}}, false).what == kind::stay);
+}
+
+TEST_CASE("site_rules: a learner takes over with the whole log, when nobody else can be elected") {
+  auto former = learner("east", 1, 1);
+  former.role.handover = {former.epoch, former.log_end, {1, 2}};
+  auto slave = master("east", 2);
+  slave.is_master = false;
+  auto self = learner("west", 1);
+  CHECK(next_step(self, {{self}, {former, slave}}, true).what == kind::stay);
+  slave.role = {1, false};
+  CHECK(next_step(self, {{self}, {former, slave}}, true).what == kind::take_over);
+  CHECK(next_step(self, {{self}, {former, slave}}, false).what == kind::stay);
+  slave.epoch = former.epoch + 1; // it was elected meanwhile
+  CHECK(next_step(self, {{self}, {former, slave}}, true).what == kind::stay);
+  slave.epoch = former.epoch;
+  self.log_end = log_position{999};
+  CHECK(next_step(self, {{self}, {former, slave}}, true).what == kind::stay);
+}
+
+TEST_CASE("site_rules: a master hands over when another broker name has moved") {
+  const auto self = master("east", 1);
+  auto moved = master("west", 1, 1);
+  moved.broker = {"broker-b"};
+  const auto step = next_step(self, {{self}, {learner("west", 1), moved}}, false);
+  CHECK(step.what == kind::hand_over);
+  CHECK(step.role == site_role{1, false});
+}
+
+} // namespace site_rules_test
