@@ -34,4 +34,5 @@ def relay(first, second, seconds):
 if __name__ == "__main__":
     devices = [device(name) for name in sys.argv[2:]]
     print("ready", flush=True)
-    relay(*devices, float(sys.argv[1]))
+    with contextlib.suppress(OSError):  # a device is gone with its namespace
+        relay(*devices, float(sys.argv[1]))

@@ -27,6 +27,9 @@ void commit_log_state::open_burst() {
 caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   follow_settings();
   if (!may_store()) return not_master();
+  if (deleter.is_deleting(batch.topic.value))
+    return make_error(errc::service_not_available,
+                      "topic " + batch.topic.value + " is being deleted");
   const bool wants_sync = ((config.flush_disk == flush_disk_type::sync_flush && batch.wait_store)
                            || (is_only_copy() && batch.topic.value != metadata_topic))
                           && !planted(bug::acknowledge_before_sync);
@@ -93,7 +96,7 @@ caf::result<send_receipt> commit_log_state::confirm(const earlier_send& earlier,
 
 void commit_log_state::take_unanswered(const send_batch& batch) {
   follow_settings();
-  if (!may_store()) return;
+  if (!may_store() || deleter.is_deleting(batch.topic.value)) return;
   if (auto receipt = store().append(batch, record_time()); !receipt) {
     append_failed(receipt.error());
     // While the store refuses, one line says so for all.
@@ -248,16 +251,6 @@ void commit_log_state::watch(const local_queue& queue) {
   self->send(watcher, queue_advanced{store().view()->max(queue)});
 }
 
-caf::result<queues_removed> commit_log_state::remove(const topic_name& topic) {
-  close_burst();
-  std::erase_if(watchers, [&](const auto& watcher) { return watcher.first.topic == topic; });
-  if (parts.counters) parts.counters->topics.forget(topic);
-  meter.reset();
-  if (auto removed = store().remove_topic(topic); !removed) return removed.error();
-  if (source) self->send(source, log_grown{store().end(), {{topic, store().end()}}});
-  return queues_removed{};
-}
-
 store_status commit_log_state::status() {
   auto reason = store().refusal();
   if (!reason && !is_copy && !may_store())
@@ -369,11 +362,12 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
         self->state.report();
       return status;
     },
-    [=](const remove_queues& request) { return self->state.remove(request.topic); },
+    [=](const remove_queues& request) { return self->state.deleter.remove(request.topic); },
     [=](const sync_log&) { return self->state.sync_now(); },
     [=](const lead_log& order) { return self->state.lead(order); },
     [=](const begin_copy& how) { return self->state.follow(how); },
-    [=](const append_copy& next) { return self->state.append(next.piece); },
+    [=](const append_copy& next) { return self->state.deleter.take_piece(next.piece); },
+    [](const posted_task& task) { task.run(); },
     [=](const copies_advanced& news) { self->state.advance_copies(news); },
     [=](const watch_log&) { self->state.let_copy(); },
     [=](const get_log_extent&) { return self->state.store().extent(); },

@@ -159,6 +159,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
                                  : "truncated, because the master's log does not have them; they "
                                    "are set aside in the store's directory truncated");
     is_copy = true;
+    deleter.forget_failure();
     has_led = false;
     deliveries_end = {};
     repeats = {};
@@ -169,11 +170,10 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
 }
 
 /// Also a piece that does not fit is taken up to where it stops to fit.
-caf::result<copy_appended> commit_log_state::append(const log_piece& piece) {
+caf::expected<copy_appended> commit_log_state::append(const log_piece& piece) {
   if (!is_copy) return make_error(errc::is_slave, "this log is not following a master");
   const auto former_metadata_end = metadata_end();
-  auto done = store().copy_deletions(piece.deletions);
-  if (done) done = store().append_copy(piece, parts.clock());
+  auto done = store().append_copy(piece, parts.clock());
   if (store().has_burst() && !store().is_broken()) {
     auto written = store().commit();
     if (written && config.flush_disk == flush_disk_type::sync_flush) written = store().sync();

@@ -207,7 +207,7 @@ void commit_log_state::finish_clean() {
 void commit_log_state::continue_when_idle() {
   if (sealing) return;
   if (!log_changes.empty()) close_burst();
-  if (under_way && !log_changes.empty()) return;
+  if ((under_way || !deleter.is_idle()) && !log_changes.empty()) return;
   for (const auto& change : std::exchange(log_changes, {}))
     change();
   if (std::exchange(is_clean_due, false) && !ending) self->send(self, continue_cleaning{});

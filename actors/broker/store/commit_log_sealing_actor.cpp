@@ -18,10 +18,14 @@ const sealer_handle& commit_log_state::running_sealer() {
   return sealer;
 }
 
+const file_worker_handle& commit_log_state::running_file_worker() {
+  if (!file_worker) self->monitor(file_worker = spawn_file_worker(self->system(), where));
+  return file_worker;
+}
+
 void commit_log_state::post_file_task(file_task task) {
   if (ending) return task();
-  if (!file_worker) self->monitor(file_worker = spawn_file_worker(self->system(), where));
-  self->send(file_worker, posted_task{std::move(task)});
+  self->send(running_file_worker(), posted_task{std::move(task)});
 }
 
 void commit_log_state::child_ended(const caf::down_msg& down) {
@@ -42,7 +46,7 @@ void commit_log_state::run_on_sealer(file_task job, const std::function<void()>&
   const auto done = [=, this, round = std::weak_ptr{sealing->job}](const auto&) {
     if (sealing && sealing->job == round.lock()) then();
   };
-  make_request(self, running_sealer(), caf::infinite, run_sealing{std::move(job)}).then(done, done);
+  make_request(self, running_sealer(), caf::infinite, run_job{std::move(job)}).then(done, done);
 }
 
 /// As `message_store::run_clean`, but the flusher syncs and the sealer runs the job.

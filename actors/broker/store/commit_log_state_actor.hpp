@@ -21,6 +21,7 @@
 #include "actors/broker/store/repeat_window.hpp"
 #include "actors/broker/store/sealer_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
+#include "actors/broker/store/topic_deleter_actor.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/type_ids.hpp"
 
@@ -33,12 +34,12 @@ CAFMQ_LOCAL_MESSAGE(cafmq::writing::continue_cleaning)
 
 namespace cafmq::writing {
 
-using inbox =
-  extended_handle<commit_log_handle, void(commit_burst), void(flush_store), void(clean_store),
-                  void(expire_copies), void(continue_cleaning), void(use_position_source),
-                  copy_appended(append_retained), retention_done(run_retention),
-                  metadata_saved(append_metadata), send_receipt(confirm_log),
-                  metadata_saved(catalog_change), log_health(get_log_health), void(continue_scan)>;
+using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
+                              void(clean_store), void(expire_copies), void(continue_cleaning),
+                              void(use_position_source), copy_appended(append_retained),
+                              retention_done(run_retention), metadata_saved(append_metadata),
+                              send_receipt(confirm_log), metadata_saved(catalog_change),
+                              log_health(get_log_health), void(continue_scan), void(posted_task)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -92,7 +93,8 @@ struct commit_log_state {
   log_position deliveries_end;       // behind the last message that had waited in this broker
   repeat_window repeats;
   log_source_handle source;                       // lets slaves copy; null: there are none
-  std::vector<std::function<void()>> log_changes; // they wait for the flusher and the sealer
+  std::vector<std::function<void()>> log_changes; // they wait for all background work
+  topic_deleter deleter{*this};
 
   std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
   log_waiters<caf::typed_response_promise<log_synced>> syncs;
@@ -189,6 +191,7 @@ struct commit_log_state {
 
   // The background job: commit_log_sealing_actor.cpp.
   const sealer_handle& running_sealer();
+  const file_worker_handle& running_file_worker();
   void post_file_task(file_task task);
   void child_ended(const caf::down_msg& down);
   void run_on_sealer(file_task job, const std::function<void()>& then);
@@ -233,7 +236,7 @@ struct commit_log_state {
   caf::result<log_extent> change_log(std::function<caf::expected<void>()> change);
   caf::result<log_extent> lead(const lead_log& order);
   caf::result<log_extent> follow(const begin_copy& how);
-  caf::result<copy_appended> append(const log_piece& piece);
+  caf::expected<copy_appended> append(const log_piece& piece);
   caf::result<log_healed> heal(const heal_log& gift);
   void let_copy();
   void tell_source();
@@ -241,7 +244,6 @@ struct commit_log_state {
   // The rest.
   void follow_settings();
   void watch(const local_queue& queue);
-  caf::result<queues_removed> remove(const topic_name& topic);
   store_status status();
   void stop(caf::error reason);
   void close();

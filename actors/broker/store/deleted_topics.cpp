@@ -27,7 +27,23 @@ log_position deleted_topics::newest() const {
   return result;
 }
 
+caf::expected<void> deleted_topics::prepare(std::string_view topic, log_position log_end) {
+  const std::lock_guard file{file_mutex_};
+  auto changed = with_prepared(deletions_);
+  changed.log_ends.insert_or_assign(std::string{topic}, log_end);
+  if (auto written = write(changed); !written) return written;
+  const std::lock_guard lock{mutex_};
+  prepared_.log_ends.insert_or_assign(std::string{topic}, log_end);
+  return caf::unit;
+}
+
 caf::expected<void> deleted_topics::add(std::string_view topic, log_position log_end) {
+  if (const std::lock_guard lock{mutex_}; prepared_.covers(topic, log_end + -1)) {
+    deletions_.log_ends.insert_or_assign(std::string{topic}, log_end);
+    std::erase_if(prepared_.log_ends,
+                  [&](const auto& one) { return one.first == topic && one.second == log_end; });
+    return caf::unit;
+  }
   auto changed = deletions_;
   changed.log_ends.insert_or_assign(std::string{topic}, log_end);
   return replace(std::move(changed));
@@ -50,16 +66,24 @@ bool deleted_topics::forget_before(log_position begin) {
 
 caf::expected<void> deleted_topics::save() {
   const std::lock_guard file{file_mutex_};
-  std::unique_lock lock{mutex_};
-  const auto text = write_deletions_json(deletions_);
-  lock.unlock();
-  return directory_.write_small(deletions_path, with_text_checksum(text));
+  return write(with_prepared(deletions_));
+}
+
+topic_deletions deleted_topics::with_prepared(const topic_deletions& some) const {
+  const std::lock_guard lock{mutex_};
+  auto result = some;
+  for (const auto& [topic, log_end] : prepared_.log_ends)
+    result.log_ends.insert_or_assign(topic, log_end);
+  return result;
+}
+
+caf::expected<void> deleted_topics::write(const topic_deletions& all) {
+  return directory_.write_small(deletions_path, with_text_checksum(write_deletions_json(all)));
 }
 
 caf::expected<void> deleted_topics::replace(topic_deletions changed) {
   const std::lock_guard file{file_mutex_};
-  auto written =
-    directory_.write_small(deletions_path, with_text_checksum(write_deletions_json(changed)));
+  auto written = write(with_prepared(changed));
   if (!written) return written;
   std::lock_guard lock{mutex_};
   deletions_ = std::move(changed);

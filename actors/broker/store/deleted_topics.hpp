@@ -36,6 +36,8 @@ public:
   /// All messages of `topic` up to `log_end` are deleted; on the disk when it returns. Error:
   /// io_error; nothing has changed then.
   caf::expected<void> add(std::string_view topic, log_position log_end);
+  /// For any thread: writes the file ahead, so that `add` needs no disk. Error: io_error.
+  caf::expected<void> prepare(std::string_view topic, log_position log_end);
   /// The log is `begin`..`end` now: forgets what lies before it, and deletes nothing that will be
   /// written behind it. Error: io_error; nothing has changed then.
   caf::expected<void> confine(log_position begin, log_position end);
@@ -46,11 +48,14 @@ public:
 
 private:
   caf::expected<void> replace(topic_deletions changed);
+  topic_deletions with_prepared(const topic_deletions& some) const;
+  caf::expected<void> write(const topic_deletions& all);
 
   store_directory& directory_;
   std::mutex file_mutex_;
   mutable std::mutex mutex_; ///< for who changes them, and who is not the writer
   topic_deletions deletions_;
+  topic_deletions prepared_; ///< in the file, and not added yet
 };
 
 } // namespace cafmq

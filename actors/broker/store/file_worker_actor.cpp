@@ -17,7 +17,11 @@ struct file_worker_state {
 file_worker_handle::behavior_type
 file_worker_actor(file_worker_handle::stateful_pointer<file_worker_state> self) {
   make_safe(self);
-  return {[](const posted_task& task) { task.run(); }};
+  return {[](const posted_task& task) { task.run(); },
+          [](const run_job& request) {
+            request.job();
+            return run_job{};
+          }};
 }
 
 } // namespace

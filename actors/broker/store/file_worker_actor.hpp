@@ -6,7 +6,7 @@
 
 namespace cafmq {
 
-using file_worker_handle = typed_handle<void(posted_task)>;
+using file_worker_handle = typed_handle<void(posted_task), run_job(run_job)>;
 
 /// Starts the actor that makes segments ahead, and removes and closes files. It is apart from the
 /// flusher and the sealer, so that no segment waits for a checkpoint or an upload.

@@ -334,18 +334,31 @@ bool message_store::has_deferred_messages() const {
     [this](auto one) { return contents_->queues.has(one); });
 }
 
-caf::expected<void> message_store::remove_topic(const topic_name& topic) {
+/// Some may wait in other topics.
+bool message_store::may_have_messages(const topic_name& topic) const {
+  return contents_->queues.has(topic.value) || has_deferred_messages();
+}
+
+bool message_store::knows(const topic_deletion& deletion) const {
+  return contents_->deletions.covers(deletion.topic.value, deletion.log_end + -1);
+}
+
+caf::expected<void> message_store::add_deletion(const topic_deletion& deletion) {
   assert(!has_burst());
-  // Some of its messages may wait in other topics.
-  if (!contents_->queues.has(topic.value) && !has_deferred_messages()) return caf::unit;
+  if (auto added = contents_->deletions.add(deletion.topic.value, deletion.log_end); !added)
+    return added;
+  contents_->sealed.retained.set_deletions(contents_->deletions.all());
+  is_manifest_due_ = true;
+  return caf::unit;
+}
+
+caf::expected<void> message_store::remove_topic(const topic_name& topic) {
+  if (!may_have_messages(topic)) return caf::unit;
   // A position behind what the disk has could come to mean other messages. A broken store cannot
   // sync; its next start confines the position.
   if (!repair_.is_broken())
     if (auto synced = sync(); !synced) return synced;
-  // First, so that no start enters again what the log still holds, wherever a crash comes.
-  if (auto added = contents_->deletions.add(topic.value, visible_); !added) return added;
-  contents_->sealed.retained.set_deletions(contents_->deletions.all());
-  is_manifest_due_ = true;
+  if (auto added = add_deletion({topic, visible_}); !added) return added;
   return contents_->queues.remove_topic(topic.value, visible_);
 }
 

@@ -226,6 +226,13 @@ public:
   /// takes their segments. Pre: no burst is open. Error: io_error; a restart completes what was
   /// begun.
   caf::expected<void> remove_topic(const topic_name& topic);
+  /// For those who do its steps themselves, and the slow ones on another thread.
+  std::shared_ptr<store_contents> contents_to_change() { return contents_; }
+  bool may_have_messages(const topic_name& topic) const;
+  bool knows(const topic_deletion& deletion) const;
+  /// It comes before the queues go, so that no start enters again what the log still holds. Pre: no
+  /// burst is open. Error: io_error.
+  caf::expected<void> add_deletion(const topic_deletion& deletion);
 
   // -- the tier (message_store_tier.cpp) ----------------------------------------------------------
 

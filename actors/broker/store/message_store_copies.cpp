@@ -300,12 +300,10 @@ caf::expected<log_position> message_store::append_retained(std::span<const std::
 }
 
 caf::expected<void> message_store::copy_deletions(const std::vector<topic_deletion>& deletions) {
-  assert(!has_burst());
-  for (const auto& [topic, log_end] : deletions) {
-    if (contents_->deletions.covers(topic.value, log_end + -1)) continue; // known
-    if (auto added = contents_->deletions.add(topic.value, log_end); !added) return added;
-    contents_->sealed.retained.set_deletions(contents_->deletions.all());
-    if (auto removed = contents_->queues.remove_topic(topic.value, log_end); !removed)
+  for (const auto& one : deletions) {
+    if (knows(one)) continue;
+    if (auto added = add_deletion(one); !added) return added;
+    if (auto removed = contents_->queues.remove_topic(one.topic.value, one.log_end); !removed)
       return removed;
   }
   return caf::unit;

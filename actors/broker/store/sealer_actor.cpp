@@ -100,9 +100,9 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
   const auto contents = tier.contents;
   self->state.uploader = std::make_unique<tier_uploader>(std::move(tier));
   return {
-    [](const run_sealing& request) {
+    [](const run_job& request) {
       request.job();
-      return run_sealing{};
+      return run_job{};
     },
     [=](tier_round& round) {
       self->state.writer = caf::actor_cast<caf::actor_addr>(self->current_sender());

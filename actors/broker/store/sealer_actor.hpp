@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/broker/store/posted_task_actor.hpp"
 #include "actors/broker/store/sealed/sealing_job.hpp"
 #include "actors/broker/store/tier/tier_uploader.hpp"
 #include "actors/broker/write_lease.hpp"
@@ -9,11 +10,6 @@
 
 namespace cafmq {
 
-/// Response: an empty one, when the job has run.
-struct run_sealing {
-  std::function<void()> job;
-};
-
 /// Updates the `popped_copies`. It is ignored while the previous one is in progress.
 struct copy_popped {
   consumer_positions consumers;
@@ -22,7 +18,7 @@ struct copy_popped {
 };
 
 using sealer_handle =
-  typed_handle<run_sealing(run_sealing), void(tier_round), void(tier_check), void(copy_popped)>;
+  typed_handle<run_job(run_job), void(tier_round), void(tier_check), void(copy_popped)>;
 /// The sender of a `tier_round`. Errors: is_slave, service_not_available.
 using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
 
@@ -33,7 +29,6 @@ sealer_handle spawn_sealer(caf::actor_system& system, placement where, tier_uplo
 
 } // namespace cafmq
 
-CAFMQ_LOCAL_MESSAGE(cafmq::run_sealing)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::tier_check)
 CAFMQ_LOCAL_MESSAGE(cafmq::catalog_change)

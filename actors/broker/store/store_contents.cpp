@@ -72,32 +72,56 @@ bool queue_table::has(std::string_view topic) const {
   return first != queues_.end() && first->first.first == topic;
 }
 
-caf::expected<void> queue_table::remove(stored_queue& queue) {
-  if (auto cleared = queue.units.clear(); !cleared) return cleared;
-  std::unique_lock lock{mutex_};
-  queues_.erase(std::pair{queue.name.topic.value, queue.name.id.value});
-  return caf::unit;
-}
-
 caf::expected<void> queue_table::clear() {
-  for (const auto& queue : all())
-    if (auto removed = remove(*queue); !removed) return removed;
-  return directory_.remove(queues_folder);
+  detached queues{all(), std::string{queues_folder}};
+  std::unique_lock lock{mutex_};
+  queues_.clear();
+  lock.unlock();
+  return remove_now(queues);
 }
 
 caf::expected<void> queue_table::remove_topic(std::string_view topic, log_position log_end) {
+  auto queues = detach_topic(topic, log_end);
+  return remove_now(queues);
+}
+
+caf::expected<void> queue_table::remove_now(detached& queues) {
+  auto removed = remove_files(queues);
+  attach(queues);
+  return removed;
+}
+
+queue_table::detached queue_table::detach_topic(std::string_view topic, log_position log_end) {
+  detached result;
+  bool is_whole_topic = true;
   // Only this thread changes the table, so it may read it without the lock.
   auto i = queues_.lower_bound(by_name::view{topic, 0});
-  bool is_whole_topic = i != queues_.end() && i->first.first == topic;
   while (i != queues_.end() && i->first.first == topic) {
-    const auto queue = (i++)->second;
-    if (queue->units.end_position() > log_end)
+    if (i->second->units.end_position() > log_end) {
       is_whole_topic = false;
-    else if (auto removed = remove(*queue); !removed)
-      return removed;
+      ++i;
+      continue;
+    }
+    result.queues.push_back(i->second);
+    const std::unique_lock lock{mutex_};
+    i = queues_.erase(i);
   }
-  if (!is_whole_topic) return caf::unit;
-  return directory_.remove(std::string{queues_folder} + "/" + std::string{topic});
+  if (is_whole_topic && !result.queues.empty())
+    result.folder = std::string{queues_folder} + "/" + std::string{topic};
+  return result;
+}
+
+caf::expected<void> queue_table::remove_files(detached& of) {
+  for (; !of.queues.empty(); of.queues.pop_back())
+    if (auto cleared = of.queues.back()->units.clear(); !cleared) return cleared;
+  if (of.folder.empty()) return caf::unit;
+  return directory_.remove(of.folder);
+}
+
+void queue_table::attach(const detached& rest) {
+  const std::unique_lock lock{mutex_};
+  for (const auto& one : rest.queues)
+    queues_.emplace(std::pair{one->name.topic.value, one->name.id.value}, one);
 }
 
 store_contents::store_contents(store_directory& place, const store_config& settings)

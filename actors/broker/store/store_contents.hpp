@@ -68,6 +68,16 @@ public:
   /// files; those that were made again since then stay. Error: io_error.
   caf::expected<void> remove_topic(std::string_view topic, log_position log_end);
 
+  /// The same in three steps, of which any thread may do the second. The third takes back the
+  /// queues whose files could not be removed. The topic gets no record in between.
+  struct detached {
+    std::vector<std::shared_ptr<stored_queue>> queues;
+    std::string folder; ///< empty: it stays
+  };
+  detached detach_topic(std::string_view topic, log_position log_end);
+  caf::expected<void> remove_files(detached& of);
+  void attach(const detached& rest);
+
 private:
   struct by_name {
     using is_transparent = void;
@@ -80,8 +90,7 @@ private:
     }
   };
 
-  /// Removes its files, and then the queue.
-  caf::expected<void> remove(stored_queue& queue);
+  caf::expected<void> remove_now(detached& queues);
 
   store_directory& directory_;
   std::int64_t file_bytes_;

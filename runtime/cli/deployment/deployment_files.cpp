@@ -174,6 +174,8 @@ defaults
   # Clients verify the nodes themselves; the health check carries no secret.
   default-server check check-ssl verify none port )"
                      + std::to_string(console_port)
+                     // After a move, all servers are down until a check succeeds twice.
+                     + (layout.site.empty() ? "" : " downinter 500ms fastinter 100ms")
                      + " inter 1s fall 1 rise 2 on-marked-down shutdown-sessions\n";
   for (const auto& [name, port] :
        {std::pair{"cafmq-remoting", proxy_port}, std::pair{"cafmq-grpc", name_server_port}}) {

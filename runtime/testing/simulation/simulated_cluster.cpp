@@ -319,8 +319,9 @@ caf::error simulated_cluster::start_broker(machine& one) {
        .machine_run = std::to_string(one.power_cuts),
        .new_store_id = "disk " + std::to_string(role.disks) + " of " + one.name,
        .machine = [wall = clock(one.name)] { return machine_status{.clock = wall()}; },
-       .access =
-         config.acl_enable ? spawn_users(system.system(), clock(one.name)) : access_keeper_handle{},
+       .access = config.acl_enable
+                   ? spawn_users(system.system(), config.broker_cluster_name, clock(one.name))
+                   : access_keeper_handle{},
        .tier = tier.empty() ? nullptr : bucket.connect(one.name, tier + "/" + config.broker_name)});
   });
   if (!made) {

@@ -84,7 +84,8 @@ gateway::session_maker grpc_sessions(caf::actor_system& system,
   };
 }
 
-access_keeper_handle spawn_users(caf::actor_system& system, const wall_clock& clock) {
+access_keeper_handle spawn_users(caf::actor_system& system, const std::string& cluster,
+                                 const wall_clock& clock) {
   gateway::user_sources users;
   users.read_plain_acl = []() -> caf::expected<std::string> {
     return "accounts:\n- accessKey: " + std::string{application_user}
@@ -93,7 +94,10 @@ access_keeper_handle spawn_users(caf::actor_system& system, const wall_clock& cl
   };
   users.load = [] { return std::optional<gateway::stored_text>{}; };
   users.save = [](const std::string&) { return caf::expected<void>{caf::unit}; };
-  return gateway::spawn_access_keeper(system, {users, {}, clock, placement::shared_thread})->handle;
+  gateway::cluster_position position;
+  position.cluster = cluster;
+  return gateway::spawn_access_keeper(system, {users, position, clock, placement::shared_thread})
+    ->handle;
 }
 
 } // namespace cafmq::simulation

@@ -42,6 +42,7 @@ gateway::session_maker grpc_sessions(caf::actor_system& system,
 inline constexpr std::string_view application_user = "application",
                                   application_secret = "simulated";
 /// Only gRPC clients are asked for it.
-access_keeper_handle spawn_users(caf::actor_system& system, const wall_clock& clock);
+access_keeper_handle spawn_users(caf::actor_system& system, const std::string& cluster,
+                                 const wall_clock& clock);
 
 } // namespace cafmq::simulation

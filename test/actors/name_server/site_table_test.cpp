@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/name_server/site_table.hpp"
-#include "test/support/site_replicas.hpp"
+#include "support/site_replicas.hpp"
 
 namespace site_table_test {
 

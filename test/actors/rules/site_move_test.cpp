@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/rules/site_move.hpp"
-#include "test/support/site_replicas.hpp"
+#include "support/site_replicas.hpp"
 
 namespace site_move_test {
 

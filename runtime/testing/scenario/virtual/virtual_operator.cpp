@@ -85,6 +85,7 @@ bool virtual_performance::uses_controllers(const std::string& broker) const {
 caf::expected<broker_config> virtual_performance::config_of(const broker_role& broker) const {
   auto defaults = standalone_settings();
   defaults.broker.store = simulation::small_store();
+  if (is_in_standby_site(story_, broker.name)) defaults.broker.broker_id = 1; // for the check
   auto given = settings_of(story_, broker);
   if (const auto changed = changed_settings_.find(broker.name); changed != changed_settings_.end())
     for (const auto& one : changed->second) {
