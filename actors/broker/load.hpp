@@ -75,6 +75,8 @@ struct broker_counters {
   /// This replica if it is a learner, and the learners of the other site. Empty without either.
   report_board<std::vector<site_replica>> learners;
   std::atomic<bool> is_learner{false};
+  /// The log position up to which the standby site has a copy; -1: none is waited for.
+  std::atomic<std::int64_t> standby_end{-1};
   site_forwarding forwarding; ///< of clients whose routes are from before a move
 
   broker_work work() const { return {bytes_in, bytes_out, sends.counts()}; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace cafmq {
@@ -49,6 +50,31 @@ site_step step_from_peers(const site_replica& self, const site_view& sites) {
   return of_rival > own || is_taken_over ? as_learner(std::max(of_rival, own)) : site_step{};
 }
 
+/// An election can outdate a handover, and its winner can become a learner before it makes another.
+/// Once all replicas are learners, the one with the newest log makes it.
+site_step renewed_handover(const site_replica& self, const site_view& sites) {
+  const auto generation = self.role.generation;
+  const auto has_taken_over = [&](const site_replica& one) {
+    return one.broker == self.broker && one.role.is_active && one.role.generation >= generation;
+  };
+  if (self.role.handover.epoch >= self.epoch || std::ranges::any_of(sites.other, has_taken_over)
+      || handover_in(sites.own, self.broker, generation - 1) != nullptr)
+    return {};
+  const auto rank = [](const site_replica& one) {
+    return std::tuple{one.epoch, one.log_end, one.member};
+  };
+  bool is_outdated = false;
+  for (const auto& one : sites.own) {
+    if (one.broker != self.broker) continue;
+    if (one.role.is_active || one.role.generation != generation || rank(one) > rank(self)
+        || !still_electable(one, sites.own).empty())
+      return {};
+    is_outdated |= one.role.handover.epoch > 0;
+  }
+  if (!is_outdated) return {};
+  return {site_step::kind::adopt, {generation, false, {self.epoch, self.log_end}}};
+}
+
 } // namespace
 
 std::int64_t epoch_floor(std::int64_t generation) {
@@ -67,6 +93,13 @@ site_replica aged(site_replica one, std::chrono::steady_clock::duration by) {
 std::int64_t lag_ms_of(const site_replica& learner) {
   if (learner.lag_ms < 0) return -1;
   return learner.lag_ms + (is_running(learner) ? 0 : learner.silent_ms);
+}
+
+log_position copied_by(const std::vector<site_replica>& learners, std::int64_t generation) {
+  log_position result{};
+  for (const auto& one : learners)
+    if (one.epoch >= epoch_floor(generation)) result = std::max(result, one.log_end);
+  return result;
 }
 
 newest_move newest_move_in(const site_view& sites) {
@@ -137,7 +170,7 @@ site_step next_step(const site_replica& self, const site_view& sites, bool has_c
     const bool is_complete = former != nullptr && has_copied
                              && self.log_end >= former->role.handover.log_end
                              && still_electable(*former, sites.other).empty();
-    if (!is_complete) return {};
+    if (!is_complete) return renewed_handover(self, sites);
     return {site_step::kind::take_over, {former->role.generation, true}};
   }
   // This store is new, or has missed a move and the way back.

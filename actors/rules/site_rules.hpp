@@ -26,6 +26,9 @@ site_replica aged(site_replica one, std::chrono::steady_clock::duration by);
 /// The lag of a learner that reports no more keeps growing. -1: it has copied nothing.
 std::int64_t lag_ms_of(const site_replica& learner);
 
+/// How far one of these learners has the log of `generation`.
+log_position copied_by(const std::vector<site_replica>& learners, std::int64_t generation);
+
 /// What is known of both sites, seen from one.
 struct site_view {
   std::vector<site_replica> own;

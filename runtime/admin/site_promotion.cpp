@@ -20,6 +20,7 @@ using std::chrono::steady_clock;
 constexpr std::chrono::seconds move_limit{20};
 /// Even a forced move loses nothing if the other site hands over within this time.
 constexpr std::chrono::seconds handover_patience{4};
+constexpr std::chrono::seconds other_site_patience{1};
 constexpr std::chrono::milliseconds poll_interval{50};
 
 /// Calls `work` for each at once, so that those which do not respond cost their time together.
@@ -45,7 +46,7 @@ public:
   promotion_run(const cluster_questions& cluster, std::string site)
       : cluster_(cluster), site_(std::move(site)) {}
 
-  /// The lost site's name servers may be in the list, so the first that is of this site will do.
+  /// The lost site's name servers may be in the list, so the first of each site will do.
   void find_name_server() {
     std::set<std::string> names;
     caf::error problem;
@@ -53,9 +54,11 @@ public:
     const auto& addresses = cluster_.core().config().namesrv_addr;
     for (const auto& address : addresses)
       self->send(cluster_.core().connector(), connect_name_server{address});
-    for (std::size_t i = 0; i < addresses.size() && !name_server_; ++i)
+    for (auto left = addresses.size(); left > 0 && !(name_server_ && other_name_server_); --left)
       self->receive([&](const name_server_link& link) { try_name_server(link, names); },
-                    [&](caf::error& why) { problem = std::move(why); });
+                    [&](caf::error& why) { problem = std::move(why); },
+                    caf::after(name_server_ ? other_site_patience : move_limit) >>
+                      [&] { left = 1; });
     if (name_server_) return;
     if (names.empty() && problem) refuse(problem);
     std::string known;
@@ -73,7 +76,15 @@ public:
   void look() {
     auto listing = cluster_.ask<site_listing>(name_server_, get_site{});
     if (!listing) refuse(listing.error());
-    sites_ = seen_from(site_, merged({*listing}));
+    std::vector listings{std::move(*listing)};
+    // In a partition, only the other site knows that it has been promoted.
+    if (other_name_server_) {
+      if (auto other = cluster_.ask<site_listing>(other_name_server_, get_site{}))
+        listings.push_back(std::move(*other));
+      else
+        other_name_server_ = nullptr;
+    }
+    sites_ = seen_from(site_, merged(listings));
   }
 
   /// Before anything changes, because the other site would stop in vain.
@@ -131,6 +142,8 @@ private:
       if (!one.site.empty()) names.insert(one.site);
     if (std::ranges::count(listing->replicas, site_, &site_replica::site) > 0)
       name_server_ = handle;
+    else if (!listing->replicas.empty())
+      other_name_server_ = handle;
   }
 
   bool is_under_way() const { return newest_move_in(sites_).is_to_own_site; }
@@ -202,7 +215,7 @@ private:
 
   const cluster_questions& cluster_;
   std::string site_;
-  site_registry_handle name_server_;
+  site_registry_handle name_server_, other_name_server_;
   site_view sites_;
   std::set<std::pair<std::string, std::int64_t>> obeyed_;
   std::map<broker_name, std::string> refusals_;

@@ -100,6 +100,9 @@ void report(pointer self) {
   if (!state.role.is_active) news.active_name_server = state.directory->ready_name_server();
   auto learners = state.role.is_active ? news.others : std::vector{news.own};
   std::erase_if(learners, [](const site_replica& one) { return one.role.is_active; });
+  if (state.config.has_other_site())
+    state.parts.duty.counters->standby_end =
+      state.role.is_active ? copied_by(learners, state.role.generation).value : -1;
   state.parts.duty.counters->learners.post(std::move(learners));
   state.directory->poll(news);
 }
@@ -186,12 +189,15 @@ void end_change(pointer self) {
 void adopt(pointer self, const site_role& role, const on_done& then) {
   self->state.is_changing = true;
   if (self->state.active && !role.is_active) begin_forwarding(self);
+  const auto begin = [=](const caf::error& why) {
+    role.is_active && !why ? begin_active(self) : begin_learner(self);
+    end_change(self);
+    then(why);
+  };
   end_role(self, [=] {
-    save_role(self, role, [=](const caf::error& why) {
-      role.is_active && !why ? begin_active(self) : begin_learner(self);
-      end_change(self);
-      then(why);
-    });
+    if (role.handover.epoch == 0) return save_role(self, role, begin);
+    make_request(self, self->state.parts.duty.commit_log, caf::infinite, sync_log{})
+      .then([=](const log_synced&) { save_role(self, role, begin); }, begin);
   });
 }
 
@@ -354,6 +360,7 @@ void start(pointer self, const broker_config& config, site_keeper_parts parts) {
   state.started = self->clock().now();
   state.moving_until = state.started + round_interval;
   duty.lease->revoke();
+  if (config.has_other_site()) duty.counters->standby_end = 0;
   duty.counters->has_handed_over = state.role.handover.epoch > 0;
   state.directory.emplace(
     self, site_directory::site{duty.connector, config.namesrv_addr},

@@ -165,6 +165,7 @@ void commit_log_state::clean() {
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock());
   // D23: only the master knows all pops, so only it decides what expires.
   const bool decides = has_led || !position_source;
+  if (parts.counters) store().set_standby_end({parts.counters->standby_end});
   const auto job = store().begin_clean(time, hour, consumers,
                                        decides ? std::nullopt : std::optional{master_expiry});
   sealing = std::make_unique<sealing_round>(

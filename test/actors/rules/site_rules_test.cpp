@@ -53,6 +53,22 @@ TEST_CASE("site_rules: a learner takes over with the whole log, when nobody else
   CHECK(next_step(self, {{self}, {former, slave}}, true).what == kind::stay);
 }
 
+TEST_CASE("site_rules: the newest log renews a handover that an election has outdated") {
+  auto former = learner("east", 1, 1), elected = learner("east", 2, 1),
+       last = learner("east", 3, 1);
+  former.role.handover = {former.epoch, former.log_end, {1, 2, 3}};
+  const auto step_of = [&](const site_replica& self) {
+    return next_step(self, {{former, elected, last}, {learner("west", 1)}}, false);
+  };
+  CHECK(step_of(last).what == kind::stay);
+  ++elected.epoch;
+  CHECK(step_of(former).what == kind::stay);
+  CHECK(step_of(last).what == kind::stay);
+  CHECK(step_of(elected).role.handover == site_handover{elected.epoch, elected.log_end});
+  last.role = {0, true};
+  CHECK(step_of(elected).what == kind::stay);
+}
+
 TEST_CASE("site_rules: a master hands over when another broker name has moved") {
   const auto self = master("east", 1);
   auto moved = master("west", 1, 1);

@@ -86,6 +86,7 @@ std::map<std::string, std::string> lane_parents(const story& of) {
 
 std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run) {
   auto verdicts = judge_groups(with_lanes_merged(of), run);
+  if (has_step(of, {deed::force_site})) return verdicts; // both sites may deliver a message
   const evidence apart{of, run};
   for (const auto& own :
        {queues_are_consumed_in_order(apart), no_queue_has_two_owners(apart),

@@ -86,8 +86,8 @@ private:
   /// As cafmq doctor gathers it, so only of the brokers in the routes.
   cluster_report report() {
     cluster_report seen;
-    const auto info =
-      ask<cluster_info>(cluster_.name_server(story_.name_servers.front()), get_cluster_info{});
+    const auto info = ask<cluster_info>(cluster_.name_server(stage_.active_name_servers().front()),
+                                        get_cluster_info{});
     if (!info) return seen;
     seen.missing = info->missing;
     for (const auto& route : info->brokers)

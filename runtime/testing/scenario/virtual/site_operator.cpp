@@ -11,6 +11,7 @@ std::vector<std::string> site_operator::name_servers() const {
 }
 
 void site_operator::promote(bool is_standby_site, bool is_forced) {
+  if (!awaited_.empty()) return static_cast<void>(next_.emplace(is_standby_site, is_forced));
   is_standby_site_ = is_standby_site;
   is_forced_ = is_forced;
   awaited_ = "no name server of the promoted site lists all broker names";
@@ -20,18 +21,29 @@ void site_operator::promote(bool is_standby_site, bool is_forced) {
 void site_operator::look(std::uint64_t move) {
   if (move != moves_ || awaited_.empty()) return;
   cluster_.system.later(std::chrono::milliseconds{100}, [=, this] { look(move); });
-  const auto servers = name_servers();
-  const auto& server = servers[looks_++ % servers.size()];
+  ++looks_;
+  other_ = {};
+  ask(!is_standby_site_, [this](const site_listing& listing) { other_ = listing; });
+  cluster_.system.later(std::chrono::milliseconds{10}, [=, this] {
+    ask(is_standby_site_, [=, this](const site_listing& listing) {
+      if (move == moves_ && !awaited_.empty()) give_orders({listing, other_});
+    });
+  });
+}
+
+void site_operator::ask(bool is_standby_site,
+                        const std::function<void(const site_listing&)>& then) {
+  const auto& server = is_standby_site ? std::string{standby_name_server}
+                                       : story_.name_servers[looks_ % story_.name_servers.size()];
   if (!cluster_.runs(server) || cluster_.is_frozen(server)) return;
   cluster_.system.request_then<site_listing>(cluster_.name_server(server), get_site{},
-                                             [=, this](const caf::expected<site_listing>& listing) {
-                                               if (listing && move == moves_ && !awaited_.empty())
-                                                 give_orders(*listing);
+                                             [=](const caf::expected<site_listing>& listing) {
+                                               if (listing) then(*listing);
                                              });
 }
 
-void site_operator::give_orders(const site_listing& listing) {
-  const auto sites = seen_from(is_standby_site_ ? "standby" : "first", merged({listing}));
+void site_operator::give_orders(const std::vector<site_listing>& listings) {
+  const auto sites = seen_from(is_standby_site_ ? "standby" : "first", merged(listings));
   const auto plan = plan_move(sites, is_forced_);
   if (plan.size() < broker_names(story_).size()) return;
   awaited_.clear();
@@ -43,6 +55,8 @@ void site_operator::give_orders(const site_listing& listing) {
           cluster_.runs(process) && !cluster_.is_frozen(process))
         cluster_.system.request_then(cluster_.broker(process), order, [] {});
   }
+  if (const auto next = awaited_.empty() ? std::exchange(next_, {}) : std::nullopt)
+    promote(next->first, next->second);
 }
 
 } // namespace cafmq::scenario

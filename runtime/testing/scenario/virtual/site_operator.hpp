@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "runtime/testing/scenario/story.hpp"
@@ -15,7 +17,7 @@ public:
   site_operator(simulation::simulated_cluster& cluster, const story& of)
       : cluster_(cluster), story_(of) {}
 
-  /// It takes the place of a move that is not finished.
+  /// It begins when the move before it is finished.
   void promote(bool is_standby_site, bool is_forced);
 
   /// What the move still waits for; empty: there is none under way.
@@ -25,7 +27,8 @@ public:
 
 private:
   void look(std::uint64_t move);
-  void give_orders(const site_listing& listing);
+  void give_orders(const std::vector<site_listing>& listings);
+  void ask(bool is_standby_site, const std::function<void(const site_listing&)>& then);
 
   simulation::simulated_cluster& cluster_;
   const story& story_;
@@ -34,6 +37,8 @@ private:
   std::uint64_t moves_ = 0;
   std::size_t looks_ = 0;
   std::string awaited_;
+  std::optional<std::pair<bool, bool>> next_; ///< the arguments of `promote`
+  site_listing other_;                        ///< of the last look
 };
 
 } // namespace cafmq::scenario

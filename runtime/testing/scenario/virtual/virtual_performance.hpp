@@ -59,6 +59,7 @@ public:
   /// Null when this client does not run, or sends nothing.
   producer_handle producer(const std::string& client) const { return clients_.at(client).producer; }
   simulation::simulated_cluster& cluster() { return cluster_; }
+  std::vector<std::string> active_name_servers() const { return sites_.name_servers(); }
   /// Everything that it was opened with, and the clients that were added.
   const story& played() const { return story_; }
   /// The process that is the master of a broker name now, as the brokers say; empty: none that runs
