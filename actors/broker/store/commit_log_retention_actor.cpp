@@ -56,14 +56,18 @@ wall_time_ms commit_log_state::retention_time() const {
   return confirmed_time().value_or(unconfirmed_retention_time(parts.clock(), master_expiry.time));
 }
 
-void commit_log_state::keep_repeat_window() {
-  store().keep_local_from(
-    repeats.begin(now(), parts.counters && parts.counters->has_inherited_transactions));
+/// After a forced move to the standby site, only what is on the disk can be set aside.
+void commit_log_state::keep_needed_segments() {
+  const auto& counters = parts.counters;
+  auto from = repeats.begin(now(), counters && counters->has_inherited_transactions);
+  if (const auto copied = counters ? counters->standby_end.load() : -1; copied >= 0)
+    from = std::min(from, log_position{copied});
+  store().keep_local_from(from);
 }
 
 get_consumer_positions commit_log_state::positions_query() {
   if (!has_led) return {};
-  keep_repeat_window();
+  keep_needed_segments();
   return {store().next_begin(
     retention_time(), cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock()))};
 }
@@ -160,12 +164,11 @@ void commit_log_state::clean() {
   is_clean_due = sealing || !log_changes.empty() || ending;
   if (is_clean_due) return;
   watch_clock();
-  keep_repeat_window();
+  keep_needed_segments();
   const auto time = retention_time();
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock());
   // D23: only the master knows all pops, so only it decides what expires.
   const bool decides = has_led || !position_source;
-  if (parts.counters) store().set_standby_end({parts.counters->standby_end});
   const auto job = store().begin_clean(time, hour, consumers,
                                        decides ? std::nullopt : std::optional{master_expiry});
   sealing = std::make_unique<sealing_round>(

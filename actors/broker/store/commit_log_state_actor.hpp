@@ -170,7 +170,7 @@ struct commit_log_state {
   // Retention: commit_log_retention_actor.cpp.
   std::optional<wall_time_ms> confirmed_time() const;
   wall_time_ms retention_time() const;
-  void keep_repeat_window();
+  void keep_needed_segments();
   get_consumer_positions positions_query();
   void request_facts(const std::function<void(const caf::error&)>& then);
   void fetch_positions(bool then_clean);

@@ -177,8 +177,6 @@ public:
   }
   /// Syncs the log, and runs the job in this thread.
   void run_clean();
-  /// With a tier, segments from there on stay while the disk has room. Negative: none do.
-  void set_standby_end(log_position end) { standby_end_ = end; }
   /// After the job has run: the deletion of files, which another thread may do. Null: there is
   /// none, or sends depend on that room. `finish_clean` does it if nobody else has.
   file_task begin_removal(const consumer_positions& consumers);
@@ -356,7 +354,6 @@ private:
   std::shared_ptr<const store_view> view_;
   store_host host_;
   recovered_store recovered_;
-  log_position standby_end_{-1};
   std::function<void(file_task)> worker_;
 
   store_clock clock_;

@@ -93,8 +93,6 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
   if (has_tier) keep_from(decision, log, deletable_until(*contents_));
   if (has_tier && !is_short) keep_from(decision, log, kept_local_from_);
-  // After a forced move, only what is on the disk can be set aside.
-  if (has_tier && !is_short && standby_end_.value >= 0) keep_from(decision, log, standby_end_);
   return decision;
 }
 

@@ -14,6 +14,7 @@ void site_operator::promote(bool is_standby_site, bool is_forced) {
   if (!awaited_.empty()) return static_cast<void>(next_.emplace(is_standby_site, is_forced));
   is_standby_site_ = is_standby_site;
   is_forced_ = is_forced;
+  quiet_looks_ = 0;
   awaited_ = "no name server of the promoted site lists all broker names";
   look(++moves_);
 }
@@ -55,6 +56,9 @@ void site_operator::give_orders(const std::vector<site_listing>& listings) {
           cluster_.runs(process) && !cluster_.is_frozen(process))
         cluster_.system.request_then(cluster_.broker(process), order, [] {});
   }
+  // Name servers forget all reports when time is skipped.
+  quiet_looks_ = awaited_.empty() ? quiet_looks_ + 1 : 0;
+  if (awaited_.empty() && quiet_looks_ < 5) awaited_ = "the operator checks the move again";
   if (const auto next = awaited_.empty() ? std::exchange(next_, {}) : std::nullopt)
     promote(next->first, next->second);
 }

@@ -36,6 +36,7 @@ private:
   bool is_forced_ = false;
   std::uint64_t moves_ = 0;
   std::size_t looks_ = 0;
+  int quiet_looks_ = 0;
   std::string awaited_;
   std::optional<std::pair<bool, bool>> next_; ///< the arguments of `promote`
   site_listing other_;                        ///< of the last look

@@ -454,6 +454,11 @@ void virtual_performance::look_at_replicas(const std::string& broker, last_look&
         {.what = audit_entry::kind::excused, .who = slave, .cause = allowance::diverged_replica});
       continue;
     }
+    // A learner copies with a delay, and even an idle master appends a record now and then.
+    if (is_in_standby_site(story_, slave) != is_in_standby_site(story_, master))
+      for (int left = 10;
+           left > 0 && !log_difference(cluster_.disk(master), cluster_.disk(slave)).empty(); --left)
+        cluster_.system.advance(std::chrono::milliseconds{25});
     result.copies.push_back({slave, log_difference(cluster_.disk(master), cluster_.disk(slave))});
     auto& difference = result.copies.back().difference;
     if (!difference.empty()) continue;
