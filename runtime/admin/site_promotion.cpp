@@ -21,6 +21,7 @@ constexpr std::chrono::seconds move_limit{20};
 /// Even a forced move loses nothing if the other site hands over within this time.
 constexpr std::chrono::seconds handover_patience{4};
 constexpr std::chrono::seconds other_site_patience{1};
+constexpr std::chrono::seconds learner_patience{2};
 constexpr std::chrono::milliseconds poll_interval{50};
 
 /// Calls `work` for each at once, so that those which do not respond cost their time together.
@@ -88,15 +89,32 @@ public:
   }
 
   /// Before anything changes, because the other site would stop in vain.
-  void check(bool is_forced) const {
-    const auto plan = plan_move(sites_, is_forced);
+  void check(bool is_forced) {
+    auto plan = plan_move(sites_, is_forced);
+    // After a move, the new learners need a moment to find their master.
+    for (const auto end = steady_clock::now() + learner_patience;
+         !is_forced && steady_clock::now() < end
+         && std::ranges::count(plan, broker_move::state::blocked, &broker_move::is) > 0;
+         plan = plan_move(sites_, false)) {
+      std::this_thread::sleep_for(poll_interval);
+      look();
+    }
+    if (is_forced
+        && std::ranges::all_of(plan, [](const broker_move& one) { return one.missing_ms < 0; }))
+      refuse(errc::service_not_available, "nothing was changed, because the learners of site "
+                                            + site_
+                                            + " have copied nothing. To begin an empty cluster "
+                                              "there, remove broker.asyncLearner from their files");
     const auto blocked = std::ranges::find(plan, broker_move::state::blocked, &broker_move::is);
     const bool is_hopeless =
       std::ranges::count(plan, broker_move::state::blocked, &broker_move::is) == std::ssize(plan);
     if (blocked != plan.end() && (is_hopeless || (!is_forced && !is_under_way())))
       refuse(errc::service_not_available,
-             "nothing was changed, because " + blocked->broker.value + " cannot move: "
-               + blocked->awaited + (is_forced ? "" : ". If the other site is lost, add --force"));
+             "nothing was changed, because " + blocked->broker.value
+               + " cannot move: " + blocked->awaited
+               + (is_forced
+                    ? ""
+                    : ". Repeat the command later; add --force only if the other site is lost"));
     const auto running = std::ranges::find_if(sites_.own, is_running);
     const auto status =
       cluster_.ask_broker<broker_status>(info_of(running->address), get_broker_status{});

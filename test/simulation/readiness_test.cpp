@@ -180,4 +180,16 @@ TEST_CASE_FIXTURE(three_machines,
   }
 }
 
+TEST_CASE_FIXTURE(three_machines, "readiness: a new client asks only a name server that is ready") {
+  part_first_machine();
+  system.advance(8s);
+  for (const auto* name : {"p", "q", "r", "s", "t", "u", "v", "w"}) {
+    add_client(name);
+    REQUIRE_FALSE(start(name));
+    auto info = system.await<cluster_info>(client(name), get_cluster_info{}, 100ms);
+    REQUIRE(info);
+    CHECK(info->brokers.at(0).addresses[0] == master_at("n2"));
+  }
+}
+
 } // namespace cafmq::readiness_test

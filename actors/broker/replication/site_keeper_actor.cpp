@@ -57,6 +57,12 @@ struct keeper_state {
 using inbox = extended_handle<duty_keeper_handle, void(keep_duty), site_replica(move_site)>;
 using pointer = inbox::stateful_pointer<keeper_state>;
 
+bool has_name_of_other_site(const keeper_state& state) {
+  return std::ranges::count(state.directory->view().other, state.config.site_name,
+                            &site_replica::site)
+         > 0;
+}
+
 site_replica own_entry(const keeper_state& state) {
   const auto& parts = state.parts;
   site_replica result{.site = state.config.site_name,
@@ -74,6 +80,9 @@ site_replica own_entry(const keeper_state& state) {
     result.problem = (state.config.has_other_site() ? "the other site cannot be reached ("
                                                     : "the master cannot be looked up (")
                      + failure + ")";
+  if (has_name_of_other_site(state))
+    result.problem = "the name servers of broker.otherSiteNamesrvAddr have brokers with this "
+                     "site's broker.siteName; correct one of the two";
   if (!state.problem.empty()) result.problem = state.problem;
   return result;
 }
@@ -247,9 +256,7 @@ void follow_master(pointer self, const site_view& sites) {
   const auto* master = master_in(sites.other, broker, state.role.generation);
   const auto* source = master ? master : handover_in(sites.other, broker, state.role.generation);
   const bool is_listed = std::ranges::count(sites.other, broker, &site_replica::broker) > 0;
-  const bool is_own = std::ranges::any_of(state.directory->view().other, [&](const auto& one) {
-    return one.site == state.config.site_name;
-  });
+  const bool is_own = has_name_of_other_site(state);
   if (source != master) state.moving_until = self->clock().now() + round_interval;
   state.learner->follow(source != nullptr     ? source->address
                         : is_listed || is_own ? std::string{}

@@ -12,6 +12,8 @@ namespace {
 
 /// Between two rounds over all name servers, and between two questions about readiness.
 constexpr std::chrono::seconds pause{1};
+/// How long a client that has found only name servers that are not ready looks for a better one.
+constexpr std::chrono::milliseconds search_time{2'500};
 
 } // namespace
 
@@ -37,26 +39,58 @@ void name_server_choice::dial_at(std::size_t index) {
   const auto is_open = [this, number = dials_made_] {
     return is_dialing_ && number == dials_made_;
   };
+  connect(
+    index,
+    [=, this](const name_server_link& link, bool is_ready) {
+      if (!is_open()) return;
+      next_check_ = now();
+      is_ready ? use(link, index) : pass_over(link, index);
+    },
+    [=, this](const caf::error& why) {
+      log::debug("name-server-unreachable", sentence(why));
+      if (!is_open()) return;
+      note_refusal(why);
+      if (index == index_)
+        lose();
+      else
+        next_other_dial_ = now();
+    });
+}
+
+void name_server_choice::connect(std::size_t index, const on_link& then,
+                                 const on_error& otherwise) {
+  const auto ask_status = [=, this](const name_server_link& link) {
+    if (addresses_.size() < 2 || !link.capabilities.has(capability::reachability))
+      return then(link, true);
+    make_request(self_, caf::actor_cast<reachability_handle>(link.handle), pause,
+                 get_name_server_status{})
+      .then([=](const name_server_status& status) { then(link, status.obstacle.empty()); },
+            [=](const caf::error&) { then(link, false); });
+  };
   make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index)})
-    .then(
-      [=, this](const name_server_link& link) {
-        if (!is_open()) return;
-        next_check_ = now();
-        use(link, index);
-      },
-      [=, this](const caf::error& why) {
-        log::debug("name-server-unreachable", sentence(why));
-        if (!is_open()) return;
-        note_refusal(why);
-        if (index == index_)
-          lose();
-        else
-          next_other_dial_ = now();
-      });
+    .then(ask_status, on_error{otherwise});
+}
+
+void name_server_choice::pass_over(const name_server_link& link, std::size_t index) {
+  if (!spare_) spare_ = spare{link, index, now() + search_time};
+  ++spare_->passed_over;
+  if (use_spare()) return;
+  is_dialing_ = false;
+  index_ = index + 1;
+  dial();
+}
+
+bool name_server_choice::use_spare() {
+  if (!spare_ || (now() < spare_->due && spare_->passed_over + failures_ < addresses_.size()))
+    return false;
+  const auto chosen = *spare_;
+  use(chosen.link, chosen.index);
+  return true;
 }
 
 void name_server_choice::use(const name_server_link& link, std::size_t index) {
   is_dialing_ = false;
+  spare_.reset();
   failures_ = 0;
   refusal_ = {};
   deadlines_.clear();
@@ -84,6 +118,7 @@ void name_server_choice::lose() {
   deadlines_.clear();
   ++index_;
   ++failures_;
+  if (use_spare()) return;
   if (have_all_failed() || short_links_ > addresses_.size()) {
     next_dial_ = now() + pause;
     short_links_ = 0;
@@ -107,6 +142,7 @@ void name_server_choice::take_status(const name_server_status& news) {
 void name_server_choice::tick() {
   if (std::ranges::any_of(deadlines_, [this](const auto& one) { return one.second <= now(); }))
     lose();
+  use_spare();
   dial();
   // A silent name server must not use up the time of a request that waits for any.
   if (is_dialing_ && now() >= next_other_dial_ && others_dialed_ + 1 < addresses_.size())
@@ -133,23 +169,32 @@ void name_server_choice::check_readiness() {
     .then(take, [take](const caf::error&) { take({}); });
 }
 
-/// The current one stays until another is connected: it may be the only one that is left.
+/// The current one stays until another is ready: it may be the only one that is left.
 void name_server_choice::try_another() {
   if (std::exchange(is_trying_another_, true)) return;
-  const auto index = index_ + 1 + others_tried_++ % (addresses_.size() - 1);
-  make_request(self_, connector_, caf::infinite, connect_name_server{address_at(index)})
-    .then(
-      [this, index, from = index_](const name_server_link& link) {
-        is_trying_another_ = false;
-        if (!server_ || index_ != from) return;
-        self_->demonitor(server_.address());
-        server_->eq_impl(caf::make_message_id(), self_->ctrl(), self_->context(),
-                         subscribe_routes{});
-        others_tried_ = 0;
-        next_check_ = now() + pause;
-        use(link, index);
-      },
-      [this](const caf::error&) { is_trying_another_ = false; });
+  const auto others = addresses_.size() - 1;
+  const auto index = index_ + 1 + others_tried_++ % others;
+  const auto is_still_wanted = [this, from = index_] {
+    is_trying_another_ = false;
+    return server_ && index_ == from;
+  };
+  const auto go_on = [=, this] {
+    if (others_tried_ % others != 0) try_another();
+  };
+  connect(
+    index,
+    [=, this](const name_server_link& link, bool is_ready) {
+      if (!is_still_wanted()) return;
+      if (!is_ready) return go_on();
+      self_->demonitor(server_.address());
+      server_->eq_impl(caf::make_message_id(), self_->ctrl(), self_->context(), subscribe_routes{});
+      others_tried_ = 0;
+      next_check_ = now() + pause;
+      use(link, index);
+    },
+    [=](const caf::error&) {
+      if (is_still_wanted()) go_on();
+    });
 }
 
 bool name_server_choice::note_refusal(const caf::error& why) {

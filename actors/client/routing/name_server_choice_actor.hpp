@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -63,11 +64,24 @@ public:
 
 private:
   using time_point = std::chrono::steady_clock::time_point;
+  using on_link = std::function<void(const name_server_link&, bool is_ready)>;
+  using on_error = std::function<void(const caf::error&)>;
+
+  /// The first name server of a search that is not ready. It is used if no other one is.
+  struct spare {
+    name_server_link link;
+    std::size_t index = 0;
+    time_point due{};
+    std::size_t passed_over = 0;
+  };
 
   time_point now() const { return self_->clock().now(); }
   const std::string& address_at(std::size_t index) const;
   std::uint64_t begin_request();
   void dial_at(std::size_t index);
+  void connect(std::size_t index, const on_link& then, const on_error& otherwise);
+  void pass_over(const name_server_link& link, std::size_t index);
+  bool use_spare();
   void use(const name_server_link& link, std::size_t index);
   void lose();
   void check_readiness();
@@ -81,6 +95,7 @@ private:
 
   std::size_t index_;
   name_server_handle server_;
+  std::optional<spare> spare_;
   time_point linked_at_{};
   bool is_dialing_ = false;
   std::uint64_t dials_made_ = 0;

@@ -26,7 +26,11 @@ std::string lag_text(const site_replica& one) {
   const auto time = lag < 10'000
                       ? std::to_string(lag / 1'000) + "." + std::to_string(lag / 100 % 10) + " s"
                       : duration_text(lag);
-  return "is " + time + (one.lag_bytes < 0 ? "" : " and " + readable_bytes(one.lag_bytes))
+  // Only the master of another site works out the bytes of a learner that has stopped.
+  return "is " + time
+         + (one.lag_bytes < 0 || (one.site.empty() && !is_running(one))
+              ? ""
+              : " and " + readable_bytes(one.lag_bytes))
          + " behind";
 }
 
@@ -93,8 +97,7 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
             : one.problem.empty() ? ""
                                   : ": " + one.problem),
        "Check its log, its disk and the link to its master. If it will not come back: cafmq "
-       "cluster "
-       "forget "
+       "cluster forget "
          + one.broker.value,
        {},
        health_state::standby_behind});
@@ -130,8 +133,9 @@ std::vector<symptom> examine_sites(const std::vector<site_replica>& replicas) {
     result.push_back(
       {weight::trouble,
        serves ? "the brokers disagree on which site is active" : "no active site is known",
-       "Check broker.asyncLearner on all brokers, or choose a site with " + promote_command("SITE")
-         + " --force",
+       std::string{"Check that the active site runs, and broker.siteName, otherSiteNamesrvAddr and "
+                   "asyncLearner in all files. Only if they are right, choose a site with "}
+         + promote_command("SITE") + " --force",
        {},
        serves ? health_state::replica_conflict : health_state::no_master});
     return result;
@@ -149,7 +153,10 @@ std::vector<std::vector<std::string>> site_rows(const std::vector<site_replica>&
   names.insert("");
   for (const auto& site : names) {
     if (const auto sites = seen_from(site, replicas); !site.empty())
-      rows.push_back({"site " + site, newest_move_in(sites).is_to_own_site ? "active" : "standby",
+      rows.push_back({"site " + site,
+                      newest_move_in(sites).is_to_own_site ? "active"
+                      : is_standby(sites.own)              ? "standby"
+                                                           : "active, but not alone",
                       "generation " + std::to_string(newest_move_in({sites.own, {}}).generation),
                       std::ranges::any_of(sites.own, is_running) ? "" : "not responding"});
     for (const auto& one : replicas)

@@ -178,7 +178,9 @@ std::vector<symptom> look_at_cluster(const client_config& config) {
   admin cluster{client{config, spoken_log()}};
   checked_cluster seen;
   seen.report = value_or_fail(look_at(cluster));
-  seen.groups = value_or_fail(cluster.groups());
+  // A standby site whose active one is lost has no broker to ask, but much to report.
+  if (seen.report.sites.empty() || !seen.report.brokers.empty())
+    seen.groups = value_or_fail(cluster.groups());
   if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
   auto found = examine(seen);
   std::ranges::copy(review_for_production(seen.report), std::back_inserter(found));

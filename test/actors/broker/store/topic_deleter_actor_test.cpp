@@ -10,14 +10,14 @@ TEST_CASE(
   "topic_deleter: while a topic is deleted, other topics take messages, and it takes none") {
   log_stage s{flush_disk_type::async_flush};
   REQUIRE(s.send(batch_of("bills", 0, {"gone"})));
-  std::int64_t stored_at_first_sync = -1;
-  s.directory.now.on_sync = [&] {
-    if (stored_at_first_sync < 0) stored_at_first_sync = s.stored();
+  std::int64_t stored_at_removal = -1;
+  s.directory.now.on_remove = [&](const std::string&) {
+    if (stored_at_removal < 0) stored_at_removal = s.stored();
   };
   caf::anon_send(s.log, remove_queues{{"bills"}});
   caf::anon_send(s.log, batch_of("bills", 0, {"refused"}));
   REQUIRE(s.send(batch_of("orders", 0, {"meanwhile"})));
-  CHECK(stored_at_first_sync == 1);
+  CHECK(stored_at_removal == 1);
   CHECK(s.directory.files("consumequeue/bills/0")->empty());
   REQUIRE(s.system.ask<log_synced>(s.log, sync_log{}));
   s.cut_power();

@@ -426,7 +426,8 @@ TEST_CASE("story_file: what docs/internals/scenarios.md shows is read without fa
     ["shop", "billing-1", "billing-2", "broker-a", "broker-b", "broker-a-slave"]}, )";
   const std::string world = R"({"brokers": {"broker-a": {"tieredStoreFilePath": "b"},
     "broker-b": {"tieredStoreFilePath": "b"},
-    "broker-a-slave": {"slaveOf": "broker-a"}}, "controllers": 3, "topics": {"t": {}},
+    "broker-a-slave": {"slaveOf": "broker-a"},
+    "standby-a": {"slaveOf": "broker-a", "asyncLearner": true}}, "controllers": 3, "topics": {"t": {}},
     "clients": {"shop": {"sends": "t"}, "billing-1..2": {"consumes": "t", "group": "billing"},
     "canary-1": {"consumes": "t", "group": "canary", "laneOf": "billing"}},
     "steps": [)";

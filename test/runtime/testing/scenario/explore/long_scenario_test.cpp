@@ -3,6 +3,7 @@
 
 #include "runtime/testing/scenario/explore/explore.hpp"
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
+#include "runtime/testing/scenario/explore/site_scenario.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 
@@ -19,6 +20,10 @@ TEST_CASE("long scenarios: they are valid, survive their file, and draw each ope
     CHECK(read.what == made);
     for (const auto& one : made.steps)
       if (one.what >= deed::skip) drawn.insert(one.what);
+    const auto sites = invent_sites(seed);
+    CHECK(read_story(write_story(sites), "file").what == sites);
+    for (const auto move : {deed::promote_site, deed::force_site})
+      if (has_step(sites, {move})) drawn.insert(move);
   }
   drawn.insert(deed::force_master); // played at the end, where it is needed
   CHECK(std::ssize(drawn)
