@@ -180,6 +180,11 @@ defaults
   for (const auto& [name, port] :
        {std::pair{"cafmq-remoting", proxy_port}, std::pair{"cafmq-grpc", name_server_port}}) {
     text += std::string{"\nlisten "} + name + "\n  bind " + at_port("", port) + "\n";
+    if (!layout.site.empty())
+      text +=
+        std::string{"  # No site is ready during a move, and a client that is refused backs off.\n"
+                    "  tcp-request inspect-delay 2s\n  tcp-request content accept if { nbsrv("}
+        + name + ") gt 0 } or WAIT_END\n";
     for (const auto& one : layout.machines)
       text += "  server " + one.host + " " + at_port(one.host, port) + "\n";
     for (const auto& host : layout.other_hosts)
