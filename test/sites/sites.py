@@ -57,7 +57,7 @@ class Sites(contextlib.ExitStack):
         self.brokers, self.nodes = brokers, {}
         self.work = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-sites-")))
 
-    def boot(self, store=None):
+    def boot(self):
         """Afterwards the machines exist, and no node runs."""
         call(PROGRAM, "cluster", "init", self.work / "nodes", "--hosts", ",".join(hosts("east")), "--standby-hosts",
              ",".join(hosts("west")), "--sites", "east,west", "--brokers", ",".join(self.brokers), "--balancer", BALANCER)
@@ -67,7 +67,9 @@ class Sites(contextlib.ExitStack):
         for site in NETWORKS:
             self._connect(site)
             for host in hosts(site):
-                self._install(host, store or {})
+                self._install(host)
+
+    def start_balancer(self):
         with (self.work / "haproxy.log").open("wb") as log:
             self.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-N", "100", "-f", "nodes/operator/haproxy.cfg", stderr=log)
 
@@ -84,12 +86,12 @@ class Sites(contextlib.ExitStack):
             call("ip", "-n", site, *line.split())
         call("ip", "netns", "exec", site, "nft", "table ip faults { chain drops { type filter hook input priority 0; }; }")
 
-    def _install(self, host, store):
+    def _install(self, host):
         """The machines of a site share a namespace and all share a file system, so each gets its own address and folders."""
         for file in (self.work / "nodes" / host).glob("*.json"):
             text = file.read_text().replace("/etc/cafmq", str(file.parent)).replace("/var/lib/cafmq", str(self.work / "disks" / host))
             settings = json.loads(text.replace("0.0.0.0", host))
-            settings.get("store", {}).update({"maxHashSlotNum": 10_000, "maxIndexNum": 1_000_000} | store)
+            settings.get("store", {}).update({"maxHashSlotNum": 10_000, "maxIndexNum": 1_000_000})
             file.write_text(json.dumps(settings))
 
     def spawn(self, *command, **options):
@@ -108,8 +110,8 @@ class Sites(contextlib.ExitStack):
                                                     "--json", stdout=subprocess.PIPE, stderr=log)
             expect(b"ready" in self.nodes[host, node].stdout.readline(), path.read_text())
 
-    def kill(self, site):
-        for key in [one for one in self.nodes if one[0] in hosts(site)]:
+    def kill(self, site, node=None):
+        for key in [one for one in self.nodes if one[0] in hosts(site) and node in (None, one[1])]:
             self.nodes[key].kill()
             self.nodes.pop(key).wait()
 

@@ -105,6 +105,11 @@ void release_client(pointer self) {
   auto& session = self->state;
   const auto reason = *session.obstacle;
   wind_down(self, reason);
+  // They will settle at another proxy. If they came back, a renewal could hide a message for hours.
+  for (auto& [key, known] : session.members) {
+    known.renewals.clear();
+    known.reclaimed.clear();
+  }
   for (const auto stream : session.transport.open_streams())
     finish(self, stream, call_status::unavailable, reason);
 }

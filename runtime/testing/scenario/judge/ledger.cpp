@@ -447,7 +447,12 @@ private:
       return one.what == happening::begun && had_other(one)
              && std::ranges::count(consumers, one.who, &client_role::name) > 0;
     };
+    const auto was_acknowledged = [&](const event& one) {
+      return one.what == happening::acknowledged && had_other(one);
+    };
     return std::ranges::any_of(run_.end.audit, was_given_up)
+           || (has_step(story_, {deed::force_site})
+               && std::ranges::any_of(run_.events, was_acknowledged))
            || (has_step(story_, {deed::wipe_disk})
                && std::ranges::any_of(run_.events, was_consumed));
   }

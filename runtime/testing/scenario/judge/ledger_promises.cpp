@@ -49,6 +49,8 @@ std::optional<allowance> reason_to_survive(const ledger_entry& entry, const audi
       || restores_moved_timers(of, recall.at))
     return allowance::recalled_duplicate;
   if (entry.first(audit_entry::kind::recall_lost) != nullptr) return allowance::lost_recall;
+  // The recall may have gone to the old site, after the last record that was copied.
+  if (has_step(of, {deed::force_site})) return allowance::forced_site;
   return std::nullopt;
 }
 
