@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/controller/reign_course.hpp"
+#include "messages/codec/metadata_json.hpp"
 
 // What the controller leader tells replicas and tools, and records about replicas.
 

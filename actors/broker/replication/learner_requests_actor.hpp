@@ -14,8 +14,8 @@ namespace cafmq {
 /// the learner has.
 template <class Answer, class Request, class Then, class Fail>
 void ask_as_learner(caf::scheduled_actor* self, const broker_handle& master,
-                    const std::string& learner, const Request& request, Then then, Fail fail,
-                    caf::duration limit = caf::infinite) {
+                    const std::string& learner, const Request& request, const Then& then,
+                    const Fail& fail, caf::duration limit = caf::infinite) {
   learner_request whole{learner};
   if constexpr (std::is_same_v<Request, std::string>)
     whole = {learner, learner_users_type, request};
@@ -28,7 +28,7 @@ void ask_as_learner(caf::scheduled_actor* self, const broker_handle& master,
         const auto answer = remoting::decode_native<Answer>(response.body, SIZE_MAX);
         answer ? then(*answer) : fail(answer.error());
       },
-      fail);
+      Fail{fail});
 }
 
 } // namespace cafmq
