@@ -377,8 +377,8 @@ const names other_commands{
   "message find", "message scheduled", "key get", "dead-letter list", "dead-letter show",
   "dead-letter export", "transaction list", "transaction show", "cluster show",
   // They act on processes, as the explorer does with all kinds of consumer.
-  "cluster forget", "cluster promote", "cluster controller", "cluster start", "cluster restart",
-  "cluster stop",
+  "cluster forget", "cluster promote", "site promote", "cluster controller", "cluster start",
+  "cluster restart", "cluster stop",
   // It only writes files.
   "cluster init",
   // One makes the kinds, one needs a group without consumers, and the others store ordinary
