@@ -287,6 +287,7 @@ bool commit(pointer self, const group_member& who, const std::vector<queue_posit
 
 caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request) {
   if (auto refused = check_carried(self->state, request)) return refused;
+  note_early_commit(self, request);
   const auto who = hear(self, request.client);
   const auto has_room = commit(self, who, request.positions);
   settle_commit(self, who);
@@ -317,6 +318,7 @@ void forget(pointer self, const topic_name& topic) {
   state.progress.forget(topic);
   state.former.forget(topic);
   std::erase_if(state.unowned_resets, [&](const auto& queue) { return queue.topic == topic; });
+  std::erase_if(state.early_commits, [&](const auto& one) { return one.first.topic == topic; });
   state.restarted.forget_topics([&](const topic_name& one) { return one == topic; });
   std::erase_if(state.saved_owners,
                 [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; });

@@ -182,6 +182,13 @@ struct consumer_group_state {
   std::set<local_queue> unowned_resets;         ///< those that nobody has had since
   std::optional<wall_time_ms> resets_inherited; ///< when it took some over from a former master
   std::set<client_id> joined_since_reset;
+  /// The last commit in a reset queue, if it came from a connection that has not joined.
+  struct early_commit {
+    caf::actor_addr sender;
+    queue_position replaced;
+    queue_offset offset;
+  };
+  std::map<local_queue, early_commit> early_commits;
   std::vector<skipped_range> skipped; ///< that the broker does not know yet
   popped_state pops;
   std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of pops

@@ -35,6 +35,19 @@ void move_member(pointer self, const group_member& who, group_moved to) {
     self->send(caf::actor_cast<choosing_handle>(process), std::move(to));
 }
 
+void undo_early_commits(pointer self) {
+  auto& state = self->state;
+  std::erase_if(state.early_commits, [&](const auto& entry) {
+    const auto& [queue, early] = entry;
+    if (self->current_sender() != early.sender) return false;
+    if (state.offsets.find(queue).offset != early.offset) return true;
+    state.offsets.commit(early.replaced);
+    state.progress.moved(queue, self->clock().now());
+    save_soon(self);
+    return true;
+  });
+}
+
 } // namespace
 
 caf::result<chosen_queues> choose(pointer self, const choose_queues& wanted) {
@@ -91,10 +104,24 @@ void resume_after_reset(pointer self, const group_member& who, const join_consum
     return self->send(
       state.processes.at(who.process),
       queue_assignment{state.parts.group, state.broker, state.owners.next_revision(), {}});
+  undo_early_commits(self);
   auto to = stored_positions(state);
   std::erase_if(to.positions,
                 [&](const queue_position& one) { return !state.reset_queues.contains(one.queue); });
   move_member(self, who, std::move(to));
+}
+
+void note_early_commit(pointer self, const commit_offsets& request) {
+  auto& state = self->state;
+  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  if (!request.may_be_carried || state.tickets.contains(sender)) return;
+  for (const auto& one : request.positions) {
+    if (!state.reset_queues.contains(one.queue)) continue;
+    const auto stored = state.offsets.position_of(one.queue);
+    auto& early = state.early_commits[one.queue];
+    if (early.sender != sender || early.offset != stored.offset) early = {sender, stored, {}};
+    early.offset = one.offset;
+  }
 }
 
 queue_offset check_position(const consumer_group_state& state, const claim_queue& wanted) {

@@ -31,6 +31,9 @@ void resume_after_takeover(pointer self, const group_member& who,
 /// The same for the queues that were reset: a client that was not connected then has not heard of
 /// it, and would commit its own offsets over it.
 void resume_after_reset(pointer self, const group_member& who, const join_consumer_group& joined);
+/// Such a client may commit before its heartbeat, which is also what a tool does. The commit takes
+/// effect, and is undone if a push consumer then joins over that connection.
+void note_early_commit(pointer self, const commit_offsets& request);
 /// `queue_claimed::resume_at`. In a recreated topic, a carried position may be of the former one.
 queue_offset check_position(const consumer_group_state& state, const claim_queue& wanted);
 /// The same for a broadcasting member, which has no stored offset: it is moved back once per

@@ -132,6 +132,7 @@ bool move_free_queues(pointer self) {
     news.positions.push_back({queue, offset});
     state.reset_queues.insert(queue);
     state.unowned_resets.insert(queue);
+    state.early_commits.erase(queue);
     state.joined_since_reset.clear();
     return true;
   });

@@ -107,14 +107,19 @@ struct group_stage : test::virtual_cluster {
     REQUIRE(call(200, {}, "{" + settings + R"("groupName":"pay"})").code == 0);
   }
 
-  client& join(const std::string& id, const std::string& model = "CLUSTERING") {
-    auto& made = connect();
+  void heartbeat(const std::string& id, const std::string& model = "CLUSTERING",
+                 const std::string& fields = {}) {
     REQUIRE(call(34, {},
-                 R"({"clientID":")" + id
-                   + R"(","consumerDataSet":[{"groupName":"pay","messageModel":")" + model
+                 R"({"clientID":")" + id + R"(","consumerDataSet":[{)" + fields
+                   + R"("groupName":"pay","messageModel":")" + model
                    + R"(","subscriptionDataSet":[{"topic":"wages","subString":"*"}]}]})")
               .code
             == 0);
+  }
+
+  client& join(const std::string& id, const std::string& model = "CLUSTERING") {
+    auto& made = connect();
+    heartbeat(id, model);
     return made;
   }
 
@@ -180,6 +185,31 @@ TEST_CASE_FIXTURE(group_stage, "session_groups: a reset voids pops that only the
   restart();
   REQUIRE(call(222, {{"offset", "2"}}).code == 0);
   CHECK(call(200'050).bodies() == "23");
+}
+
+TEST_CASE_FIXTURE(group_stage, "session_groups: a commit before the heartbeat undoes no reset") {
+  const std::string push = R"("consumeType":"CONSUME_PASSIVELY",)";
+  send_many("wages", 6, 1);
+  std::string from, to;
+  SUBCASE("a replay") { from = "4", to = "1"; }
+  SUBCASE("a skip") { from = "1", to = "4"; }
+  REQUIRE(call(15, {{"commitOffset", from}}).code == 0);
+  REQUIRE(call(222, {{"offset", to}}).code == 0);
+  connect();
+  for (const auto& carried : {from, std::string{"5"}})
+    REQUIRE(call(15, {{"commitOffset", carried}}).code == 0);
+  heartbeat("returned", "CLUSTERING", push);
+  CHECK(call(11, {{"queueOffset", "5"}}).fields["nextBeginOffset"] == to);
+  CHECK(call(14).fields["offset"] == to);
+}
+
+TEST_CASE_FIXTURE(group_stage, "session_groups: a tool's commit after a reset stays") {
+  send_many("wages", 6, 1);
+  REQUIRE(call(222, {{"offset", "1"}}).code == 0);
+  REQUIRE(call(15, {{"commitOffset", "3"}}).code == 0);
+  connect();
+  heartbeat("new", "CLUSTERING", R"("consumeType":"CONSUME_PASSIVELY",)");
+  CHECK(call(14).fields["offset"] == "3");
 }
 
 TEST_CASE_FIXTURE(group_stage, "session_groups: a reset reaches each broadcasting member once") {
