@@ -25,7 +25,7 @@
 #include "actors/broker/replication/learner_source_actor.hpp"
 #include "actors/broker/replication/log_healer_actor.hpp"
 #include "actors/broker/replication/log_source_actor.hpp"
-#include "actors/broker/replication/site_keeper_actor.hpp"
+#include "actors/broker/replication/site_coordinator_actor.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
@@ -194,13 +194,13 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
 }
 
 std::function<duty_keeper_handle(caf::actor_system&, const duty_host_handle&)>
-duty_keeper_maker(const broker_config& config, site_keeper_parts parts) {
+duty_keeper_maker(const broker_config& config, site_coordinator_parts parts) {
   const auto spawn = config.controller_addr.empty() ? spawn_duty_keeper : spawn_controlled_keeper;
   return [=](caf::actor_system& system, const duty_host_handle& front_door) {
     auto complete = parts;
     complete.duty.host = front_door;
     return config.async_learner || config.has_other_site()
-             ? spawn_site_keeper(system, config, std::move(complete))
+             ? spawn_site_coordinator(system, config, std::move(complete))
              : spawn(system, config, std::move(complete.duty));
   };
 }

@@ -4,16 +4,16 @@
 #include <functional>
 #include <string>
 
-#include "actors/broker/replication/site_keeper_actor.hpp"
+#include "actors/broker/replication/site_coordinator_actor.hpp"
 
 namespace cafmq {
 
 /// A replica while it is a learner: it copies the log and the users of the master that it is told.
-/// It lives in the state of the site keeper, which gets the `follow_news`.
+/// It lives in the state of the site coordinator, which gets the `follow_news`.
 class learner_role {
 public:
   learner_role(caf::scheduled_actor* self, const broker_config& config,
-               const site_keeper_parts& parts, std::int64_t generation);
+               const site_coordinator_parts& parts, std::int64_t generation);
   ~learner_role();
   learner_role(const learner_role&) = delete;
   learner_role& operator=(const learner_role&) = delete;
@@ -44,7 +44,7 @@ private:
 
   caf::scheduled_actor* self_;
   std::string cluster_;
-  site_keeper_parts parts_;
+  site_coordinator_parts parts_;
   log_follower_handle follower_;
   std::shared_ptr<known> known_ = std::make_shared<known>();
 };

@@ -10,6 +10,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -178,15 +179,7 @@ void take_fetch(pointer self, const std::string& address, const copy_log& fetch,
 caf::error check_learner(const source_state& state, const std::string& address,
                          const follow_log& request) {
   const auto& config = state.config;
-  if (request.broker.value != config.broker_name)
-    return make_error(errc::broker_not_exist,
-                      "this is " + config.broker_name + ", not " + request.broker.value);
-  if (request.segment_bytes != config.store.mapped_file_size_commit_log)
-    return make_error(errc::invalid_parameter,
-                      "the master's mappedFileSizeCommitLog is "
-                        + std::to_string(config.store.mapped_file_size_commit_log)
-                        + ", the learner's is " + std::to_string(request.segment_bytes)
-                        + "; they must be equal");
+  if (auto refused = check_same_log(config, request, "learner")) return refused;
   if (state.learners.size() >= learners_max && !state.learners.contains(address))
     return make_error(errc::system_busy,
                       config.broker_name + " has " + std::to_string(learners_max) + " learners");

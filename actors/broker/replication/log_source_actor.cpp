@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/copy_table.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/broker/replication_messages.hpp"
@@ -352,15 +353,7 @@ void settle_early_followers(source_pointer self) {
 caf::result<followed_log> take_follower(source_pointer self, const follow_log& request) {
   auto& state = self->state;
   const auto& config = state.config;
-  if (request.broker.value != config.broker_name)
-    return make_error(errc::broker_not_exist,
-                      "this is " + config.broker_name + ", not " + request.broker.value);
-  if (request.segment_bytes != config.store.mapped_file_size_commit_log)
-    return make_error(errc::invalid_parameter,
-                      "the master's mappedFileSizeCommitLog is "
-                        + std::to_string(config.store.mapped_file_size_commit_log)
-                        + ", the slave's is " + std::to_string(request.segment_bytes)
-                        + "; they must be equal");
+  if (auto refused = check_same_log(config, request, "slave")) return refused;
   if (!state.addresses.contains(request.member) && state.addresses.size() >= members_max)
     return make_error(
       errc::invalid_parameter,

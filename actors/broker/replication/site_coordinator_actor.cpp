@@ -1,4 +1,4 @@
-#include "actors/broker/replication/site_keeper_actor.hpp"
+#include "actors/broker/replication/site_coordinator_actor.hpp"
 
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -17,7 +17,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 
-namespace cafmq::site_keeper {
+namespace cafmq::site_coordinator {
 
 namespace {
 
@@ -35,14 +35,14 @@ constexpr std::chrono::seconds slaves_patience{3};
 /// Official clients poll their routes every 30 s.
 constexpr std::chrono::seconds forwarding_time{70};
 
-struct keeper_state {
-  static inline const char* name = "site_keeper";
+struct coordinator_state {
+  static inline const char* name = "site_coordinator";
 
   broker_config config;
-  site_keeper_parts parts;
+  site_coordinator_parts parts;
   site_role role; ///< as it is on disk
   std::optional<site_directory> directory;
-  duty_keeper_handle active;             ///< the keeper with controllers; monitored
+  duty_keeper_handle active;             ///< the role coordinator with controllers; monitored
   std::unique_ptr<learner_role> learner; ///< never beside `active`
   std::function<void()> after_active;    ///< set while `active` is being ended
   bool is_changing = false;
@@ -55,15 +55,15 @@ struct keeper_state {
 };
 
 using inbox = extended_handle<duty_keeper_handle, void(keep_duty), site_replica(move_site)>;
-using pointer = inbox::stateful_pointer<keeper_state>;
+using pointer = inbox::stateful_pointer<coordinator_state>;
 
-bool has_name_of_other_site(const keeper_state& state) {
+bool has_name_of_other_site(const coordinator_state& state) {
   return std::ranges::count(state.directory->view().other, state.config.site_name,
                             &site_replica::site)
          > 0;
 }
 
-site_replica own_entry(const keeper_state& state) {
+site_replica own_entry(const coordinator_state& state) {
   const auto& parts = state.parts;
   site_replica result{.site = state.config.site_name,
                       .broker = {state.config.broker_name},
@@ -88,7 +88,7 @@ site_replica own_entry(const keeper_state& state) {
 }
 
 /// A name server that lists this site as the other one is a mistake in the configuration.
-site_view sites_of(const keeper_state& state) {
+site_view sites_of(const coordinator_state& state) {
   auto result = state.directory->view();
   std::erase_if(result.other,
                 [&](const site_replica& one) { return one.site == state.config.site_name; });
@@ -357,7 +357,7 @@ void take_down(pointer self, const caf::down_msg& down) {
   self->send_exit(self, down.reason ? down.reason : caf::error{caf::exit_reason::unknown});
 }
 
-void start(pointer self, const broker_config& config, site_keeper_parts parts) {
+void start(pointer self, const broker_config& config, site_coordinator_parts parts) {
   auto& state = self->state;
   state.config = config;
   state.parts = std::move(parts);
@@ -377,8 +377,8 @@ void start(pointer self, const broker_config& config, site_keeper_parts parts) {
   self->send(self, keep_duty{});
 }
 
-inbox::behavior_type site_keeper_actor(pointer self, const broker_config& config,
-                                       site_keeper_parts parts) {
+inbox::behavior_type site_coordinator_actor(pointer self, const broker_config& config,
+                                            site_coordinator_parts parts) {
   make_safe(self);
   start(self, config, std::move(parts));
   self->set_down_handler([=](caf::down_msg& down) { take_down(self, down); });
@@ -394,7 +394,7 @@ inbox::behavior_type site_keeper_actor(pointer self, const broker_config& config
     [](const return_groups&) { return groups_returned{}; },
     [](const master_told&) {},
     [](const copies_changed&) {},
-    [](const reign_changed&) {}, // controllers know only the other keeper
+    [](const reign_changed&) {}, // controllers know only `active`
     [](const hand_over&) {},
     [=](const follow_news& news) { take_news(self, news); },
     [=](const get_replication_status&) { return describe(self); },
@@ -405,15 +405,15 @@ inbox::behavior_type site_keeper_actor(pointer self, const broker_config& config
 
 } // namespace
 
-} // namespace cafmq::site_keeper
+} // namespace cafmq::site_coordinator
 
 namespace cafmq {
 
-duty_keeper_handle spawn_site_keeper(caf::actor_system& system, const broker_config& config,
-                                     site_keeper_parts parts) {
+duty_keeper_handle spawn_site_coordinator(caf::actor_system& system, const broker_config& config,
+                                          site_coordinator_parts parts) {
   auto* home = parts.duty.home;
   return caf::actor_cast<duty_keeper_handle>(
-    spawn_in(home, system, site_keeper::site_keeper_actor, config, std::move(parts)));
+    spawn_in(home, system, site_coordinator::site_coordinator_actor, config, std::move(parts)));
 }
 
 } // namespace cafmq

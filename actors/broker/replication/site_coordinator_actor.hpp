@@ -7,7 +7,7 @@
 
 namespace cafmq {
 
-struct site_keeper_parts {
+struct site_coordinator_parts {
   duty_keeper_parts duty;            ///< with `counters`
   connector_handle master_connector; ///< to the other site, or to the own one if there is no other
   access_keeper_handle access;       ///< null: the broker has no users
@@ -16,9 +16,9 @@ struct site_keeper_parts {
   std::int32_t configured_replicas_min = 1;
 };
 
-/// Starts the keeper of a learner, or of a replica of a cluster with two sites. While its site is
-/// active, it leaves the broker's role to a keeper with controllers (decision 0042).
-duty_keeper_handle spawn_site_keeper(caf::actor_system& system, const broker_config& config,
-                                     site_keeper_parts parts);
+/// Starts the role coordinator of a learner, or of a replica of a cluster with two sites. While its
+/// site is active, it leaves the broker's role to the one with controllers (decision 0042).
+duty_keeper_handle spawn_site_coordinator(caf::actor_system& system, const broker_config& config,
+                                          site_coordinator_parts parts);
 
 } // namespace cafmq
