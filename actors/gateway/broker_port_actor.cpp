@@ -8,6 +8,7 @@
 #include "actors/rules/start_position.hpp"
 #include "actors/security/keeper_requests.hpp"
 #include "actors/security/message_access.hpp"
+#include "actors/security/user_store.hpp"
 #include "actors/support/countdown.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
@@ -15,6 +16,7 @@
 #include "messages/delay.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
+#include "messages/transaction_checks.hpp"
 
 namespace cafmq::gateway {
 
@@ -73,6 +75,19 @@ void broker_port::announce(const principal& who, const client_id& client,
   if (software != client_software{} && takes_announcements(capabilities_)
       && permits(who, join_producer_group{}))
     caf::anon_send(broker_, announcement_of(client, software));
+}
+
+void broker_port::join_producers(const principal& who, const join_producer_group& member,
+                                 std::shared_ptr<const access_desk> users,
+                                 const on_reply<group_joined>& done, const on_error& failed) const {
+  if (!users || !who.is_revocable()) return request(who, member, done, failed);
+  if (auto refused = authorize(who, member)) return failed(refused);
+  auto may_decide = [who, users = std::move(users), cluster = cluster_](const topic_name& topic) {
+    return !gateway::authorize(who.renewed(users->rules()), cluster, decide_transaction{topic});
+  };
+  make_request(session_, caf::actor_cast<typed_handle<group_joined(join_as_user)>>(broker_),
+               caf::infinite, join_as_user{member, std::move(may_decide)})
+    .then(done, failed);
 }
 
 void broker_port::connect(const std::string& controller, const on_reply<controller_link>& done,

@@ -25,6 +25,8 @@
 
 namespace cafmq::gateway {
 
+class access_desk;
+
 template <class Reply>
 using on_reply = std::function<void(const Reply&)>;
 using on_error = std::function<void(const caf::error&)>;
@@ -157,6 +159,12 @@ public:
   /// Tells the broker what a client says of itself. Any user may, and no response comes.
   void announce(const principal& who, const client_id& client,
                 const client_software& software) const;
+
+  /// Joins a producer group of the broker in this process. The member is asked only about
+  /// transactions that its user may decide, by the rules that `users` has at that time.
+  void join_producers(const principal& who, const join_producer_group& member,
+                      std::shared_ptr<const access_desk> users, const on_reply<group_joined>& done,
+                      const on_error& failed) const;
 
   /// A part of a view of the whole broker, which needs no permission on each topic and group.
   template <class Request, class OnReply, class OnError>

@@ -23,6 +23,7 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request);
 caf::result<popped_settled> take_settling(pointer self, settle_popped& request);
 caf::result<group_updated> take_group_configuration(pointer self, const configure_group& request);
 caf::result<group_joined> join_producers(pointer self, const join_producer_group& request);
+caf::result<group_joined> join_producers_as_user(pointer self, const join_as_user& request);
 caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request);
 void end_producer_group(pointer self, const producer_group_empty& idle);
 caf::result<group_description> describe(pointer self, const describe_group& request);

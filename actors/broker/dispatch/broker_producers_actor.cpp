@@ -8,7 +8,10 @@
 
 namespace cafmq::front_door {
 
-caf::result<group_joined> join_producers(pointer self, const join_producer_group& request) {
+namespace {
+
+template <class Join>
+caf::result<group_joined> pass_join(pointer self, const Join& request) {
   auto& broker = self->state;
   if (auto named = check_name(request.group); !named) return named.error();
   if (!broker.groups->entries.contains(request.group)
@@ -23,7 +26,18 @@ caf::result<group_joined> join_producers(pointer self, const join_producer_group
                report_when_empty{});
   }
   ++entry.producer_joins;
-  return self->delegate(entry.producers, request);
+  return self->delegate(caf::actor_cast<typed_handle<group_joined(Join)>>(entry.producers),
+                        request);
+}
+
+} // namespace
+
+caf::result<group_joined> join_producers(pointer self, const join_producer_group& request) {
+  return pass_join(self, request);
+}
+
+caf::result<group_joined> join_producers_as_user(pointer self, const join_as_user& request) {
+  return pass_join(self, request);
 }
 
 caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request) {

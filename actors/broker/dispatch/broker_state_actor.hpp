@@ -15,6 +15,7 @@
 #include "messages/gateway_requests.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/tunnel_host.hpp"
+#include "messages/transaction_checks.hpp"
 #include "messages/type_ids.hpp"
 
 // The inside of the broker actor. It holds several conversations, each with a desk of its own:
@@ -54,11 +55,12 @@ using inbox = extended_handle<
   group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
   tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
   metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
-  election_description(describe_election), void(producer_group_empty),
-  broker_definitions(get_definitions), message_recalled(recall_in_topic),
-  send_receipt(send_ordered), layout_report(get_layout), lane_report(describe_lanes),
-  group_demand(get_group_demand), replica_probed(probe_replica), store_findings(get_store_findings),
-  read_granted(get_read_grant), unfinished_messages(check_barrier), other_demands(exchange_demands),
+  election_description(describe_election), void(producer_group_empty), group_joined(join_as_user),
+  transactions_checked(find_producer), broker_definitions(get_definitions),
+  message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
+  lane_report(describe_lanes), group_demand(get_group_demand), replica_probed(probe_replica),
+  store_findings(get_store_findings), read_granted(get_read_grant),
+  unfinished_messages(check_barrier), other_demands(exchange_demands),
   learner_response(learner_request), site_replica(move_site), void(layout_reminder), void(tick)>;
 
 struct topic_desk;

@@ -106,6 +106,15 @@ caf::error no_transactions(const state& broker) {
                                                    + " cannot resolve transactions now; try again");
 }
 
+template <class Request>
+caf::result<transactions_checked> ask_producers(pointer self, const Request& request) {
+  const auto& groups = self->state.groups->entries;
+  const auto group = groups.find(request.group);
+  if (group == groups.end() || !group->second.producers) return transactions_checked{};
+  return self->delegate(
+    caf::actor_cast<typed_handle<transactions_checked(Request)>>(group->second.producers), request);
+}
+
 } // namespace
 
 caf::result<transactions_ended> take_endings(pointer self, end_transactions& request) {
@@ -128,10 +137,11 @@ caf::result<open_transactions> list_open(pointer self, const list_transactions& 
 }
 
 caf::result<transactions_checked> take_check(pointer self, const check_transactions& request) {
-  const auto& groups = self->state.groups->entries;
-  const auto group = groups.find(request.group);
-  if (group == groups.end() || !group->second.producers) return transactions_checked{};
-  return self->delegate(group->second.producers, request);
+  return ask_producers(self, request);
+}
+
+caf::result<transactions_checked> take_producer_search(pointer self, const find_producer& request) {
+  return ask_producers(self, request);
 }
 
 } // namespace cafmq::front_door

@@ -12,6 +12,7 @@
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/codec/record.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
@@ -29,7 +30,8 @@ namespace cafmq {
 namespace {
 
 using producer_group::expire_silent;
-using inbox = extended_handle<producer_group_handle, void(expire_silent), void(report_when_empty)>;
+using inbox = extended_handle<producer_group_handle, void(expire_silent), void(report_when_empty),
+                              group_joined(join_as_user), transactions_checked(find_producer)>;
 
 struct producer_group_state {
   static inline const char* name = "producer_group";
@@ -66,14 +68,14 @@ void release_strangers(pointer self) {
 }
 
 caf::result<group_joined> join(pointer self, const join_producer_group& request,
-                               const broker_config& config) {
+                               topic_permission may_decide, const broker_config& config) {
   auto& state = self->state;
   auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
   ++state.joins;
   if (!address) return make_error(errc::invalid_parameter, "a join request needs a sender");
   auto known = sender_of(self);
   auto sender = known == 0 ? state.next_ticket : known;
-  auto joined = state.members.join(request, sender, self->clock().now());
+  auto joined = state.members.join(request, sender, self->clock().now(), std::move(may_decide));
   if (!joined) return joined.error();
   if (known == 0) {
     ++state.next_ticket;
@@ -118,7 +120,8 @@ inbox::behavior_type producer_group_actor(pointer self, const broker_config& con
   auto scan = config.scan_not_active_channel_interval;
   self->delayed_send(self, scan, expire_silent{});
   return {
-    [=](const join_producer_group& request) { return join(self, request, config); },
+    [=](const join_producer_group& request) { return join(self, request, {}, config); },
+    [=](const join_as_user& request) { return join(self, request, request.may_decide, config); },
     [=](const leave_producer_group& request) -> caf::result<group_left> {
       auto& members = self->state.members;
       auto sender = sender_of(self);
@@ -130,10 +133,12 @@ inbox::behavior_type producer_group_actor(pointer self, const broker_config& con
       }
       return group_left{};
     },
-    [=](const check_transactions& request) {
-      auto& members = self->state.members;
-      if (request.halves.empty()) return transactions_checked{members.has_answers()};
-      const auto asked = members.next_with_answers();
+    [=](const find_producer& wanted) {
+      return transactions_checked{self->state.members.has_answers(wanted.topic)};
+    },
+    [=](const check_transactions& request) { // its records have one topic
+      const topic_name topic{std::string{check_record(request.records.span()).record.topic}};
+      const auto asked = self->state.members.next_with_answers(topic);
       if (asked) self->send(self->state.processes.at(*asked), request);
       return transactions_checked{asked.has_value()};
     },

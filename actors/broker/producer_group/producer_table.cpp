@@ -9,7 +9,8 @@
 namespace cafmq {
 
 caf::expected<producer_table::joined> producer_table::join(const join_producer_group& request,
-                                                           process sender, time_point now) {
+                                                           process sender, time_point now,
+                                                           topic_permission may_decide) {
   joined result;
   const auto& client = request.client;
   auto known = members_.find(client);
@@ -30,7 +31,8 @@ caf::expected<producer_table::joined> producer_table::join(const join_producer_g
     result.replaced = known->second.sender;
   }
   const bool was_confirmed = known->second.sender == sender && !known->second.is_replayed;
-  known->second = {sender, now, request.has_answers, request.is_replayed && !was_confirmed};
+  known->second = {sender, now, request.has_answers, request.is_replayed && !was_confirmed,
+                   std::move(may_decide)};
   clients_[sender].insert(client);
   return result;
 }
@@ -57,15 +59,16 @@ std::vector<client_id> producer_table::clients() const {
   return result;
 }
 
-bool producer_table::has_answers() const {
-  return std::ranges::any_of(members_, [](const auto& one) { return one.second.has_answers; });
+bool producer_table::has_answers(const topic_name& topic) const {
+  return std::ranges::any_of(members_,
+                             [&](const auto& one) { return one.second.can_answer(topic); });
 }
 
-std::optional<producer_table::process> producer_table::next_with_answers() {
+std::optional<producer_table::process> producer_table::next_with_answers(const topic_name& topic) {
   auto next = members_.upper_bound(asked_last_);
   for (std::size_t looked_at = 0; looked_at < members_.size(); ++looked_at, ++next) {
     if (next == members_.end()) next = members_.begin();
-    if (!next->second.has_answers) continue;
+    if (!next->second.can_answer(topic)) continue;
     asked_last_ = next->first;
     return next->second.sender;
   }

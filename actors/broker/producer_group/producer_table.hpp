@@ -10,6 +10,7 @@
 
 #include "config/broker_config.hpp"
 #include "messages/groups.hpp"
+#include "messages/transaction_checks.hpp"
 
 namespace cafmq {
 
@@ -28,8 +29,9 @@ public:
     std::optional<process> replaced; ///< who had this client id until now
   };
   /// Adds a member or renews it. Errors: already_member for one that was replaced, system_busy when
-  /// the group is full; nothing changed then.
-  caf::expected<joined> join(const join_producer_group& request, process sender, time_point now);
+  /// the group is full; nothing changed then. Without `may_decide` it may decide all topics.
+  caf::expected<joined> join(const join_producer_group& request, process sender, time_point now,
+                             topic_permission may_decide = {});
 
   /// Does nothing for a client that another process has taken over.
   void leave(const client_id& client, process sender);
@@ -38,10 +40,10 @@ public:
   /// Removes and returns those unheard for longer than `channel_expired_timeout`.
   std::vector<client_id> expire(time_point now);
 
-  /// Whether some member knows how the group's transactions have ended.
-  bool has_answers() const;
+  /// Whether some member knows how the group's transactions in this topic have ended.
+  bool has_answers(const topic_name& topic) const;
   /// The process of the next such member, in turn.
-  std::optional<process> next_with_answers();
+  std::optional<process> next_with_answers(const topic_name& topic);
 
   std::optional<process> process_of(const client_id& client) const;
 
@@ -56,6 +58,11 @@ private:
     time_point heard{};
     bool has_answers = false;
     bool is_replayed = false; ///< its client has sent nothing since a proxy joined for it
+    topic_permission may_decide;
+
+    bool can_answer(const topic_name& topic) const {
+      return has_answers && (!may_decide || may_decide(topic));
+    }
   };
 
   std::size_t members_max_;

@@ -34,20 +34,26 @@ template <class Request>
 void tell_group(session_pointer self, const principal& who, const countdown& open,
                 Request request) {
   const auto group = request.group;
-  self->state.broker.request(
-    who, std::move(request), [=](const auto&) { open.finish(); },
-    [=](const caf::error& why) {
-      const auto code = cafmq::code_of(why);
-      if (code == errc::already_member && std::is_same_v<Request, join_consumer_group>)
-        doubt_membership(self, group, confirmation_pause);
-      if (code != errc::is_slave && code != errc::already_member // usual; logged by the group
-          && audit::may_warn(self->clock().now(),
-                             "join from " + self->state.broker.client_address().text(),
-                             sentence(why)))
-        log::warn("client-not-joined", self->state.client, " is not in group ", group, ": ",
-                  audit::bounded(sentence(why)));
-      open.finish();
-    });
+  const auto done = [=](const auto&) { open.finish(); };
+  const auto failed = [=](const caf::error& why) {
+    const auto code = cafmq::code_of(why);
+    if (code == errc::already_member && std::is_same_v<Request, join_consumer_group>)
+      doubt_membership(self, group, confirmation_pause);
+    if (code != errc::is_slave && code != errc::already_member // usual; logged by the group
+        && audit::may_warn(self->clock().now(),
+                           "join from " + self->state.broker.client_address().text(),
+                           sentence(why)))
+      log::warn("client-not-joined", self->state.client, " is not in group ", group, ": ",
+                audit::bounded(sentence(why)));
+    open.finish();
+  };
+  const auto& session = self->state;
+  if constexpr (std::is_same_v<Request, join_producer_group>) {
+    const auto& access = session.parts->access;
+    session.broker.join_producers(who, request, access ? access->desk : nullptr, done, failed);
+  } else {
+    session.broker.request(who, std::move(request), done, failed);
+  }
 }
 
 join_consumer_group joining_of(const client_id& client, remoting::heartbeat::consumer& wanted) {

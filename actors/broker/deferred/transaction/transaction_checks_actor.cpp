@@ -11,6 +11,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/trace_context.hpp"
+#include "messages/transaction_checks.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::transactions {
@@ -51,9 +52,11 @@ void learn_open(pointer self, bool all, const std::function<void()>& then) {
 
 // -- questions ------------------------------------------------------------------------------------
 
-/// Open half messages of one producer group, held, with what is written and asked of them.
+/// Open half messages of one producer group and topic, held, with what is written and asked of
+/// them.
 struct questions {
   group_name group;
+  topic_name topic;
   bool is_asked = true;                            ///< false: they only get another place
   std::map<queue_offset, open_transaction> halves; ///< by their places
   std::vector<open_transaction> copied;            ///< those that found room
@@ -166,9 +169,9 @@ void wait_for_producers(pointer self, const questions_ptr& all) {
 }
 
 void ask_group(pointer self, const questions_ptr& all) {
-  check_transactions is_there; // without a question
-  is_there.group = all->group;
-  make_request(self, self->state.parts.broker, caf::infinite, std::move(is_there))
+  using finder = typed_handle<transactions_checked(find_producer)>;
+  make_request(self, caf::actor_cast<finder>(self->state.parts.broker), caf::infinite,
+               find_producer{all->group, all->topic})
     .then(
       [=](const transactions_checked& answer) {
         if (answer.is_asked)
@@ -218,7 +221,7 @@ void ask_due(pointer self) {
     store.tiered_store_file_path.empty()
       ? store.file_reserved_time
       : std::max(store.file_reserved_time, store.tiered_store_file_reserved_time);
-  std::map<group_name, questions_ptr> groups;
+  std::map<std::pair<group_name, topic_name>, questions_ptr> groups;
   const auto due = state.table.take_due(now, looked_at_once);
   if (due.size() == looked_at_once) look_later(self, short_rest);
   for (const auto& half : due) {
@@ -227,10 +230,11 @@ void ask_due(pointer self) {
       park(self, half);
       continue;
     }
-    auto& all = groups[half.producer_group];
+    auto& all = groups[{half.producer_group, half.queue.topic}];
     if (!all) {
       all = std::make_shared<questions>();
       all->group = half.producer_group;
+      all->topic = half.queue.topic;
     }
     all->halves.emplace(state.table.find(half.half).at, half);
   }
