@@ -3,6 +3,9 @@
 
 #include <algorithm>
 #include <doctest/doctest.h>
+#include <fstream>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include "support/cluster.hpp"
 #include "support/places.hpp"
@@ -178,6 +181,32 @@ TEST_CASE_FIXTURE(two_brokers, "cluster show --watch: goes on until Ctrl-C, and 
   CHECK(view.read_until("in/s", 20s));
   view.signal(SIGINT);
   CHECK(view.wait(20s) == 0);
+}
+
+TEST_CASE_FIXTURE(two_brokers, "produce: Ctrl-C is no read error, and sends no part of a line") {
+  const cafmq::test::temporary_directory directory;
+  const auto pipe = directory / "input";
+  REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
+  std::fstream input{pipe};
+  input << "whole\npart" << std::flush;
+  cafmq::test::child_process producer{{"/bin/sh", "-c",
+                                       R"(exec "$0" produce orders --json -n "$1" <"$2")",
+                                       cafmq::test::program, name_servers(), pipe},
+                                      log_of("producer")};
+  REQUIRE(producer.read_line(20s));
+  // The system call that it blocks in, with its arguments: read(0, ...).
+  const auto reads = [&] {
+    std::string call;
+    std::getline(std::ifstream{"/proc/" + std::to_string(producer.pid()) + "/syscall"}, call);
+    return call.starts_with(std::to_string(SYS_read) + " 0x0 ");
+  };
+  for (const auto end = std::chrono::steady_clock::now() + 5s;
+       !reads() && std::chrono::steady_clock::now() < end;) {
+  }
+  producer.signal(SIGINT);
+  CHECK(producer.read_all(20s).empty());
+  CHECK(producer.wait(20s) == 1);
+  CHECK(holds(text_of_log("producer"), "stopped before all messages were sent"));
 }
 
 TEST_CASE_FIXTURE(two_brokers,

@@ -66,13 +66,17 @@ std::optional<message> message_source::next() {
 
 std::optional<std::string> message_source::next_line() {
   std::string line;
-  while (std::getline(*input_, line)) {
+  // The stream takes a failed read of standard input for its end, also within a line.
+  const auto has_failed = [&] {
+    return input_->bad() || (input_ == &std::cin && std::ferror(stdin) != 0);
+  };
+  while (std::getline(*input_, line) && !has_failed()) {
     ++lines_;
     if (options_.keep_line_ends && !input_->eof()) line += '\n';
     if (!line.empty()) return line;
     ++skipped_;
   }
-  if (input_->bad() || (input_ == &std::cin && std::ferror(stdin) != 0))
+  if (has_failed() && errno != EINTR) // which means that the user has stopped the command
     throw std::runtime_error((input_ == &std::cin ? "standard input" : options_.file)
                              + " cannot be read after line " + std::to_string(lines_) + ": "
                              + std::strerror(errno == 0 ? EIO : errno));
