@@ -106,7 +106,8 @@ std::string show_self(page_ground&, const page_request& request) {
 std::string json_of_tiers(const cluster_report& report) {
   std::vector<std::string> tiers;
   for (const auto& one : report.brokers)
-    if (const auto& shown = report.settings_of(one.broker); !tier_in(shown).empty())
+    if (const auto& shown = report.settings_of(one.broker);
+        is_master(one) && !tier_in(shown).empty())
       tiers.push_back(json_line{}
                         .text("brokerName", one.broker.name.value)
                         .text("location", tier_in(shown))

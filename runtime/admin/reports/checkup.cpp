@@ -1,6 +1,7 @@
 #include "runtime/admin/reports/checkup.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <set>
 
@@ -229,9 +230,9 @@ private:
         add(state_of(kind), weight::trouble, start + sentence);
     for (const auto& problem : status->replication.problems)
       add(state::replica_conflict, weight::trouble, start + problem);
-    look_at_store(who, *status);
+    const auto& settings = cluster_.report.settings_of(broker);
+    look_at_store(who, *status, settings);
     if (status->replication.duty == broker_duty::leading) {
-      const auto& settings = cluster_.report.settings_of(broker);
       look_at_permission(broker.name.value, settings);
       look_at_copies(broker.name.value, who, status->replication, settings);
     }
@@ -252,21 +253,36 @@ private:
           "Open it: cafmq config set brokerPermission=6 --broker " + name);
   }
 
-  void look_at_store(const std::string& who, const broker_status& status) {
+  void look_at_store(const std::string& who, const broker_status& status,
+                     const broker_settings& settings) {
     const auto& store = status.store;
     if (!store.accepts_messages && status.replication.duty == broker_duty::leading)
       add(state::sends_refused, weight::trouble,
           who + " is not accepting messages: " + store.refusal);
-    const store_config limits;
+    const store_config defaults;
+    const auto ratio = [&](const std::string& key, std::int32_t percent) {
+      const auto text = setting_in(settings, "store." + key).value_or("");
+      std::from_chars(text.data(), text.data() + text.size(), percent);
+      return percent;
+    };
+    const auto refusing =
+      ratio("diskSpaceWarningLevelRatio", defaults.disk_space_warning_level_ratio);
+    const auto cleaning =
+      ratio("diskSpaceCleanForciblyRatio", defaults.disk_space_clean_forcibly_ratio);
+    const bool deletes_early = store.disk_used_percent >= cleaning
+                               && setting_in(settings, "store.cleanFileForciblyEnable") == "true";
     const auto used =
       "the disk of " + who + " is " + std::to_string(store.disk_used_percent) + " % full";
-    if (store.disk_used_percent >= limits.disk_space_clean_forcibly_ratio)
+    const char* remedy = "Free space, give it a larger disk, or lower store.fileReservedTime.";
+    if (deletes_early)
+      add(state::disk_filling, weight::trouble, used + "; messages are deleted before they expire",
+          remedy);
+    else if (store.disk_used_percent >= std::min(cleaning, refusing))
       add(state::disk_filling, weight::trouble,
-          used + "; messages are deleted before they expire, or refused",
-          "Free space, give it a larger disk, or lower store.fileReservedTime.");
-    else if (store.disk_used_percent >= limits.disk_max_used_space_ratio)
-      add(state::disk_filling, weight::risk, used,
-          "Free space, give it a larger disk, or lower store.fileReservedTime.");
+          used + "; messages are refused above " + std::to_string(refusing) + " %", remedy);
+    else if (store.disk_used_percent
+             >= ratio("diskMaxUsedSpaceRatio", defaults.disk_max_used_space_ratio))
+      add(state::disk_filling, weight::risk, used, remedy);
   }
 
   void look_at_copies(const std::string& name, const std::string& who,

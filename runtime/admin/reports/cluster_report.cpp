@@ -244,10 +244,9 @@ result<cluster_report> look_at(admin& cluster) {
     report.brokers.push_back({brokers[i], std::move(answers[i])});
   }
   for (auto& one : report.brokers) {
-    if (one.status)
-      if (auto found = cluster.findings(one.broker))
-        report.findings[one.broker.address] = *std::move(found);
-    if (!one.status || !is_master(one)) continue;
+    if (!one.status) continue;
+    if (auto found = cluster.findings(one.broker))
+      report.findings[one.broker.address] = *std::move(found);
     if (auto found = cluster.settings(one.broker))
       report.settings[one.broker.address] = *std::move(found);
     else if (found.error().code == errc::request_timeout)

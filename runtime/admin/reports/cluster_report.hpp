@@ -21,7 +21,7 @@ struct cluster_report {
   std::vector<controller_report> controllers{}; ///< none: the masters are fixed
   wall_time_ms asked = 0;                       ///< brokers have answered between these
   wall_time_ms answered = 0;
-  std::map<std::string, broker_settings> settings{}; ///< of the masters, by address
+  std::map<std::string, broker_settings> settings{}; ///< by address
   std::vector<name_server_report> name_servers{};
   std::vector<broker_replicas> replicas{}; ///< as the controllers have recorded them
   /// Of replicas in other processes that have any, by address.

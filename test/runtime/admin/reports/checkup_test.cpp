@@ -44,6 +44,21 @@ bool begins(const std::string& text, const char* beginning) {
 
 TEST_CASE("checkup: a healthy cluster has nothing to say") { CHECK(first_of(healthy()).empty()); }
 
+TEST_CASE("checkup: a disk is judged by the settings of its own replica") {
+  const auto at = [](int percent, std::vector<std::string> settings) {
+    auto cluster = healthy();
+    cluster.report.brokers[1].status->store.disk_used_percent = percent;
+    cluster.report.settings["127.0.0.1:10931"].lines = std::move(settings);
+    return first_of(cluster);
+  };
+  CHECK(at(80, {"store.diskMaxUsedSpaceRatio=82"}).empty());
+  CHECK(begins(at(60, {"store.diskMaxUsedSpaceRatio=50"}), "risk: "));
+  CHECK(begins(at(88, {"store.diskSpaceCleanForciblyRatio=95"}), "risk: "));
+  CHECK(at(70, {"store.diskSpaceWarningLevelRatio=65"}).ends_with("refused above 65 %"));
+  CHECK(at(86, {}).ends_with("refused above 90 %"));
+  CHECK(at(86, {"store.cleanFileForciblyEnable=true"}).ends_with("deleted before they expire"));
+}
+
 TEST_CASE("checkup: each of an operator's usual troubles is found") {
   const auto changed = [](auto change) {
     auto cluster = healthy();
