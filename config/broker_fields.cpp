@@ -23,8 +23,8 @@ void add_broker_names(field_builder<broker_config>& f) {
   f.number("listenPort", &config::listen_port, "", 0, 65'535,
            "The port to listen on; 0 picks a free one.");
   f.text("bindAddress", &config::bind_address,
-         "The address to listen on. An address that other machines can reach needs "
-         "node.trustedNetwork.");
+         "The address to listen on. An address that other machines can reach needs users, "
+         "required certificates for nodes and clients, or node.trustedNetwork.");
   f.number("vipListenPort", &config::vip_listen_port, "", 0, 65'535,
            "A second port, used by older RocketMQ clients. It is opened if it is free and equals "
            "listenPort minus 2, as they expect; 0 turns it off.");
@@ -204,7 +204,7 @@ void add_replication(field_builder<broker_config>& f) {
            "Maximum number of bytes that a slave fetches with one request.");
   f.number("haFetchesInFlight", &config::ha_fetches_in_flight, "", 1, ha_fetches_in_flight_max,
            "Number of fetches that a slave keeps in flight. With more than one, the master sends "
-           "while the slave writes. A master of version 1.0 gets one.");
+           "while the slave writes.");
   f.number("haMaxTimeSlaveNotCatchup", &config::ha_max_time_slave_not_catchup, "ms", 1, day_ms,
            "With controllers: a slave that lags for this time leaves the in-sync replicas, and "
            "cannot become the master until it has caught up.");
