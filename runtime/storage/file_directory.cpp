@@ -85,6 +85,14 @@ public:
     return {static_cast<const std::uint8_t*>(mapped_), static_cast<std::size_t>(size_)};
   }
 
+  void release(std::span<const std::uint8_t> part) const override {
+    // A page fault maps its neighbours too, up to a huge page.
+    constexpr std::size_t huge_page = std::size_t{2} << 20;
+    const auto offset = static_cast<std::size_t>(part.data() - view().data());
+    const auto begin = offset - offset % huge_page;
+    ::madvise(static_cast<char*>(mapped_) + begin, offset + part.size() - begin, MADV_DONTNEED);
+  }
+
   caf::expected<void> sync() override {
     if (::fdatasync(fd_) != 0) return failed("sync", path_, errno);
     return caf::unit;

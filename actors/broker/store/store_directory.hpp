@@ -33,6 +33,8 @@ public:
   /// The whole file for reading in place; stays valid as long as the file object. Pre: `map` has
   /// succeeded.
   virtual std::span<const std::uint8_t> view() const = 0;
+  /// The process no longer holds the pages of this part of `view`, until it reads them again.
+  virtual void release(std::span<const std::uint8_t> /*part*/) const {}
   /// What was written is on the disk when it returns. After an error nobody knows which of it is.
   virtual caf::expected<void> sync() = 0;
   /// Makes all bytes from `at` on zero.

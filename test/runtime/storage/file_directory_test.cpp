@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <doctest/doctest.h>
+#include <fstream>
 
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/memory_directory.hpp"
@@ -40,6 +42,28 @@ void check_place(store_directory& place) {
 }
 
 } // namespace
+
+TEST_CASE("file_directory: released pages leave the process, and can be read again") {
+  test::temporary_directory directory;
+  file_directory on_disk{directory / "store"};
+  const std::vector<std::uint8_t> bytes(std::size_t{16} << 20, 7);
+  const auto file = *on_disk.create("file", std::ssize(bytes));
+  REQUIRE((file->write(0, bytes) && file->map()));
+  const auto mapped_kilobytes = [] {
+    std::ifstream status{"/proc/self/smaps"};
+    std::string word;
+    while (status >> word && !word.ends_with("/store/file")) {
+    }
+    while (status >> word && word != "Rss:") {
+    }
+    return status >> word ? std::stoi(word) : -1;
+  };
+  CHECK(std::ranges::equal(file->view(), bytes));
+  CHECK(mapped_kilobytes() == 16 * 1024);
+  file->release(file->view().subspan(100));
+  CHECK(mapped_kilobytes() == 0);
+  CHECK(std::ranges::equal(file->view(), bytes));
+}
 
 TEST_CASE("file_directory, memory_directory: files, folders and small files alike") {
   test::temporary_directory directory;

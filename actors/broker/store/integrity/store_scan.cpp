@@ -14,6 +14,20 @@
 
 namespace cafmq {
 
+namespace {
+
+/// Otherwise the resident memory of an idle broker would grow to the size of its log.
+void release(const segmented_log& log, log_position from, log_position to) {
+  while (from < to) {
+    const auto [bytes, file] = log.read(from);
+    if (bytes.empty()) return;
+    file->release(bytes.first(std::min(bytes.size(), static_cast<std::size_t>(to - from))));
+    from = from + std::ssize(bytes);
+  }
+}
+
+} // namespace
+
 store_scan::store_scan(std::shared_ptr<store_contents> contents)
     : contents_(std::move(contents)), end_{contents_->log_end.load()}, keys_(contents_->index) {
   contents_->integrity->truncated_to = INT64_MAX;
@@ -44,6 +58,7 @@ void store_scan::scan_retained_file() {
   const auto& file = **found;
   repair_retained_index(*contents_, file.begin(), file.end());
   verify_retained(*contents_, file.begin(), file.end());
+  file.release();
   budget_ -= file.bytes();
   next_ = file.end();
 }
@@ -64,8 +79,10 @@ void store_scan::scan_log() {
     budget_ -= record.size;
     return true;
   };
+  const auto from = std::max(next_, contents_->log.read_begin());
   next_ = for_each_logged(*contents_, next_, end_, body_check::crc, visit,
                           [&](const log_gap& gap) { gaps_.push_back(gap); });
+  release(contents_->log, from, next_);
   if (next_ >= end_) phase_ = phase::key_slots;
 }
 

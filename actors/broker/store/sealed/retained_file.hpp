@@ -69,6 +69,9 @@ public:
   /// How many positions `find` would append.
   std::int64_t count_keys(std::int32_t hash) const;
 
+  /// As `store_file::release`, for the whole file.
+  void release() const { file_->release(file_->view()); }
+
 private:
   bool read_index();
 
