@@ -295,7 +295,10 @@ class Checks:
         self.cluster.await_log(closed)
         self.cluster.nodes["proxy"].send_signal(signal.SIGCONT)
         end = time.monotonic() + 60
-        while self.ask(self.remoting(REMOTE_PROXY), 30, pull)["code"] != 0:
+        while True:
+            with contextlib.suppress(ConnectionError):  # it lets its clients go while it is cut off
+                if self.ask(self.remoting(REMOTE_PROXY), 30, pull)["code"] == 0:
+                    break
             expect(time.monotonic() < end, "the broker has not reconnected to the proxy")
             time.sleep(0.2)
 
