@@ -246,7 +246,7 @@ std::string missing_quorum(const controller_state& state) {
 
 std::string why_no_member(const controller_state& state) {
   return "controller " + std::to_string(state.config.controller_id)
-         + (state.generation.number == 0 ? " waits for cafmq cluster controller add"
+         + (state.generation.number == 0 ? " waits for cafmq cluster controller add or replace"
                                          : " was removed from the controllers, and can be stopped");
 }
 

@@ -276,7 +276,16 @@ controller_set change_controller_set(const cluster_questions& cluster,
   }
   const auto before = wanted;
   wanted = after_change(before, added, removed);
-  if (wanted == before) return *now;
+  if (wanted == before) { // a repeated command, or one with its addresses swapped
+    if (!removed.empty())
+      for (const auto& one : controllers(cluster, added))
+        if (!one.status)
+          refuse(
+            errc::invalid_parameter,
+            "nothing was changed: " + one.address
+              + " is a controller already, and does not respond; to replace it, name it first");
+    return *now;
+  }
   const auto kept = std::ranges::count_if(
     before, [&](const auto& one) { return std::ranges::count(wanted, one) > 0; });
   if (!removed.empty() && kept == std::ssize(before))

@@ -157,10 +157,12 @@ caf::error check_type(const topic_config& topic, const send_batch& batch) {
         refused = make_error(errc::message_illegal, sentence(why));
       return;
     }
-    refused = make_error(errc::message_illegal,
-                         "topic " + topic.topic.value + " takes messages of type "
-                           + std::string{name_of(wanted)} + ", not " + std::string{name_of(type)}
-                           + "; use another topic, or change its type");
+    refused =
+      make_error(errc::message_illegal,
+                 "topic " + topic.topic.value + " takes messages of type "
+                   + std::string{name_of(wanted)} + ", not " + std::string{name_of(type)}
+                   + (wanted == message_type::fifo ? "; give each message a message group"
+                                                   : "; use another topic, or change its type"));
   });
   return refused;
 }

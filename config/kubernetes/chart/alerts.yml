@@ -115,7 +115,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "group {{ $labels.consumer_group }} has new dead letters"
-          way_out: "Find the cause, then resend them: cafmq dead-letter show NAME."
+          way_out: "Find the cause, then resend them: cafmq dead-letter list NAME."
       - alert: CafmqNoBroker
         expr: cafmq_unhealthy{state="no_broker"} == 1
         for: 2m

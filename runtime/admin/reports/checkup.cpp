@@ -192,7 +192,8 @@ private:
     for (const auto& [address, status] : cluster_.report.controllers) {
       if (!status)
         add(state::controller_down, weight::trouble,
-            "The controller at " + address + " does not respond. Restart it.");
+            "The controller at " + address + " does not respond. Restart it.",
+            "If it is lost: cafmq cluster controller replace " + address + " NEW");
       else
         for (const auto& problem : status->problems)
           add(state::controller_problem, weight::trouble,
@@ -209,7 +210,7 @@ private:
       if (waiting > 0)
         add(state::dead_letters, weight::risk,
             "group " + group.value + " has " + grouped(waiting) + " dead letters",
-            "Find the cause, then resend them: cafmq dead-letter show " + group.value, group.value);
+            "Find the cause, then resend them: cafmq dead-letter list " + group.value, group.value);
   }
 
   void look_at_replica(const broker_report& one) {

@@ -129,7 +129,7 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
     found.push_back({counted(group.stuck_queues, "queue", " stuck", "s stuck"),
                      counted(group.stuck_queues, "queue", " is", "s are")
                        + " stuck: messages are waiting, and none was consumed for a minute; check "
-                         "the owner's log"});
+                         "the consumers' logs"});
   else if (group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms)
     found.push_back({"late", "the group is consuming, but messages wait for more than a minute; "
                              "add members, or make them faster"});

@@ -56,7 +56,7 @@ std::string text_of(const message_mark& mark) {
     case message_state::comes_again:
       return "has failed " + times(mark.failures) + "; it will be redelivered";
     case message_state::given_up:
-      return "moved it to the dead-letter topic: cafmq dead-letter show " + mark.group.value;
+      return "moved it to the dead-letter topic: cafmq dead-letter list " + mark.group.value;
     case message_state::filtered: return "does not get it: its subscription excludes it";
     case message_state::other_lane: return "does not get it: it went to another lane";
     case message_state::passed:
