@@ -9,6 +9,7 @@
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/integrity/store_scan.hpp"
 #include "actors/broker/store/small_files.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/record_checksum.hpp"
 #include "messages/codec/text_checksum.hpp"
 #include "messages/transactions.hpp"
@@ -172,7 +173,7 @@ caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_
     const auto size =
       stamp_record(rest, {batch.queue, queue->next, position, time, host_.address, host_.port});
     const auto stamped = check_record(rest);
-    write_checksum(rest, stamped.record);
+    if (!planted(bug::trust_torn_tail)) write_checksum(rest, stamped.record);
     const auto entered = burst_.add(stamped.record);
     if (entered.is_refused() && !batch.was_accepted) { // else it has waited already
       auto why = entered.refusal();
