@@ -245,15 +245,24 @@ caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
 std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
                                                  const broker_name& name) {
   const bool is_registered = std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;
+  constexpr std::chrono::milliseconds forget_patience{3'000};
   for (const auto& one : controllers(cluster, controllers_of_brokers(cluster))) {
     if (!one.status || one.status->leader != one.status->id
         || std::ranges::count(one.status->reigns, name, &reign::broker) == 0)
       continue;
     const auto stopped = removable_replica(cluster, one.address, name);
     if (is_registered && !stopped) break;
-    const auto leader = leader_of(cluster, {one.address}).handle;
-    auto last =
-      cluster.ask<reign>(caf::actor_cast<controller_set_handle>(leader), forget_reign{name});
+    const auto ask = [&] {
+      const auto leader = leader_of(cluster, {one.address}).handle;
+      return cluster.ask<reign>(caf::actor_cast<controller_set_handle>(leader), forget_reign{name});
+    };
+    // For one lease, a new leader cannot tell whether a replica runs.
+    const auto deadline = std::chrono::steady_clock::now() + forget_patience;
+    auto last = ask();
+    for (; !last && code_of(last.error()) == errc::invalid_parameter
+           && std::chrono::steady_clock::now() < deadline;
+         last = ask())
+      std::this_thread::sleep_for(forget_patience / 10);
     if (!last) refuse(last.error());
     return is_registered ? stopped->address : last->address;
   }
