@@ -70,6 +70,14 @@ void announce_generation(controller_pointer self) {
       post(self, one.address, write_generation(state.generation));
 }
 
+/// Followers exchange nothing, and without a link they would lose the first round of an election.
+void keep_links(controller_pointer self) {
+  auto& state = self->state;
+  for (const auto& one : state.generation.members)
+    if (one.id != state.config.controller_id && !state.peers[one.address].handle)
+      dial(self, one.address);
+}
+
 void post_tally(controller_pointer self, const std::string& address, std::uint64_t count) {
   post(self, address, write_packet({self->state.generation.number, write_tally(count)}));
 }
@@ -294,6 +302,7 @@ void begin_next_generation(controller_pointer self) {
 void tick_generation(controller_pointer self) {
   auto& state = self->state;
   announce_generation(self);
+  if (state.node) keep_links(self);
   if (state.node) state.node->tick(raft_now(self));
   campaign(self);
   compare_tallies(self);
