@@ -367,6 +367,8 @@ void simulated_cluster::stop(const std::string& name) {
       return true;
     });
   }
+  if (const auto* controller = std::get_if<controller_machine>(&one.role))
+    system.kill(controller->handle, caf::exit_reason::user_shutdown);
   stop_grpc(one);
   kill(name); // what would end with a real process
 }

@@ -132,6 +132,19 @@ TEST_CASE("controller: what was agreed on outlives the leading controller, and a
   CHECK(stage.now() == before);
 }
 
+TEST_CASE("controller: a leader that is stopped has a successor before any election timeout") {
+  controller_stage stage;
+  stage.leading();
+  for (int round = 0; round < 4; ++round) {
+    stage.run(2s);
+    const auto former = stage.leader();
+    stage.cluster.stop(former);
+    stage.cluster.system.advance(controller_config{}.election_timeout / 10);
+    REQUIRE_FALSE(stage.leader().empty());
+    REQUIRE_FALSE(stage.cluster.start(former));
+  }
+}
+
 TEST_CASE("controller: a silent master is replaced when its lease is out") {
   controller_stage stage;
   stage.leading();
