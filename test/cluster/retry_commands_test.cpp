@@ -79,6 +79,12 @@ TEST_CASE("C7, C8 retries: a failed message outlives its broker's death, and is 
   CHECK(lines_of(seen).back() == "uglybad");
   CHECK(nodes.ask({"dead-letter", "list", "billing"}).empty());
   CHECK(nodes.ask({"dead-letter", "list", "billing", "--all"}).size() == 2);
+  CHECK(nodes.text_of_log("commands").find("no consumer group") == std::string::npos);
+  for (const std::string verb : {"list", "export", "resend"}) {
+    nodes.ask({"dead-letter", verb, "mistyped-" + verb});
+    CHECK(nodes.text_of_log("commands").find("there is no consumer group mistyped-" + verb)
+          != std::string::npos);
+  }
   nodes.ask({"group", "delete", "billing"});
   CHECK(nodes.ask({"dead-letter", "list"}).empty());
 }

@@ -1,10 +1,12 @@
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <memory>
 #include <optional>
 
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/format/message_text.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -33,9 +35,20 @@ exit_code list_groups(const letter_options& options) {
   return end_with(found.unreachable, "dead letters there are not counted");
 }
 
+/// It is no error, because scripts wait for the dead letters of a group that is just starting.
+void warn_of_unknown_group(admin& cluster, const std::string& name) {
+  if (const auto group = cluster.describe_group({name});
+      !group && group.error().code == errc::group_not_exist)
+    std::fprintf(stderr, "cafmq: there is no consumer group %s; see cafmq group list\n",
+                 printable_line(name).c_str());
+}
+
 std::vector<received_message> letters_of(const letter_options& options, std::int64_t count_max) {
-  return value_or_fail(open_admin(options).dead_letters(
-    {options.group}, options.count.value_or(count_max), options.all));
+  auto cluster = open_admin(options);
+  auto letters = value_or_fail(
+    cluster.dead_letters({options.group}, options.count.value_or(count_max), options.all));
+  if (letters.empty()) warn_of_unknown_group(cluster, options.group);
+  return letters;
 }
 
 std::string origin_of(const received_message& letter) {
@@ -98,6 +111,7 @@ exit_code resend_letters(const letter_options& options) {
   auto cluster = open_admin(options);
   const auto sent =
     value_or_fail(cluster.resend_dead_letters({options.group}, options.count.value_or(INT64_MAX)));
+  if (sent == 0) warn_of_unknown_group(cluster, options.group);
   if (options.json)
     print(json_line{}.text("group", options.group).number("resent", sent).str() + "\n");
   else
