@@ -167,8 +167,10 @@ void queue_consumer::correct(const pulled_messages& pulled, time_point now, cons
   else
     out.push_back(log::line_of(log::level::warn, "offset-corrected", queue_,
                                ": consuming resumes at offset ", next.offset, " instead of ",
-                               messages_.next().value, ", because the queue now ",
-                               next.offset < messages_.next() ? "ends" : "begins", " there"));
+                               messages_.next().value,
+                               next.offset < messages_.next()
+                                 ? ", because the queue ends there or the broker moved the group"
+                                 : ", because the queue now begins there"));
   if (is_other_life || next.offset < messages_.next()) {
     commits_ = {};
     return restart(next, is_same_topic ? unfinished::repeat : unfinished::skip, now, out);
