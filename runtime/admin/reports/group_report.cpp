@@ -76,7 +76,9 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
 }
 
 std::string member_table(const consumer_group& group) {
-  if (group.members.empty()) return "no members\n";
+  if (group.members.empty()) // brokers only count producers
+    return group.summary.members == 0 ? "no members\n"
+                                      : counted(group.summary.members, "member", "\n", "s\n");
   const bool differ = group.summary.subscription_sets > 1;
   text_table table{{"member", "heard", "queues", differ ? "subscribes to" : ""}};
   for (const auto& [client, member] : group.members)

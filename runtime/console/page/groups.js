@@ -213,7 +213,7 @@ const members = (one) =>
       {title: 'Subscribes to', is: 'wide', cell: ({subscriptions}) => subscriptions},
     ],
     nothing: empty(
-      'It has no members.',
+      one.memberCount > 0 ? `It has ${counted(one.memberCount, 'member')}.` : 'It has no members.',
       one.kind === 'consumers' && [
         'Start its program. To try it: ',
         h('code', null, `cafmq consume TOPIC --group ${one.group}`),

@@ -105,6 +105,15 @@ TEST_CASE("group_report: a group says what is wrong before anything else") {
   CHECK(text.find("stuck for 2 min") != std::string::npos);
 }
 
+TEST_CASE("group_report: a producer group has members, although no broker names them") {
+  consumer_group group;
+  group.summary = named("shop");
+  group.summary.consumers = false;
+  CHECK(group_report(group, now).find("\n2 members\n") != std::string::npos);
+  group.summary.members = 0;
+  CHECK(group_report(group, now).find("\nno members\n") != std::string::npos);
+}
+
 TEST_CASE("group_rates: they count queue by queue, so that a broker that goes changes no rate") {
   group_rates rates;
   const rate_history::time_point start{1h};
