@@ -46,7 +46,8 @@ void add_broker_behavior(field_builder<broker_config>& f) {
            "Number of queues of an automatically created topic.");
   f.number("channelExpiredTimeout", &config::channel_expired_timeout, "ms", 1, day_ms,
            "A client that is silent for this time is removed from its groups. A client whose "
-           "process exits is removed at once.");
+           "process exits is removed at once. It must exceed the clients' heartbeat interval, "
+           "which is 30 s by default.");
   f.number("scanNotActiveChannelInterval", &config::scan_not_active_channel_interval, "ms", 1,
            day_ms, "How often the broker looks for silent clients.");
   f.number("flushConsumerOffsetInterval", &config::flush_consumer_offset_interval, "ms", 1, day_ms,

@@ -141,7 +141,9 @@ void add_dead_letter_commands(CLI::App& app, action& chosen) {
     command->add_flag("--all", options->all, "Include those that were already resent");
   };
   const auto add_count = [&](CLI::App* command) {
-    command->add_option("--count", options->count, "Maximum number of dead letters, oldest first")
+    command
+      ->add_option("--count", options->count,
+                   "Maximum number of dead letters, broker by broker and oldest first")
       ->check(above_zero);
   };
   auto* list =
