@@ -228,8 +228,9 @@ public:
                                   [&] { return local(outcome.msg_id); });
     if (trace_) trace_->ended(m, outcome);
     if (outcome.state != transaction_state::unknown)
-      transactions_->put(
-        {outcome.queue.broker, {outcome.msg_id, {sent->queue_offset()}, outcome.state}});
+      transactions_->put({.broker = outcome.queue.broker,
+                          .decision = {outcome.msg_id, {sent->queue_offset()}, outcome.state},
+                          .is_confirmed = sent->status() == send_status::send_ok});
     return outcome;
   }
 

@@ -20,6 +20,11 @@ void producer_state::transmit(transaction_endings::request& request) {
       });
 }
 
+void producer_state::accept_ending(transaction_ending ending) {
+  if (!ending.is_confirmed) ending.master = sends->brokers()[ending.broker];
+  endings->accept(std::move(ending), now());
+}
+
 caf::result<transaction_ended> producer_state::end(const end_transaction& wanted) {
   auto promise = self->make_response_promise<transaction_ended>();
   const auto& half = wanted.half;
@@ -29,7 +34,10 @@ caf::result<transaction_ended> producer_state::end(const end_transaction& wanted
     else
       promise.deliver(outcome.error());
   };
-  endings->accept({half.queue.broker, {half.msg_id, half.offset, wanted.state}, done}, now());
+  accept_ending({.broker = half.queue.broker,
+                 .decision = {half.msg_id, half.offset, wanted.state},
+                 .done = done,
+                 .is_confirmed = half.status == send_status::send_ok});
   pump_soon();
   return promise;
 }

@@ -102,7 +102,7 @@ struct producer_state {
     for (auto& run : parts->outbox.take())
       accept(std::move(run));
     for (auto& ending : parts->transactions.take())
-      endings->accept(std::move(ending), now());
+      accept_ending(std::move(ending));
     pump();
   }
 
@@ -203,6 +203,7 @@ struct producer_state {
 
   // -- transactions and requests: producer_answers_actor.cpp ------------------------------------
   void transmit(transaction_endings::request& request);
+  void accept_ending(transaction_ending ending);
   caf::result<transaction_ended> end(const end_transaction& wanted);
   void begin_to_answer(const answer_checks& from);
   void check(const check_transactions& request);

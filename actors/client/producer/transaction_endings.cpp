@@ -58,10 +58,17 @@ transaction_endings::take_requests(const std::map<broker_name, broker_handle>& l
     const auto end = lane.waiting.begin() + static_cast<std::ptrdiff_t>(count);
     request one{++last_number_, link->second, {group_, {}}};
     for (auto next = lane.waiting.begin(); next != end; ++next) {
+      if (!next->is_confirmed && next->master != link->second) {
+        finish(*next, make_error(errc::request_timeout,
+                                 "the master has changed; if the new one has the half message, it "
+                                 "will send a transaction check"));
+        continue;
+      }
       one.content.decisions.push_back(next->decision);
       lane.under_way.push_back(std::move(*next));
     }
     lane.waiting.erase(lane.waiting.begin(), end);
+    if (lane.under_way.empty()) continue;
     lane.number = one.number;
     lane.asked = link->second;
     requests.push_back(std::move(one));

@@ -20,6 +20,10 @@ struct transaction_ending {
   transaction_decision decision;
   completion done{};                                ///< empty: nobody wants to know
   std::chrono::steady_clock::time_point deadline{}; ///< set when it is accepted
+  /// False if its receipt was not SEND_OK. The next master may then lack the half message, and give
+  /// its offset to another one with the same id, so only the present master may get the decision.
+  bool is_confirmed = true;
+  broker_handle master{}; ///< set for an unconfirmed one before it is accepted
 };
 
 /// What a broker asks a program.

@@ -95,5 +95,27 @@ TEST_CASE_FIXTURE(fixture, "transaction_endings: a late answer changes nothing a
   CHECK(endings.idle());
 }
 
+TEST_CASE_FIXTURE(fixture, "transaction_endings: an unconfirmed half is ended only at its master") {
+  endings.accept({.broker = {"broker-a"},
+                  .decision = {"unconfirmed", {2}, transaction_state::rollback},
+                  .is_confirmed = false,
+                  .master = links.begin()->second},
+                 now);
+  end("confirmed");
+  const auto repeat = [&](const std::vector<transaction_endings::request>& lost) {
+    endings.failed(lost.at(0).number);
+    endings.tick(now);
+    return endings.take_requests(links);
+  };
+  auto requests = repeat(endings.take_requests(links));
+  CHECK(requests.at(0).content.decisions.size() == 2);
+  links.begin()->second = system.spawn_probe().as<broker_handle>();
+  requests = repeat(requests);
+  REQUIRE(requests.at(0).content.decisions.size() == 1);
+  CHECK(requests[0].content.decisions[0].unique_key == "confirmed");
+  endings.answered(requests[0].number, {{transaction_end::committed}});
+  CHECK(endings.idle());
+}
+
 } // namespace
 } // namespace cafmq::transaction_endings_test
