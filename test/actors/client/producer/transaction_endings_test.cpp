@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(fixture, "transaction_endings: a late answer changes nothing a
   CHECK(endings.idle());
 }
 
-TEST_CASE_FIXTURE(fixture, "transaction_endings: an unconfirmed half is ended only at its master") {
+TEST_CASE_FIXTURE(fixture, "X5 transaction_endings: only its master ends an unconfirmed half") {
   endings.accept({.broker = {"broker-a"},
                   .decision = {"unconfirmed", {2}, transaction_state::rollback},
                   .is_confirmed = false,
