@@ -26,6 +26,9 @@ set(small_folders "actors/client|actors/gateway|actors/broker/(deferred|message_
 # By default GCC spends an eighth of its time on collecting garbage. With this a job still takes less than 2 GB.
 target_compile_options(cafmq_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
+# Assertions name their file. With its absolute path, the compiler cache would not serve a second checkout.
+target_compile_options(cafmq_warnings INTERFACE "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
+
 # The files of a folder are compiled together: they read the same headers and instantiate the same templates. Actors are a group
 # of their own, so that a change of the logic is quick to test.
 function(cafmq_compile_together target)
@@ -35,6 +38,8 @@ function(cafmq_compile_together target)
     get_filename_component(folder "${path}" DIRECTORY)
     if(folder MATCHES "/gateway/grpc$")
       # It stays apart, so that no other unit reads the headers of protobuf.
+    elseif(folder MATCHES "^runtime/cli/(scenario|local_cluster|deployment)$")
+      set(folder runtime/cli/clusters) # only these commands read the headers of the simulator
     elseif(folder MATCHES "^(${whole_trees})/" AND NOT folder STREQUAL runtime/cli/terminal) # tests link that without main()
       set(folder ${CMAKE_MATCH_1})
     elseif(NOT path MATCHES "_actor.cpp$" AND folder MATCHES "^(${small_folders})")
