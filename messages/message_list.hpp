@@ -317,7 +317,8 @@ CAFMQ_MESSAGES(CAFMQ_DECLARE)
 #undef CAFMQ_DECLARE
 
 #define CAFMQ_TYPE_ID(name) CAF_ADD_TYPE_ID(cafmq, (cafmq::name))
-CAF_BEGIN_TYPE_ID_BLOCK(cafmq, caf::first_custom_type_id)
+// Far above caf::first_custom_type_id, where the types of an application begin.
+CAF_BEGIN_TYPE_ID_BLOCK(cafmq, 47'000)
 CAFMQ_MESSAGES(CAFMQ_TYPE_ID)
 CAF_END_TYPE_ID_BLOCK(cafmq)
 #undef CAFMQ_TYPE_ID

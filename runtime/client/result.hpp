@@ -12,6 +12,8 @@ namespace cafmq {
 struct failure {
   errc code = errc::none;
   std::string sentence;
+
+  const std::string& message() const { return sentence; }
 };
 
 /// A value, or why there is none.
@@ -40,10 +42,10 @@ public:
 
   /// errc::none when there is a value.
   errc code() const { return has_value() ? errc::none : std::get<1>(content_).code; }
-  /// Empty when there is a value.
-  std::string sentence() const {
-    return has_value() ? std::string{} : std::get<1>(content_).sentence;
-  }
+  /// The error message. Empty when there is a value.
+  std::string message() const { return has_value() ? std::string{} : error().message(); }
+  /// The same as message().
+  std::string sentence() const { return message(); }
   /// Pre: it holds no value.
   const failure& error() const { return std::get<1>(content_); }
 
