@@ -55,6 +55,8 @@ enum class bug : std::uint8_t {
   drain_static_topic,      ///< the drain of a broker with a static topic is accepted
   keep_tier_garbage,       ///< objects that no catalog lists stay in the bucket
   commit_beyond_end,       ///< a group keeps an offset that lies behind the end of its queue
+  take_over_incomplete,    ///< in a planned move, a learner takes over before it has the whole log
+  keep_overruled_site,     ///< a site stays active although the other one was forced to take over
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

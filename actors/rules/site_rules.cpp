@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "config/planted_bug.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -163,12 +165,14 @@ std::vector<std::int64_t> still_electable(const site_replica& former,
 }
 
 site_step next_step(const site_replica& self, const site_view& sites, bool has_copied) {
+  if (self.role.is_active && planted(bug::keep_overruled_site)) return {};
   if (auto step = step_from_peers(self, sites); step.what != site_step::kind::stay) return step;
   const auto newest = newest_move_in(sites);
   if (!self.role.is_active) {
     const auto* former = handover_in(sites.other, self.broker, self.role.generation);
-    const bool is_complete = former != nullptr && has_copied
-                             && self.log_end >= former->role.handover.log_end
+    const bool is_complete = former != nullptr
+                             && ((has_copied && self.log_end >= former->role.handover.log_end)
+                                 || planted(bug::take_over_incomplete))
                              && still_electable(*former, sites.other).empty();
     if (!is_complete) return renewed_handover(self, sites);
     return {site_step::kind::take_over, {former->role.generation, true}};
