@@ -3,9 +3,12 @@
 #include <exception>
 #include <string>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq {
 
 void make_safe(caf::scheduled_actor* self) {
+  if (self->getf(caf::abstract_actor::is_detached_flag)) name_this_thread(self->name());
   self->set_default_handler(
     [](caf::scheduled_actor* who, caf::message_view& what) -> caf::result<caf::message> {
       log::warn("unknown-request-ignored", who->name(), " dropped a message of an unknown type");

@@ -6,6 +6,8 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq::program {
 
 sigset_t stop_signals() {
@@ -55,6 +57,7 @@ void stop_signal::wake() {
 }
 
 void stop_signal::run() {
+  name_this_thread("signals");
   pollfd entries[] = {{signals_, POLLIN, 0}, {end_, POLLIN, 0}};
   while (true) {
     if (::poll(entries, 2, -1) < 0) continue;

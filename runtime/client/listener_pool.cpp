@@ -6,6 +6,7 @@
 
 #include "actors/client/consumer/batch_sizing.hpp"
 #include "actors/support/log_redirection.hpp"
+#include "actors/support/thread_name.hpp"
 #include "messages/batch_messages.hpp"
 
 namespace cafmq {
@@ -254,6 +255,7 @@ bool listener_pool::await_work(std::unique_lock<std::mutex>& lock) {
 }
 
 void listener_pool::run(call_desk& mine) {
+  name_this_thread("cafmq.listener");
   log::redirection lines{options_.log};
   std::vector<received_message> scratch;
   std::unique_lock lock{mutex_};

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/support/thread_name.hpp"
 #include "runtime/format/printable.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -71,6 +72,7 @@ struct news_delivery::post : std::enable_shared_from_this<post> {
   }
 
   void run() {
+    name_this_thread("cafmq.events");
     std::unique_lock lock{mutex};
     while (true) {
       changed.wait(lock, [this] { return is_finished || !waiting.empty(); });

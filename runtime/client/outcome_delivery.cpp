@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "actors/support/log_redirection.hpp"
+#include "actors/support/thread_name.hpp"
 
 namespace cafmq {
 
@@ -89,6 +90,7 @@ void outcome_delivery::run_turn(turn& what, outbox& sends) {
 }
 
 void outcome_delivery::run_turns(const std::shared_ptr<post>& from) {
+  name_this_thread("cafmq.callback");
   log::redirection lines{from->log};
   std::unique_lock lock{from->mutex};
   for (;;) {

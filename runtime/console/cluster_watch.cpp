@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/support/thread_name.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::web {
@@ -61,6 +62,7 @@ void cluster_watch::count_dead_letters() {
 }
 
 void cluster_watch::run() {
+  name_this_thread("console.poll");
   std::unique_lock lock{mutex_};
   while (!ends_) {
     lock.unlock();

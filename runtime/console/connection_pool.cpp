@@ -6,6 +6,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq::web {
 
 namespace {
@@ -55,6 +57,7 @@ void connection_pool::add(int socket, std::function<void()> serve) {
   auto& added = connections_.emplace_back(connection{socket, std::chrono::steady_clock::now()});
   try {
     added.thread = std::thread{[this, &added, work = std::move(serve)] {
+      name_this_thread("console.http");
       work();
       const std::lock_guard closing{mutex_}; // else `close_idle` could shut down a reused number
       ::shutdown(added.socket, SHUT_RDWR);

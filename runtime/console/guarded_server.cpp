@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/support/thread_name.hpp"
 #include "config/config_check.hpp"
 #include "runtime/console/connection_pool.hpp"
 #include "runtime/net/tls_session.hpp"
@@ -196,6 +197,7 @@ void guarded_server::end() {
 
 /// The library's own loop gives up after some errors, and cannot close idle connections.
 void guarded_server::accept_connections() {
+  name_this_thread("console.accept");
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   connection_pool pool{connection_pool::size_for(files.rlim_max)}; // a node raises its soft limit

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/support/log.hpp"
+#include "actors/support/thread_name.hpp"
 #include "runtime/net/shared_port.hpp"
 
 namespace cafmq {
@@ -55,6 +56,7 @@ void link_verifier::stop() {
 }
 
 void link_verifier::run() {
+  name_this_thread("link_verifier");
   constexpr int tick_ms = 1'000;
   std::vector<pollfd> sockets;
   while (take_arrivals()) {

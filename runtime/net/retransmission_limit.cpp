@@ -11,6 +11,8 @@
 #include <sys/socket.h>
 #include <thread>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -96,6 +98,7 @@ private:
   }
 
   void run() {
+    name_this_thread("retransmission");
     std::unique_lock lock{mutex_};
     while (!stopping_.wait_for(lock, pacer_period, [this] { return is_stopping_; }))
       for (auto& [socket, known] : sockets_)

@@ -4,8 +4,8 @@
 #include <caf/logger.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <limits>
-#include <pthread.h>
 
+#include "actors/support/thread_name.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
@@ -57,7 +57,7 @@ log_host::clock::duration log_host::flush_time() const {
 }
 
 void log_host::run() {
-  pthread_setname_np(pthread_self(), "cafmq.log");
+  name_this_thread("cafmq.log");
   const visit here;
   caf::logger::set_current_actor_system(system_);
   for (auto seen = news_.load();; news_.wait(seen)) {

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "actors/support/log_redirection.hpp"
+#include "actors/support/thread_name.hpp"
 #include "messages/register_messages.hpp"
 #include "runtime/system/event_loop.hpp"
 #include "runtime/system/resource_limits.hpp"
@@ -101,6 +102,14 @@ private:
   std::shared_ptr<const log::sink> target_;
 };
 
+/// A new thread would inherit the name of its creator. Loops and detached actors rename theirs.
+class naming_hook : public caf::thread_hook {
+public:
+  void init(caf::actor_system&) override {}
+  void thread_started() override { name_this_thread("caf.worker"); }
+  void thread_terminates() override {}
+};
+
 /// A restarted process must not reuse the actor ids of its former life, or it receives messages
 /// that were meant for that. Costs 3 ns an id.
 void skip_actor_ids(caf::actor_system& system, std::uint32_t count) {
@@ -157,6 +166,7 @@ owned_actor_system make_actor_system(const actor_system_options& options) {
     config->set("middleman.heartbeat-interval", caf::timespan{options.connection_timeout / 3});
     config->set("middleman.connection-timeout", caf::timespan{options.connection_timeout});
   }
+  config->add_thread_hook<naming_hook>();
   if (options.log) config->add_thread_hook<log_hook>(options.log);
   owned_actor_system system{std::move(config)};
   constexpr std::uint32_t skipped_ids_max = 1u << 18;

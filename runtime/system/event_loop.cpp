@@ -86,6 +86,7 @@ void event_loop::run() {
 
 /// The life of each of the loop's threads.
 void event_loop::work() {
+  // Spare threads take turns with the first, so profiles must add them up under one name.
   pthread_setname_np(pthread_self(), name_.c_str());
   loop_of_thread = this;
   while (await_vacancy())

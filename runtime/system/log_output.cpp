@@ -10,6 +10,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -58,6 +60,7 @@ struct log_output::shared {
   loss_notice notice;
 
   void run() {
+    name_this_thread("log_output");
     std::unique_lock lock{mutex};
     for (;;) {
       queued.wait(lock, [this] { return ends || !lines.empty(); });

@@ -1,6 +1,7 @@
 #include "runtime/system/resource_limits.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <malloc.h>
 #include <pthread.h>
@@ -93,6 +94,8 @@ std::int64_t usable_memory_bytes() {
 }
 
 unsigned usable_cores() {
+  if (const char* text = std::getenv("CAFMQ_TEST_CORES"))
+    return static_cast<unsigned>(std::clamp(std::atoi(text), 1, 256));
   cpu_set_t allowed;
   const std::int64_t cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
                                ? CPU_COUNT(&allowed)

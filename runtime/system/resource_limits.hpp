@@ -28,6 +28,7 @@ std::int64_t usable_memory_bytes();
 void fit_allocator_to_data_limit();
 
 /// The cores that this process may run on, or its CPU quota if that is lower. At least 1.
+/// Tests set CAFMQ_TEST_CORES, to run the threads of another machine.
 unsigned usable_cores();
 
 } // namespace cafmq

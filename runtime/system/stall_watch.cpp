@@ -2,11 +2,12 @@
 
 #include <cerrno>
 #include <cstdint>
-#include <pthread.h>
 #include <sys/timerfd.h>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
+
+#include "actors/support/thread_name.hpp"
 
 namespace cafmq {
 
@@ -76,7 +77,7 @@ void stall_watch::await_timer() const {
 }
 
 void stall_watch::run(const std::function<bool()>& check) {
-  pthread_setname_np(pthread_self(), "cafmq.stalls");
+  name_this_thread("cafmq.stalls");
   for (;;) {
     await_timer();
     const std::lock_guard lock{mutex_};

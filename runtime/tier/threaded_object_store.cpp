@@ -7,6 +7,8 @@
 #include <thread>
 #include <utility>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq {
 
 class threaded_object_store::pool : public std::enable_shared_from_this<pool> {
@@ -62,6 +64,7 @@ private:
   }
 
   void work() {
+    name_this_thread("tier");
     for (std::unique_lock lock{mutex_};;) {
       has_work_.wait(lock, [this] { return is_stopped_ || !waiting_.empty(); });
       if (is_stopped_) return;

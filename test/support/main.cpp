@@ -1,4 +1,5 @@
 #define DOCTEST_CONFIG_IMPLEMENT
+#include <cstdlib>
 #include <doctest/doctest.h>
 #include <iostream>
 
@@ -16,7 +17,8 @@ void cafmq::test::skip(std::string_view why) {
 }
 
 int main(int count, char** arguments) {
-  constexpr int skipped = 77; // SKIP_RETURN_CODE in CMakeLists.txt
+  constexpr int skipped = 77;           // SKIP_RETURN_CODE in CMakeLists.txt
+  ::setenv("CAFMQ_TEST_CORES", "8", 0); // the threads of a production machine, unless it is set
   const int result = doctest::Context{count, arguments}.run();
   return result == 0 && has_skipped ? skipped : result;
 }

@@ -20,6 +20,7 @@
 #include "actors/broker/store/slow_requests.hpp"
 #include "actors/support/fair_queue.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/thread_name.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
@@ -409,6 +410,7 @@ using cold_worker_inbox = typed_handle<void(posted_task)>;
 
 cold_worker_inbox::behavior_type cold_worker_actor(cold_worker_inbox::pointer self) {
   make_safe(self);
+  name_this_thread("cold_worker");
   return {[](const posted_task& task) {
     try {
       task.run();

@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <unistd.h>
 
+#include "actors/support/thread_name.hpp"
+
 namespace cafmq {
 
 bool write_verbatim(std::string_view text) {
@@ -43,6 +45,7 @@ bool line_printer::closed() const {
 }
 
 void line_printer::run() {
+  name_this_thread("printer");
   std::string writing;
   std::unique_lock lock{mutex_};
   while (true) {
