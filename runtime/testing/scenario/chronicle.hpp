@@ -155,6 +155,12 @@ struct last_look {
   std::vector<std::string> tier_problems{}; ///< objects that it lacks, or should not have
 };
 
+/// What a user's program, or its check, has printed.
+struct program_output {
+  std::string who; ///< `app`, or `the check of app`
+  std::string text;
+};
+
 /// Everything that happened in a run.
 struct chronicle {
   std::vector<event> events{}; ///< by time
@@ -162,6 +168,7 @@ struct chronicle {
   story_time healed{0};        ///< and quiet
   last_look end{};
   std::uint64_t trace = 0; ///< virtual runs: one number for one history
+  std::vector<program_output> outputs{};
 };
 
 } // namespace cafmq::scenario

@@ -11,11 +11,6 @@ namespace cafmq::scenario {
 
 namespace {
 
-bool is_allowed(deed what) {
-  return what <= deed::free_disk || what == deed::stall_disk || what == deed::wipe_disk
-         || what == deed::move_clock || what == deed::promote;
-}
-
 /// Whether its group must get each message, from a known time on.
 bool is_covered(const story& of, const client_role& client) {
   if (!uses_grpc(client) && (uses_remoting(client) || !client.sdk.empty()) && !of.proxies)
@@ -120,7 +115,8 @@ private:
 
 std::string objection(const step& what, fault_table& faults) {
   const auto is_server = [&](const std::string& process) { return faults.is_server(process); };
-  if (!is_allowed(what.what) || what.point || (what.who.empty() && what.what != deed::heal))
+  if (!has_trait(what.what, step_trait::keeps_liveness) || what.point
+      || (what.who.empty() && what.what != deed::heal))
     return "cannot be combined with pauseAtMost in this form";
   if (form_of(what.what).of != step_object::links && !std::ranges::all_of(what.who, is_server))
     return "names a client, but pauseAtMost needs clients that run all the time";

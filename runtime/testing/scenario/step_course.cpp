@@ -71,19 +71,10 @@ std::string step_course::objection(const step& what, const std::string& name, co
       if (is_dead) return is("is not running", "start it instead");
       if (now.is == state::running) return is("is not frozen", "freeze it first");
       break;
-    case deed::tear_disk:
-    case deed::wipe_disk:
-    case deed::back_up:
-    case deed::restore:
-    case deed::delete_file:
-    case deed::empty_file:
-    case deed::truncate_file:
-    case deed::revert_file:
-      if (now.is == state::running || now.is == state::frozen)
-        return is("is still running", "kill it first, because a running process holds its files");
-      break;
     default: break;
   }
+  if (has_trait(what.what, step_trait::needs_stopped_node) && !is_dead)
+    return is("is still running", "kill it first, because a running process holds its files");
   if ((what.what == deed::restore || what.what == deed::revert_file) && !now.has_backup)
     return name + " has no backup at " + to_text(what.at) + "; add a backUp step first";
   return {};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runtime/testing/scenario/step_table.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
@@ -49,7 +51,8 @@ bool is_long_running(const story& of) {
     const auto& sender = std::get<sender_role>(client.does);
     return sender.delay_level > 0 || sender.is_undecided || sender.reuses_id;
   };
-  return std::ranges::any_of(of.steps, [](const step& one) { return one.what >= deed::skip; })
+  return std::ranges::any_of(
+           of.steps, [](const step& one) { return has_trait(one.what, step_trait::long_running); })
          || std::ranges::any_of(of.clients, needs_ledger)
          || std::ranges::any_of(of.topics, &topic_role::is_compacted) || has_standby(of);
 }

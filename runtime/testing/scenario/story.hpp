@@ -110,6 +110,7 @@ enum class deed : std::uint8_t {
   thaw,      ///< a frozen process
   power_cut, ///< brokers or controllers die, and their disks keep only what was synced; all at one
              ///< moment
+  isolate,   ///< processes, from all others. It becomes cuts before it is played
   cut,       ///< links between processes: nothing arrives, and nobody is told
   heal,      ///< what was cut, delayed or made lossy
   delay,     ///< links, by `by`
@@ -137,10 +138,9 @@ enum class deed : std::uint8_t {
   lose_response, ///< of an SDK client: its next one about a message, and its connection with it
   set_lane,      ///< a lane is open, and gets `amount` percent
   close_lane,
-  pause,  ///< a group
-  resume, ///< a paused group
-  limit,  ///< a group to `amount` messages per second; 0: no longer
-  // From here on: virtual time only. Each makes a scenario long-running.
+  pause,            ///< a group
+  resume,           ///< a paused group
+  limit,            ///< a group to `amount` messages per second; 0: no longer
   skip,             ///< all clocks advance by `by` at once
   configure,        ///< brokers get `settings` at their next start
   join_controllers, ///< brokers use the controllers from their next start on, and not before
@@ -162,16 +162,6 @@ enum class deed : std::uint8_t {
   truncate_file, ///< to a length that the seed chooses
   revert_file,   ///< to its version in the last backup
 };
-
-constexpr bool needs_controllers(deed what) {
-  return what == deed::promote || what == deed::join_controllers || what == deed::set_controllers;
-}
-
-/// Whether the step can set the offsets or pops in a store back.
-constexpr bool loses_metadata(deed what) {
-  return what == deed::wipe_disk || what == deed::power_cut || what == deed::tear_disk
-         || what == deed::force_site || what == deed::force_master || what >= deed::restore;
-}
 
 /// A moment in a broker's work on its log. Only virtual time can stop there.
 enum class log_moment : std::uint8_t {
@@ -205,6 +195,9 @@ struct step {
   std::vector<std::string> settings{};
   /// A file or folder of a store. With `*` at its end: one file with this prefix, chosen by seed.
   std::string file{};
+  /// How the file has said it, if it became several steps: `mq2 is isolated`. Reports show the
+  /// steps with one title and time as one.
+  std::string title{};
 
   /// Wherever they stand in a file.
   bool operator==(const step& x) const {
@@ -223,6 +216,7 @@ struct group_expectation {
   std::optional<std::int64_t> repeats_max{};
   std::optional<std::chrono::milliseconds> within{}; ///< from a message's acknowledgement
   std::optional<std::int64_t> lag_max{};             ///< when the story ends, before all is healed
+  std::optional<std::int64_t> lost_max{};            ///< acknowledged messages that it never got
 
   bool operator==(const group_expectation&) const = default;
 };
@@ -232,6 +226,7 @@ struct sender_expectation {
   std::optional<std::int64_t> failed_max{};             ///< sends
   std::optional<std::chrono::milliseconds> pause_max{}; ///< without an acknowledgement
   std::optional<std::int64_t> uncopied_max{};           ///< sends, told that no slave has them
+  std::optional<std::int64_t> lost_max{};               ///< acknowledged messages
 
   bool operator==(const sender_expectation&) const = default;
 };

@@ -349,7 +349,7 @@ private:
         miss(key, "topic", what.topic, topics_);
     } else if (what.who.empty() && form.of != step_object::time) {
       fault(key, "is empty");
-    } else if (needs_controllers(what.what) && of_.controllers == 0) {
+    } else if (has_trait(what.what, step_trait::needs_controllers) && of_.controllers == 0) {
       fault(key, "needs controllers, which elect the master; add \"controllers\": 3");
     }
     const auto has_sdk = [&](const std::string& name) {
@@ -364,7 +364,7 @@ private:
   }
 
   void check_tier_step(const std::string& path, const step& what) {
-    if (what.what < deed::misplace_tier || what.what > deed::mistype_retention) return;
+    if (!has_trait(what.what, step_trait::needs_tier)) return;
     const auto& form = form_of(what.what);
     if (!has_tier(of_))
       fault(path + std::string{form.key}, "needs the setting tieredStoreFilePath on all brokers");
@@ -379,7 +379,7 @@ private:
 
   void check_operator_step(const std::string& path, const step& what) {
     const auto& form = form_of(what.what);
-    if (what.what >= deed::skip && what.point)
+    if (has_trait(what.what, step_trait::long_running) && what.point)
       fault(path + "at", "must be a time for the step " + std::string{form.key});
     if ((what.what == deed::promote_site || what.what == deed::force_site) && !has_standby(of_))
       fault(path + std::string{form.key}, "needs a broker with the setting asyncLearner");

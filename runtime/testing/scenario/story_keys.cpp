@@ -107,101 +107,16 @@ std::vector<story_key> keys_of(client_role& of) {
 }
 
 std::vector<story_key> keys_of(group_expectation& of) {
-  return {{"everything", &of.everything},
-          {"inOrder", &of.in_order},
-          {"repeatsAtMost", &of.repeats_max},
-          {"within", &of.within},
-          {"lagAtMost", &of.lag_max}};
+  return {{"everything", &of.everything},     {"inOrder", &of.in_order},
+          {"repeatsAtMost", &of.repeats_max}, {"within", &of.within},
+          {"lostAtMost", &of.lost_max},       {"lagAtMost", &of.lag_max}};
 }
 
 std::vector<story_key> keys_of(sender_expectation& of) {
   return {{"failedSendsAtMost", &of.failed_max},
           {"uncopiedSendsAtMost", &of.uncopied_max},
+          {"lostAtMost", &of.lost_max},
           {"pauseAtMost", &of.pause_max}};
-}
-
-namespace {
-
-using about = step_object;
-constexpr step_form all_step_forms[] = {
-  {deed::start, "start", about::processes, "", "{who} {is} started"},
-  {deed::stop, "stop", about::processes, "", "{who} {is} stopped"},
-  {deed::kill, "kill", about::processes, "", "{who} {is} killed"},
-  {deed::freeze, "freeze", about::processes, "", "{who} {is} frozen"},
-  {deed::thaw, "thaw", about::processes, "", "{who} {is} thawed"},
-  {deed::power_cut, "powerCut", about::disks, "", "the power of {who} is cut"},
-  {deed::cut, "cut", about::links, "", "{who} {is} cut"},
-  {deed::heal, "heal", about::links, "", "{who} {is} healed"},
-  {deed::delay, "delay", about::links, "by", "{who} {is} delayed by {amount}"},
-  {deed::lose, "lose", about::links, "percent", "{who} {is} losing {amount} of the packets"},
-  {deed::fill_disk, "fillDisk", about::disks, "", "the disk of {who} is full"},
-  {deed::free_disk, "freeDisk", about::disks, "", "the disk of {who} is freed"},
-  {deed::fail_tier, "failTier", about::brokers, "percent",
-   "{amount} of the requests of {who} to the tier fail"},
-  {deed::slow_tier, "slowTier", about::brokers, "by",
-   "each request of {who} to the tier takes up to {amount} more"},
-  {deed::misplace_tier, "misplaceTier", about::brokers, "location",
-   "the tier of {who} gets the location {amount}"},
-  {deed::lose_object, "loseObject", about::brokers, "object",
-   "the tier of {who} loses one {amount} object"},
-  {deed::corrupt_object, "corruptObject", about::brokers, "object",
-   "the tier of {who} corrupts one {amount} object"},
-  {deed::run_copy, "runCopy", about::brokers, "", "a copy of {who} runs beside it"},
-  {deed::mistype_retention, "mistypeRetention", about::topic, "by",
-   "{who} gets a retention of {amount} for a while"},
-  {deed::slow_disk, "slowDisk", about::disks, "by", "each sync of {who} takes {amount} more"},
-  {deed::stall_disk, "stallDisk", about::disks, "by", "each write of {who} blocks for {amount}"},
-  {deed::tear_disk, "tearDisk", about::brokers, "bytes",
-   "the log of {who} loses its last {amount}"},
-  {deed::damage_disk, "damageDisk", about::brokers, "messages",
-   "the disk of {who} corrupts {amount}"},
-  {deed::wipe_disk, "wipeDisk", about::disks, "", "the disk of {who} is wiped"},
-  {deed::move_clock, "moveClock", about::processes, "by", "the clock of {who} jumps by {amount}"},
-  {deed::promote, "promote", about::brokers, "", "{who} is promoted"},
-  {deed::replay, "replay", about::groups, "", "{who} {is} reset to the first messages"},
-  {deed::create_topic, "createTopic", about::topic, "queues", "{who} is created with {amount}"},
-  {deed::change_topic, "changeTopic", about::topic, "queues", "{who} gets {amount}"},
-  {deed::delete_topic, "deleteTopic", about::topic, "", "{who} is deleted"},
-  {deed::lose_response, "loseResponse", about::processes, "", "the next response to {who} is lost"},
-  {deed::set_lane, "setLane", about::groups, "percent", "the lane {who} gets {amount}"},
-  {deed::close_lane, "closeLane", about::groups, "", "the lane {who} is closed"},
-  {deed::pause, "pause", about::groups, "", "{who} is paused"},
-  {deed::resume, "resume", about::groups, "", "{who} is resumed"},
-  {deed::limit, "limit", about::groups, "rate", "{who} gets a limit of {amount}"},
-  {deed::skip, "skip", about::time, "", "{who} pass"},
-  {deed::configure, "configure", about::brokers, "settings", "{who} is configured with {amount}"},
-  {deed::join_controllers, "joinControllers", about::brokers, "",
-   "{who} is configured to use the controllers"},
-  {deed::switch_mode, "switch", about::groups, "pops", "{who} is switched to {amount}"},
-  {deed::resend, "resend", about::groups, "", "the dead letters of {who} are resent"},
-  {deed::recall, "recall", about::producers, "", "timed messages of {who} are recalled"},
-  {deed::set, "set", about::brokers, "settings", "{who} gets {amount} while it runs"},
-  {deed::retain, "retain", about::topic, "by", "{who} gets a retention of {amount}"},
-  {deed::drain, "drain", about::brokers, "", "{who} is drained"},
-  {deed::cancel_drain, "cancelDrain", about::brokers, "", "the drain of {who} is cancelled"},
-  {deed::set_controllers, "setControllers", about::disks, "", "the controllers become {who}"},
-  {deed::promote_site, "promoteSite", about::brokers, "", "the site of {who} is promoted"},
-  {deed::force_site, "forceSite", about::brokers, "", "the site of {who} is promoted by force"},
-  {deed::force_master, "forceMaster", about::brokers, "", "a master is forced for {who}"},
-  {deed::back_up, "backUp", about::disks, "", "the disk of {who} is backed up"},
-  {deed::restore, "restore", about::disks, "", "the disk of {who} is restored"},
-  {deed::delete_file, "deleteFile", about::brokers, "file", "{amount} of {who} is deleted"},
-  {deed::empty_file, "emptyFile", about::brokers, "file", "{amount} of {who} is emptied"},
-  {deed::truncate_file, "truncateFile", about::brokers, "file", "{amount} of {who} is truncated"},
-  {deed::revert_file, "revertFile", about::brokers, "file", "{amount} of {who} is reverted"},
-};
-
-} // namespace
-
-const std::vector<step_form>& step_forms() {
-  static const std::vector<step_form> forms{std::begin(all_step_forms), std::end(all_step_forms)};
-  return forms;
-}
-
-const step_form& form_of(deed what) {
-  const auto& form = step_forms().at(static_cast<std::size_t>(what));
-  assert(form.what == what);
-  return form;
 }
 
 std::vector<story_key> keys_of(step& of) {

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story.hpp"
 
 namespace cafmq::scenario {
@@ -52,31 +53,7 @@ std::vector<story_key> keys_of(sender_expectation& of);
 /// In place of the two ends of a link: all links.
 inline constexpr std::string_view everything = "everything";
 
-/// What a step is about.
-enum class step_object : std::uint8_t {
-  processes,
-  brokers,
-  disks, ///< of brokers and controllers
-  links,
-  groups,
-  topic,
-  producers,
-  time, ///< the key's value is a duration
-};
-
-/// How a deed looks in a file, and in words.
-struct step_form {
-  deed what;
-  std::string_view key; ///< `kill`
-  step_object of;
-  std::string_view amount; ///< the key of a number or a duration that it needs; empty: none
-  std::string_view words;  ///< `{who} {is} killed`
-};
-
-/// Every deed, in the order of `deed`.
-const std::vector<step_form>& step_forms();
-const step_form& form_of(deed what);
-/// The keys of such a step beside the deed itself, `at` and `from`.
+/// The keys of a step beside the deed itself, `at` and `from`.
 std::vector<story_key> keys_of(step& of);
 
 struct moment_name {

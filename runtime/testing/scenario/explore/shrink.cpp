@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/testing/scenario/explore/explore.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_keys.hpp"
 
@@ -110,7 +111,8 @@ story without_proxies(story of) {
 story without_controllers(story of) {
   const auto controllers = controllers_of(of);
   of.controllers = 0;
-  std::erase_if(of.steps, [](const step& one) { return needs_controllers(one.what); });
+  std::erase_if(of.steps,
+                [](const step& one) { return has_trait(one.what, step_trait::needs_controllers); });
   forget_processes(of, {controllers.begin(), controllers.end()});
   return of;
 }

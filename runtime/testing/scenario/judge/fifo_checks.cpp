@@ -7,6 +7,7 @@
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {

@@ -4,6 +4,7 @@
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 

@@ -8,6 +8,7 @@
 #include "runtime/testing/scenario/judge/loss_rules.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "messages/delay.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 

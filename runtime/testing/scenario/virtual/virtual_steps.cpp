@@ -4,6 +4,7 @@
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "runtime/testing/scenario/sdk/sdk_client.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/bit_flips.hpp"
 #include "runtime/testing/scenario/virtual/disk_wounds.hpp"
@@ -41,7 +42,7 @@ caf::error virtual_performance::act(const step& what) {
     for (const auto& broker : broker_names(story_))
       if (uses_controllers(broker)) records_.note_replicated_offsets(broker);
   step_ = index;
-  const bool is_mistake = what.what >= deed::misplace_tier && what.what <= deed::mistype_retention;
+  const bool is_mistake = has_trait(what.what, step_trait::needs_tier);
   auto problem = is_mistake ? make_tier_mistake(what) : carry_out(what);
   step_ = -1;
   return problem;
@@ -64,7 +65,7 @@ caf::error virtual_performance::carry_out(const step& what) {
   if (is_long_running(story_) && what.what == deed::stop)
     for (const auto& broker : broker_names(story_))
       records_.note_progress(master_of(broker));
-  if (what.what >= deed::skip) return operate(what);
+  if (has_trait(what.what, step_trait::long_running)) return operate(what);
   switch (what.what) {
     case deed::power_cut:
       for (const auto& name : what.who)
