@@ -14,7 +14,8 @@ from collections.abc import Iterator
 from typing import Any
 
 import stories
-from lib import figures, ports
+from harness import ports
+from lib import figures
 from lib.packages import cache_directory, compiled_java
 from lib.processes import BenchError, Child, wait_until
 from our_cluster import TOPIC, OurCluster

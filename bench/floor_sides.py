@@ -9,7 +9,7 @@ import socket
 import ssl
 import struct
 
-from lib import ports
+from harness import ports
 from lib.packages import cache_directory, require_programs
 from lib.processes import BenchError, run_to_end, wait_until
 from peers.replicated_peer import REPLICAS, SIZE, START_SECONDS, Figure, Side, cpu_of, message_count

@@ -7,7 +7,7 @@ import tempfile
 import time
 
 import stories
-from lib import ports
+from harness import ports
 from lib.machine import directory_bytes
 from lib.processes import BenchError, Child, memory_bytes, parsed, run_to_end, wait_until
 from ours import PROGRAM, CommandLines

@@ -7,7 +7,8 @@ import shutil
 import tempfile
 import time
 
-from lib import machine, ports
+from harness import ports
+from lib import machine
 from lib.processes import APART, SHARED, BenchError, Child, cpu_seconds, memory_bytes, run_to_end, wait_until
 
 PROGRAM = pathlib.Path(__file__).resolve().parent.parent / "build" / "cafmq"

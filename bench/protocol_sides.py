@@ -6,7 +6,7 @@ import json
 import resource
 import socket
 
-from lib import ports
+from harness import ports
 from lib.processes import BenchError, Child, CpuHistory, memory_bytes, run_to_end
 from ours import PROGRAM
 from peers import remoting_load, remoting_request

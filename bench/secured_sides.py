@@ -11,7 +11,7 @@ import time
 from typing import Any
 
 import stories
-from lib import ports
+from harness import ports
 from lib.packages import cache_directory, compiled_java
 from lib.processes import BenchError, Child, memory_bytes, wait_until
 from peers import remoting_request, rocketmq

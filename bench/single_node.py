@@ -4,7 +4,7 @@ import json
 import time
 import urllib.request
 
-from lib import ports
+from harness import ports
 from lib.processes import Child, wait_until
 
 START_SECONDS = 60

@@ -20,7 +20,7 @@ def command(*words: str) -> Linter:
 
 def mypy(files: list[str]) -> bool:
     """One file at a time, because scripts in different folders may have the same module name."""
-    check = command("mypy", "--strict", "--follow-imports=silent", "--no-error-summary", "--cache-dir=.cache/mypy")
+    check = command("env", "MYPYPATH=test", "mypy", "--strict", "--follow-imports=silent", "--no-error-summary", "--cache-dir=.cache/mypy")
     return all([check([path]) for path in files])
 
 

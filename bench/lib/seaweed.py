@@ -11,7 +11,7 @@ import threading
 import time
 from pathlib import Path
 
-from lib.ports import LOOPBACK, free_port
+from harness.ports import LOOPBACK, free_port
 from lib.processes import BenchError, wait_until
 
 # mypy: disable-error-code="no-untyped-call"

@@ -7,7 +7,7 @@ import functools
 import pathlib
 import secrets
 
-from lib import ports
+from harness import ports
 from lib.packages import cache_directory, compiled_java, require_jars
 from lib.processes import run_to_end, wait_until
 from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer

@@ -15,7 +15,7 @@ import time
 if __package__ in (None, ""):
     sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
-from lib import ports
+from harness import ports
 from lib.packages import cache_directory, require_programs
 from lib.processes import BenchError, Child, cpu_seconds, memory_bytes, run_to_end, wait_until
 from peers.peer import Peer, main

@@ -8,7 +8,7 @@ import hashlib
 import os
 import pathlib
 
-from lib import ports
+from harness import ports
 from lib.packages import cache_directory, require_programs
 from lib.processes import run_to_end, wait_until
 from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer

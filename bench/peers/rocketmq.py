@@ -17,7 +17,7 @@ import time
 if __package__ in (None, ""):
     sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
-from lib import ports
+from harness import ports
 from lib.machine import directory_bytes, drop_from_page_cache, settle
 from lib.packages import cache_directory, require_jars
 from lib.processes import APART, SHARED, BenchError, Child, CpuHistory, cpu_seconds, memory_bytes, wait_until

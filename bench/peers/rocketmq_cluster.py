@@ -11,7 +11,7 @@ import pathlib
 import time
 
 import stories
-from lib import ports
+from harness import ports
 from lib.processes import BenchError, wait_until
 from peers import remoting_request
 from peers.rocketmq import BROKER_NAME, HEAP, QUEUES, TOPIC, RocketMq

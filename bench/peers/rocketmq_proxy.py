@@ -8,7 +8,7 @@ import os
 import pathlib
 from typing import Any
 
-from lib import ports
+from harness import ports
 from lib.packages import cache_directory, require_jars
 from lib.processes import Child, wait_until
 from peers import rocketmq

@@ -10,7 +10,7 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from lib import ports
+from harness import ports
 from lib.processes import BenchError, Child, parsed, run_to_end, wait_until
 
 PROGRAM = os.environ.get("CAFMQ", str(ROOT / "build/cafmq"))

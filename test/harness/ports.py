@@ -1,9 +1,11 @@
 """Free ports on the loopback interface."""
 
 import socket
+from collections.abc import Sequence
 
 LOOPBACK = "127.0.0.1"
 ATTEMPTS_MAX = 200
+_given: set[int] = set()  # the kernel may offer a port again before its server has taken it
 
 
 def _is_free(port):
@@ -15,7 +17,7 @@ def _is_free(port):
         return True
 
 
-def free_port(neighbours=()):
+def free_port(neighbours: Sequence[int] = ()) -> int:
     """A free port, for which port + n is free too for each n of `neighbours`.
 
     RocketMQ's broker also takes listenPort - 2 and listenPort + 1. Another program may take the port
@@ -25,7 +27,8 @@ def free_port(neighbours=()):
         with socket.socket() as probe:
             probe.bind((LOOPBACK, 0))
             port = probe.getsockname()[1]
-        if 1024 < port < 65000 and all(_is_free(port + n) for n in neighbours):
+        if 1024 < port < 65000 and port not in _given and all(_is_free(port + n) for n in neighbours):
+            _given.update(port + n for n in (0, *neighbours))
             return port
     raise OSError("no free port found")
 
