@@ -1,0 +1,60 @@
+# Attaches the packages to the release of a tag vVERSION. Run .ci/release before you push the tag.
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]*']
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    uses: ./.github/workflows/ci.yml
+
+  packages:
+    strategy:
+      matrix:
+        debian: [12, 13]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container: debian:${{ matrix.debian }}
+    steps:
+      - name: Install git
+        run: |
+          apt-get update -qq
+          apt-get install -y -qq --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: CI=false cmake/package/make # a newer compiler's warnings must not stop it
+      - name: Compare the tag with the program's version
+        run: test "v$(build/cafmq --version)" = "$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ matrix.debian }}
+          # The portable archive comes from Debian 12.
+          path: build/packages/${{ matrix.debian == 12 && '*' || '*+deb13_*.deb' }}
+          if-no-files-found: error
+
+  publish:
+    needs: [check, packages]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: packages-*
+          merge-multiple: true
+          path: packages
+      - name: Attach the packages
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          (cd packages && sha256sum -- *) >SHA256SUMS
+          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --title "CafMQ ${GITHUB_REF_NAME#v}" --notes "See CHANGELOG.md."
+          gh release upload "$GITHUB_REF_NAME" --clobber SHA256SUMS packages/*
