@@ -1,9 +1,25 @@
 #!/usr/bin/env bash
 # Installs what is missing, builds, and runs all suites in parallel. Arguments go to ctest, for example: ./test.sh -R simulation
+# Then only what the selected suites need is built.
 set -euo pipefail
 cd "$(dirname "$0")"
 source .ci/setup
 
-install "${build_packages[@]}"
-build build -- all
-exec ctest --test-dir build --parallel "$(compile_jobs)" --output-on-failure "$@"
+# needed_targets CTEST-ARGUMENT...: the labels of a suite are its targets.
+needed_targets() {
+  ctest --test-dir build --show-only=json-v1 "$@" | python3 -c '
+import json, sys
+suites = json.load(sys.stdin)["tests"] or sys.exit("no suite matches; list them with: ctest --test-dir build -N")
+print(*{target for suite in suites for one in suite["properties"] if one["name"] == "LABELS" for target in one["value"]})'
+}
+
+install "${build_packages[@]}" "${test_packages[@]}"
+targets=all
+if [ $# -gt 0 ]; then
+  build build -- build.ninja
+  targets=$(needed_targets "$@")
+fi
+# shellcheck disable=SC2086 # these are words
+[ -z "$targets" ] || build build -- $targets
+# One more than the cores, because the real-time suites mostly wait.
+exec ctest --test-dir build --parallel $(($(compile_jobs) + 1)) --output-on-failure "$@"

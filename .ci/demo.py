@@ -12,6 +12,8 @@ import sys
 import tempfile
 import time
 
+from harness.waiting import poll
+
 TOPIC = "licence"
 WORKERS = ["worker-1", "worker-2", "worker-3"]
 VICTIM = "worker-2"
@@ -51,17 +53,16 @@ class Demo:
 
     def wait(self, what, is_so, seconds=SHORT_SECONDS, alive=()):
         """Until is_so() is true; it is asked again at least every 20 ms. Fails when the time is over or a process ended."""
-        end = time.monotonic() + seconds
-        while True:
+        def checked():
             answer = is_so()
-            if answer:
-                return answer
             for name in alive:
-                if self.processes[name].poll() is not None:
+                if not answer and self.processes[name].poll() is not None:
                     raise Failed(f"{name} ended with {self.processes[name].returncode}: {self.log_of(name)}")
-            if time.monotonic() > end:
-                raise Failed(f"{what}: not within {seconds} s; see {self.directory}")
-            time.sleep(0.02)
+            return answer
+
+        if answer := poll(checked, seconds, 0.02):
+            return answer
+        raise Failed(f"{what}: not within {seconds} s; see {self.directory}")
 
     def log_of(self, name):
         return (self.directory / f"{name}.log").read_text(errors="replace").strip()[-2000:]

@@ -1,6 +1,5 @@
 """A cluster of CafMQ for the stories: each node a process on loopback, with the settings that are shipped."""
 
-import json
 import os
 import shutil
 import tempfile
@@ -9,7 +8,7 @@ import time
 import stories
 from harness import ports
 from lib.machine import directory_bytes
-from lib.processes import BenchError, Child, memory_bytes, parsed, run_to_end, wait_until
+from lib.processes import BenchError, Child, MeasuredNode, memory_bytes, parsed, run_to_end, wait_until
 from ours import PROGRAM, CommandLines
 
 TOPIC = "orders"
@@ -28,8 +27,7 @@ class OurCluster:
         self._program = str(program)
         self._work_directory = work_directory
         self._directory = None
-        self._nodes = {}  # name: Child
-        self._configurations = {}  # name: file
+        self._nodes = {}  # name: MeasuredNode
         self._addresses = {}  # of brokers, by node
         self._master_node = None  # looked up before the event, which must come at once
         self._lost_node = None
@@ -88,17 +86,11 @@ class OurCluster:
                               "store": {"storePathRootDir": f"{self._directory}/{node}"}})
 
     def _run_node(self, name, settings):
-        self._configurations[name] = f"{self._directory}/{name}.json"
-        with open(self._configurations[name], "w", encoding="utf-8") as file:
-            json.dump(settings, file)
+        self._nodes[name] = MeasuredNode(name, self._directory, program=self._program).configure(settings)
         self._start_node(name)
 
     def _start_node(self, name):
-        ready = []
-        node = Child([self._program, "node", "--config", self._configurations[name], "--json"], cwd=self._directory,
-                     on_line=lambda _, line: ready.append(line) if parsed(line).get("event") == "ready" else None)
-        self._nodes[name] = node
-        wait_until(lambda: ready, timeout_seconds=START_SECONDS, child=node, what=name)
+        self._nodes[name].start()
 
     def _command(self, *words):
         return [self._program, *words, "-n", self._name_servers]

@@ -5,7 +5,7 @@ import time
 import urllib.request
 
 from harness import ports
-from lib.processes import Child, wait_until
+from lib.processes import MeasuredNode
 
 START_SECONDS = 60
 
@@ -26,15 +26,12 @@ class Node:
     def start(self, *settings):
         """Returns after how many seconds it serves. A setting is KEY=VALUE."""
         begun = time.monotonic()
-        ready = []
-        self.child = Child(
-            [self._program, "standalone", "--data", self.store, "--json",
-             "--set", f"namesrv.listenPort={self._port}", "--set", f"broker.listenPort={self.broker_port}",
-             "--set", "console.listenPort=0", *(word for one in settings for word in ("--set", one))],
-            cwd=self._directory, on_line=lambda _, line: ready.append(line) if '"ready"' in line else None)
-        served = wait_until(lambda: ready, timeout_seconds=START_SECONDS, child=self.child, what="the broker")
-        self.console = json.loads(ready[0])["console"]
-        return served - begun
+        self.child = MeasuredNode("node", self._directory, [
+            "standalone", "--data", self.store, "--json",
+            "--set", f"namesrv.listenPort={self._port}", "--set", f"broker.listenPort={self.broker_port}",
+            "--set", "console.listenPort=0", *(word for one in settings for word in ("--set", one))], program=self._program).start()
+        self.console = self.child.ready["console"]
+        return time.monotonic() - begun
 
     def command(self, *words):
         return [self._program, *words, "-n", self.name_server]

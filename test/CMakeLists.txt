@@ -22,17 +22,30 @@ if(CAFMQ_SANITIZE OR CAFMQ_SANITIZE_THREADS)
   set(longest_test_seconds 1800) # suites are 5 to 16 times as slow then
 endif()
 
-# Suites run in parallel. Those with real sockets and real time run one at a time, so they cannot take each other's ports. The
-# others yield the processor to them. Every test makes its own temporary folders.
-set(real_time_suites "^(runtime|web|cluster|version|bench)")
-function(cafmq_add_suite name)
+# Suites run in parallel, and every test makes its own temporary folders. Those with real sockets and real time get a network each, so
+# they cannot take each other's ports. Without the privilege for that, they run one at a time. The others yield the processor to them.
+set(real_time_suites "^(runtime|web|cluster|version|bench|harness)")
+set(private_network ${CMAKE_CURRENT_SOURCE_DIR}/support/private-network)
+execute_process(COMMAND ${private_network} true RESULT_VARIABLE network_error OUTPUT_QUIET ERROR_QUIET)
+if(NOT network_error EQUAL 0)
+  set(private_network "")
+endif()
+include(ProcessorCount)
+ProcessorCount(cores)
+
+# `targets` is what the suite needs. They become its labels, which test.sh reads.
+function(cafmq_add_suite name targets)
   if(name MATCHES "${real_time_suites}")
-    add_test(NAME ${name} COMMAND ${ARGN})
-    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK loopback COST 1000) # together they take longest, so they start first
+    add_test(NAME ${name} COMMAND env ${private_network} ${ARGN}) # ctest lists no labels of a command that is not built
+    set_tests_properties(${name} PROPERTIES COST 1000) # together they take longest, so they start first
+    # On a small machine, only one of them at a time runs beside `cluster`.
+    if(NOT private_network OR (cores LESS 4 AND NOT name STREQUAL cluster))
+      set_tests_properties(${name} PROPERTIES RESOURCE_LOCK real_time)
+    endif()
   else()
     add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
   endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${longest_test_seconds})
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${longest_test_seconds} LABELS "${targets}")
 endfunction()
 
 # Unit tests mirror the tree; each folder below test/ is one program, and those of the store and of gRPC are their own.
@@ -57,7 +70,7 @@ function(cafmq_test name)
   target_link_libraries(tests_${name} PUBLIC cafmq_test_support)
   add_executable(test_${name})
   target_link_libraries(test_${name} PRIVATE tests_${name})
-  cafmq_add_suite(${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged,regressions)
+  cafmq_add_suite(${name} test_${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged,regressions ${${name}_filter})
 endfunction()
 
 cafmq_test(messages messages/*.cpp)
@@ -76,13 +89,23 @@ target_sources(tests_web PRIVATE ../runtime/cli/terminal/latency_recorder.cpp ..
 target_link_libraries(tests_web PUBLIC cafmq_web PkgConfig::httplib)
 cafmq_test(simulation simulation/*.cpp)
 # The scenarios that the explorer has found take as long as the rest of the simulation, so they run beside it.
-cafmq_add_suite(simulation_regressions $<TARGET_FILE:test_simulation> --test-suite=regressions)
+cafmq_add_suite(simulation_regressions test_simulation $<TARGET_FILE:test_simulation> --test-suite=regressions)
 set_tests_properties(simulation_regressions PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
+
+# The longest real-time suite has two parts. Nodes have the threads of eight cores, and a sample runs again with the one loop of two.
+set(replication_files "*/replication_test.cpp,*/rolling_restart_test.cpp")
+set(cluster_filter --source-file-exclude=${replication_files})
 cafmq_test(cluster cluster/*.cpp)
+add_dependencies(test_cluster cafmq_program)
+set(cluster_command $<TARGET_FILE:test_cluster> --test-suite-exclude=privileged)
+cafmq_add_suite(cluster_replication test_cluster ${cluster_command} --source-file=${replication_files})
+cafmq_add_suite(cluster_single_loop test_cluster env CAFMQ_TEST_CORES=2 ${cluster_command}
+                --source-file=*/access_test.cpp,*/popping_commands_test.cpp,*/rolling_restart_test.cpp)
+set_tests_properties(cluster_replication cluster_single_loop PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 
 # These need root, and are reported as skipped without it.
 foreach(name runtime cluster)
-  cafmq_add_suite(${name}_privileged $<TARGET_FILE:test_${name}> --test-suite=privileged)
+  cafmq_add_suite(${name}_privileged test_${name} $<TARGET_FILE:test_${name}> --test-suite=privileged)
   set_tests_properties(${name}_privileged PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
 
@@ -93,10 +116,11 @@ target_compile_definitions(cafmq_planted PRIVATE CAFMQ_BUG_NAMES="${bug_names}")
 target_link_libraries(cafmq_planted PRIVATE cafmq_cli cafmq_warnings)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-cafmq_add_suite(tidy ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
-cafmq_add_suite(bench ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_test.py)
-cafmq_add_suite(version ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/version/version_test.py ${PROJECT_BINARY_DIR}/cafmq
-                ${PROJECT_VERSION})
+cafmq_add_suite(tidy "" ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
+set(pytest env CAFMQ=${PROJECT_BINARY_DIR}/cafmq ${CMAKE_CURRENT_SOURCE_DIR}/run)
+cafmq_add_suite(harness "" ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/harness)
+cafmq_add_suite(bench "" ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/bench)
+cafmq_add_suite(version cafmq_program ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/version)
 
 if(CAFMQ_FUZZ)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/*_fuzz.cpp)

@@ -6,7 +6,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from harness import namespaces
+from harness import namespaces, traffic
 from harness.cluster import Cluster
 
 ALL_SKIPPED = 77
@@ -51,6 +51,12 @@ def _settings_of_test(request, monkeypatch):
 @pytest.fixture(scope="session")
 def options(pytestconfig):
     return pytestconfig.option
+
+
+@pytest.fixture(scope="session")
+def java_traffic():
+    """Downloads and compiles the clients of harness.traffic before a test leaves the network."""
+    traffic.compile_clients()
 
 
 @pytest.fixture

@@ -1,7 +1,6 @@
 """Child processes of a benchmark: started on loopback, watched through /proc, ended by their id."""
 
 import collections
-import ctypes
 import json
 import os
 import signal
@@ -9,10 +8,11 @@ import subprocess
 import threading
 import time
 
+from harness.node import Node, die_with_parent
+from harness.waiting import poll
+
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 LAST_LINES_MAX = 400
-PR_SET_PDEATHSIG = 1
-_libc = ctypes.CDLL(None, use_errno=True)
 
 
 class BenchError(Exception):
@@ -33,7 +33,7 @@ APART = Processors(server={0}, client={1})
 
 def _begin(processors):
     # A killed benchmark must not leave a broker behind that spoils the next one's figures.
-    _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+    die_with_parent()
     if processors:
         os.sched_setaffinity(0, processors)
 
@@ -139,16 +139,31 @@ def parsed(line):
 
 def wait_until(ready, *, timeout_seconds, child=None, what, poll_seconds=0.01):
     """Polls `ready` until it is true and returns time.monotonic() at that moment."""
-    deadline = time.monotonic() + timeout_seconds
-    while True:
+    def is_ready():
         if ready():
-            return time.monotonic()
+            return True
         if child is not None and not child.running():
             raise BenchError(f"{what}: {child.name} ended early: {child.tail()}")
-        if time.monotonic() > deadline:
-            last = f": {child.tail(2)}" if child is not None else ""
-            raise BenchError(f"{what}: not ready after {timeout_seconds:.0f} s{last}")
-        time.sleep(poll_seconds)
+        return False
+
+    if not poll(is_ready, timeout_seconds, poll_seconds):
+        last = f": {child.tail(2)}" if child is not None else ""
+        raise BenchError(f"{what}: not ready after {timeout_seconds:.0f} s{last}")
+    return time.monotonic()
+
+
+class MeasuredNode(Node):
+    """A node that fails and stops as a Child does, so that a benchmark can treat ours and a peer's alike."""
+
+    def start(self) -> "MeasuredNode":
+        try:
+            super().start()
+        except (AssertionError, OSError) as error:
+            raise BenchError(str(error)) from error
+        return self
+
+    def stop(self, seconds: float | None = 15) -> None:
+        self.terminate(seconds)
 
 
 def cpu_seconds(pid):

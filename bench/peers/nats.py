@@ -7,13 +7,9 @@ peer for the synchronous flush.
 
 import functools
 import os
-import pathlib
 import re
 import sys
 import time
-
-if __package__ in (None, ""):
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
 from harness import ports
 from lib.packages import cache_directory, require_programs

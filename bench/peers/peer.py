@@ -117,7 +117,7 @@ def _extra(result):
 
 
 def main(peer_class):
-    """`python3 bench/peers/NAME.py`: measures one peer and prints a table."""
+    """`python3 -m peers.NAME` in bench/: measures one peer and prints a table."""
     parser = argparse.ArgumentParser(description=f"Measures {peer_class.name} with its own tools on loopback.")
     parser.add_argument("--quick", action="store_true", help="short warm-up and short windows: to see that it runs")
     parser.add_argument("--only", nargs="+", metavar="NAME", help="these measurements instead of all")

@@ -7,12 +7,8 @@ what all clients sent meanwhile with one sync. `everysec` is the peer of the asy
 
 import csv
 import functools
-import pathlib
 import sys
 import time
-
-if __package__ in (None, ""):
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
 from harness import ports
 from lib.packages import require_programs

@@ -14,13 +14,10 @@ import sys
 import threading
 import time
 
-if __package__ in (None, ""):
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
-
 from harness import ports
 from lib.machine import directory_bytes, drop_from_page_cache, settle
 from lib.packages import cache_directory, require_jars
-from lib.processes import APART, SHARED, BenchError, Child, CpuHistory, cpu_seconds, memory_bytes, wait_until
+from lib.processes import APART, SHARED, BenchError, Child, CpuHistory, memory_bytes, wait_until
 from peers import remoting_request
 from peers.peer import Peer, main
 

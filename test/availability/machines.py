@@ -5,25 +5,19 @@ caller's namespace, which must have private mounts.
 """
 
 import json
-import os
 import shutil
 import subprocess
-import sys
 import time
 import urllib.request
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-HERE = Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "security"), str(HERE.parent / "grpc")]
-
-import grpc_checks  # noqa: E402
-import secured_cluster  # noqa: E402
-from grpc_checks import call  # noqa: E402
-from secured_cluster import BROKER, CONSOLE, NAMES, PROXY, expect  # noqa: E402
-
-secured_cluster.PROGRAM = os.path.abspath(grpc_checks.PROGRAM)
+from harness import namespaces
+from harness.cluster import SMALL_STORE, Cluster
+from harness.commands import ROOT, call, expect
+from harness.ports import BROKER, CONSOLE, NAMES, PROXY
+from harness.waiting import wait_for
 
 MACHINES = (1, 2, 3)
 OUTSIDE = 100  # the balancer's place in the network
@@ -41,16 +35,9 @@ def others(machine: int) -> list[int]:
     return [one for one in MACHINES if one != machine]
 
 
-def await_true(condition: Callable[[], object], what: str, seconds: float = 90) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        expect(time.monotonic() < deadline, f"timed out: {what}")
-        time.sleep(0.25)
-
-
 def node_settings() -> dict[str, dict[str, Any]]:
     """config/defaults/three-replicas, with a machine's address in place of a port of its own."""
-    defaults = secured_cluster.ROOT / "config/defaults/three-replicas"
+    defaults = ROOT / "config/defaults/three-replicas"
     controllers = [f"{address(one)}:{CONTROLLER}" for one in MACHINES]
     result = {}
     for machine in MACHINES:
@@ -61,43 +48,40 @@ def node_settings() -> dict[str, dict[str, Any]]:
                                         "controllerStorePath": f"disk-{machine}/controller"}
         broker["broker"] |= here | {"listenPort": BROKER, "brokerIP1": address(machine), "controllerAddr": controllers,
                                     "namesrvAddr": [f"{address(one)}:{NAMES}" for one in MACHINES]}
-        broker["store"] |= secured_cluster.STORE | {"storePathRootDir": f"disk-{machine}/store", "mappedFileSizeCommitLog": 1 << 22}
+        broker["store"] |= SMALL_STORE | {"storePathRootDir": f"disk-{machine}/store", "mappedFileSizeCommitLog": 1 << 22}
         result[f"name-server-{machine}"] = server | {"console": here | {"listenPort": CONSOLE}}
         result[f"broker-a-{machine}"] = broker | {"console": here | {"listenPort": BROKER_CONSOLE}}
     return result
 
 
-class Machines(secured_cluster.Cluster):
+class Machines(Cluster):
     def __init__(self) -> None:
-        super().__init__(node_settings())
+        super().__init__(seconds=120)
+        for name, settings in node_settings().items():
+            self.add(name, settings)
+        self.secure()
 
     def boot(self, has_false_clocks: bool) -> None:
         """Afterwards machine 1 has the master, and all replicas are in sync."""
-        call("ip", "link", "add", "switch", "type", "bridge")
-        self.callback(call, "ip", "link", "delete", "switch")
-        call("ip", "address", "add", f"{address(OUTSIDE)}/24", "dev", "switch")
-        call("ip", "link", "set", "switch", "up")
+        namespaces.add_switch(address(OUTSIDE))
         for machine in MACHINES:
             self._connect(machine)
             self._mount(machine)
             self.set_clock(machine, "+0")
         for role, mark in ROLES.items():
             for machine in MACHINES:
-                self.start(f"{role}-{machine}", *self._inside(machine), "setpriv", f"--regid={mark}", "--clear-groups", "env",
-                           *(self._false_clock(machine) if has_false_clocks else []))
-        await_true(self.is_in_sync, "three replicas in sync")
+                node = self.nodes[f"{role}-{machine}"]
+                node.wrapper = [*self._inside(machine), "setpriv", f"--regid={mark}", "--clear-groups", "env",
+                                *(self._false_clock(machine) if has_false_clocks else [])]
+                node.start()
+        wait_for(self.is_in_sync, "three replicas in sync", 90, 0.25)
         self.cafmq("cluster promote broker-a 1")
-        await_true(lambda: self.is_in_sync() and self.master() == 1, "the master on machine 1")
-
-    def spawn(self, *command: str, **options: Any) -> "subprocess.Popen[bytes]":
-        process = self.enter_context(subprocess.Popen(command, cwd=self.work, **options))
-        self.callback(process.kill)
-        return process
+        wait_for(lambda: self.is_in_sync() and self.master() == 1, "the master on machine 1", 90, 0.25)
 
     def start_balancer(self, first: int) -> None:
         """All clients go to machine `first` while it is ready, so that a fault there hits them."""
         servers = "".join(f"  server machine-{one} {address(one)}:{PROXY} {'' if one == first else 'backup'}\n" for one in MACHINES)
-        (self.work / "haproxy.cfg").write_text(f"""global
+        (self.folder / "haproxy.cfg").write_text(f"""global
   maxconn 100
   log stderr format iso local0 notice
 listen cafmq
@@ -110,13 +94,12 @@ listen cafmq
   option httpchk GET /ready
   default-server check port {CONSOLE} inter {CHECK_INTERVAL_SECONDS}s fall 1 rise 2 on-marked-down shutdown-sessions
 {servers}""")
-        with self.log.open("ab") as log:
-            self.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-f", "haproxy.cfg", stderr=log)
+        self.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-f", "haproxy.cfg", name="haproxy")
 
     # -- what the operator sees
 
     def _leading_controller(self) -> dict[str, Any]:
-        lines = map(json.loads, self.cafmq("cluster show --json", check=False).splitlines())
+        lines = self.show()
         return max((one for one in lines if one.get("leads") and one["masters"]), key=lambda one: one["term"], default={})
 
     def is_in_sync(self) -> bool:
@@ -138,14 +121,7 @@ listen cafmq
         return call(*self._inside(machine), "nft", *words)
 
     def _connect(self, machine: int) -> None:
-        name = f"machine-{machine}"
-        call("ip", "netns", "add", name)
-        self.callback(call, "ip", "netns", "delete", name)
-        call("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name)
-        self.callback(call, "ip", "link", "delete", name)
-        call("ip", "link", "set", name, "master", "switch", "up")
-        for line in ("link set lo up", f"address add {address(machine)}/24 dev eth0", "link set eth0 up"):
-            call("ip", "-n", name, *line.split())
+        namespaces.add_machine(f"machine-{machine}", address(machine))
         marks = "".join(f"meta skgid {mark} ip dscp set {mark}; " for mark in ROLES.values())
         self._nft(machine, f"table ip faults {{ chain marks {{ type filter hook output priority 0; {marks}}}; "
                            "chain drops { type filter hook input priority 0; }; }")
@@ -173,10 +149,10 @@ listen cafmq
     # -- disks and clocks
 
     def disk(self, machine: int) -> Path:
-        return Path(self.work / f"disk-{machine}")
+        return Path(self.folder / f"disk-{machine}")
 
     def _mount(self, machine: int) -> None:
-        image = self.work / f"disk-{machine}.img"
+        image = self.folder / f"disk-{machine}.img"
         call("mkfs.ext4", "-q", "-m", "0", "-E", "lazy_journal_init", image, "256M")
         self.disk(machine).mkdir()
         call("mount", "-o", "loop", image, self.disk(machine))
@@ -201,13 +177,13 @@ listen cafmq
 
     def _false_clock(self, machine: int) -> list[str]:
         library = call("faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD").strip()
-        return [f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={self.work}/clock-{machine}", "FAKETIME_CACHE_DURATION=1",
+        return [f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={self.folder}/clock-{machine}", "FAKETIME_CACHE_DURATION=1",
                 "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"]
 
     def set_clock(self, machine: int, offset: str) -> None:
         """In seconds, with a sign. It needs `has_false_clocks`."""
-        (self.work / "clock").write_text(offset)
-        (self.work / "clock").rename(self.work / f"clock-{machine}")
+        (self.folder / "clock").write_text(offset)
+        (self.folder / "clock").rename(self.folder / f"clock-{machine}")
 
     def clock_offset(self, machine: int) -> float:
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))

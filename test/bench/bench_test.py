@@ -1,21 +1,17 @@
-#!/usr/bin/env python3
-"""The benchmark's own arithmetic and parsing: no broker is started. Run: python3 test/bench/bench_test.py"""
+"""The benchmark's own arithmetic and parsing: no broker is started."""
 
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
-
-BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
-sys.path.insert(0, str(BENCH))
 
 import cases
 import performance_page
 import stories
 from comparison import Comparison
+from harness.commands import ROOT
 from lib import figures
 from lib.processes import BenchError, Child, cpu_seconds, memory_bytes, run_to_end
 from lib.rounds_file import RoundsFile
@@ -232,7 +228,7 @@ class CasesTest(unittest.TestCase):
         self.assertEqual(len(rows), len(set(rows)))
 
     def test_run_lists_its_rows(self):
-        listed = subprocess.run([str(BENCH / "run"), "--list"], capture_output=True, text=True, timeout=60, check=True)
+        listed = subprocess.run([str(ROOT / "bench/run"), "--list"], capture_output=True, text=True, timeout=60, check=True)
         self.assertIn("send, 64 sync senders, 1 KiB", listed.stdout.splitlines())
 
 
@@ -369,7 +365,3 @@ class DeployedTest(unittest.TestCase):
         # RFC 2202, test case 2 of HMAC-SHA1.
         fields = remoting_request.signed({"b": "want ", "a": "do ya "}, b"for nothing?", ("what ", "Jefe"))
         self.assertEqual(fields["Signature"], "7/zfauXrL6LSdBbV8YTfnCWafHk=")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -4,8 +4,9 @@ import base64
 import os
 import re
 import subprocess
-import time
 from pathlib import Path
+
+from harness.waiting import poll
 
 STATE_SECONDS = 15  # routes and indexes follow a change asynchronously
 
@@ -53,9 +54,14 @@ class Session:
         outcome, output = self.mqadmin(command)
         if not outcome.startswith("success" if expected == "works" else expected):
             return f'expected "{expected}", got "{outcome}"'
-        deadline = time.monotonic() + STATE_SECONDS
-        while query and not self.matches(pattern, output := self.read(query)) and time.monotonic() < deadline:
-            time.sleep(0.5)
+
+        def has_changed():
+            nonlocal output
+            output = self.read(query)
+            return self.matches(pattern, output)
+
+        if query:
+            poll(has_changed, STATE_SECONDS, 0.5)
         if pattern and not self.matches(pattern, output):
             return f"/{pattern}/ is not in: {' '.join(output.split())[:1000]}"
         return None

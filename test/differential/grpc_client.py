@@ -2,18 +2,14 @@
 
 import functools
 import importlib
-import pathlib
 import queue
 import sys
 import time
 import types
 
+from harness import sdks
 from player import until
 from wire import LIMIT_SECONDS
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "grpc"))
-
-import grpc_checks  # noqa: E402
 
 OK = 20000
 # Of these only the presence is compared.
@@ -23,8 +19,8 @@ OPAQUE = {"receipt_handle", "recall_handle", "transaction_id", "store_host", "st
 @functools.cache
 def sdk():
     """The SDK's package is not run: it would start logging into the home folder."""
-    home = grpc_checks.fetch_python()
-    sys.path.insert(0, str(home))
+    home = sdks.grpc_python()
+    sys.path.insert(0, str(home))  # it was just downloaded
     sys.modules["rocketmq"] = types.ModuleType("rocketmq")
     sys.modules["rocketmq"].__path__ = [str(home / "rocketmq")]
     names = {"grpc": "grpc", "json": "google.protobuf.json_format", "calls": "rocketmq.grpc_protocol.service_pb2",

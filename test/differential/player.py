@@ -4,6 +4,7 @@ import random
 import re
 import time
 
+from harness.waiting import poll
 from wire import LIMIT_SECONDS, Connection, decode_records, encode_properties, text_of
 
 SEND, PULL, QUERY_OFFSET, COMMIT, UPDATE_TOPIC, MAX_OFFSET, HEARTBEAT, UPDATE_GROUP, POP = 10, 11, 14, 15, 17, 30, 34, 200, 200050
@@ -43,10 +44,7 @@ def now_ms():
 
 def until(find, seconds=LIMIT_SECONDS):
     """The first result of `find` that is not empty, or the last one."""
-    deadline = time.monotonic() + seconds
-    while not (found := find()) and time.monotonic() < deadline:
-        time.sleep(0.05)
-    return found
+    return poll(find, seconds, 0.05)
 
 
 class Player:

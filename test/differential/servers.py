@@ -4,21 +4,16 @@ import contextlib
 import itertools
 import json
 import os
-import pathlib
-import re
 import signal
-import subprocess
-import sys
 from dataclasses import dataclass
 
-from player import UPDATE_TOPIC, Player, until
+from harness.sdks import apache_jars
+from player import UPDATE_TOPIC, Player
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 # These options shorten the start.
 JAVA = ["java", "-Xmx700m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
         "-Dtls.server.mode=disabled", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"]
-READY = re.compile(r"ready:|boot success|startup successfully")
-SKIPPED = 77
+READY = "ready:|boot success|startup successfully"
 ADMIN = ("administrator", "admin-secret")
 # All ports of the namespace are free. A broker also listens two below its port, and Apache's one above.
 PORTS = itertools.count(10_000, 10)
@@ -68,43 +63,13 @@ REPLICATED = Deployment("replicated", "brokerRole=SYNC_MASTER\ntotalReplicas=2\n
 PROXIED = Deployment("proxied", "enableLmq=true\nenableMultiDispatch=true\n", has_proxy=True)
 
 
-def apache_jars(role="broker"):
-    """Downloads them once, which is not possible after `isolate`."""
-    if "ROCKETMQ_LIB" in os.environ:
-        return os.environ["ROCKETMQ_LIB"]
-    name, project = ("apache-proxy", "test/differential/proxy.xml") if role == "proxy" else ("apache", "test/clients/java/broker.xml")
-    cache = pathlib.Path(os.environ.get("CACHE", pathlib.Path.home() / ".cache/cafmq-clients")) / f"{name}-5.5.1"
-    if not (cache / "lib").is_dir():
-        subprocess.run(["mvn", "-q", "-B", "-f", ROOT / project, "dependency:copy-dependencies", f"-DoutputDirectory={cache}/partial"],
-                       check=True)
-        (cache / "partial").rename(cache / "lib")
-    return cache / "lib"
-
-
-def isolate():
-    """Apache's proxy and replication ports listen on all interfaces, so the script restarts where only loopback exists.
-
-    It becomes the first process of a pid namespace, so the servers exit with it.
-    """
-    if os.environ.get("CAFMQ_ISOLATED") and os.getpid() == 1:
-        return
-    unshare = ["unshare", "-n" if os.getuid() == 0 else "-rn", "--pid", "--mount-proc", "--kill-child",
-               "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
-    with contextlib.suppress(FileNotFoundError):
-        if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode == 0:
-            os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], dict(os.environ, CAFMQ_ISOLATED="1"))
-    print("skipped: the comparison with Apache needs `unshare`, `ip` and the privilege to create a network namespace")
-    sys.exit(SKIPPED)
-
-
 class Server:
     """One product's name server and broker, with a slave or a proxy if the deployment has one. `program` is None for Apache."""
 
-    def __init__(self, program, deployment, work, children):
-        self.program, self.deployment, self.children, self.processes = program, deployment, children, {}
+    def __init__(self, program, deployment, cluster):
+        self.program, self.deployment, self.cluster, self.work = program, deployment, cluster, cluster.folder
         self.name = "CafMQ" if program else "Apache"
-        self.work = work / f"{deployment.name}-{self.name}"
-        self.work.mkdir()
+        cluster.environment |= {"ROCKETMQ_HOME": str(self.work), "HOME": str(self.work)}
         self.name_server_port, self.port, self.slave_port, proxy_port = (next(PORTS) for _ in range(4))
         self.start("namesrv", "namesrv", f"listenPort={self.name_server_port}\nbindAddress=127.0.0.1\n")
         # CafMQ's name server is its proxy.
@@ -122,7 +87,7 @@ class Server:
 
     def ensure_slave(self):
         """Apache's slave copies metadata soon after its start and then once a minute, so cases start it late."""
-        if "slave" not in self.processes:
+        if "slave" not in self.cluster.nodes:
             self.start_broker("slave", self.slave_port, self.deployment.slave_settings)
 
     def start_broker(self, name, port, settings):
@@ -139,20 +104,14 @@ class Server:
             "grpcServerPort": self.grpc_port, "remotingListenPort": self.grpc_port + 1}))
 
     def start(self, name, role, settings):
-        file, log = self.work / f"{name}.conf", self.work / f"{name}.log"
+        file = self.work / f"{name}.conf"
         file.write_text(settings)
-        with log.open("w") as output:
-            child = subprocess.Popen([*self.command(role), file], stdout=output, stderr=subprocess.STDOUT, cwd=self.work,
-                                     env=dict(os.environ, ROCKETMQ_HOME=str(self.work), HOME=str(self.work)))
-        self.processes[name] = child
-        self.children.callback(child.wait)
-        self.children.callback(child.kill)
-        if not until(lambda: READY.search(log.read_text()) or child.poll() is not None, 180) or child.poll() is not None:
-            raise RuntimeError(f"{self.name}'s {name} does not start:\n{log.read_text()}")
+        program, *arguments = self.command(role)
+        self.cluster.start(name, program=program, arguments=[*arguments, file], ready=READY)
 
     @contextlib.contextmanager
     def frozen(self, name):
-        process = self.processes[name]
+        process = self.cluster.nodes[name].process
         process.send_signal(signal.SIGSTOP)
         os.waitpid(process.pid, os.WUNTRACED)
         try:

@@ -3,13 +3,15 @@
 import contextlib
 import json
 import shutil
-import socket
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 
 import grpc_checks
-from grpc_checks import USER, Cluster, ReplicatedCluster, Traffic, call, java, verdict, wait_until
+from grpc_checks import NAME_SERVERS, USER, Traffic, java, start_shipped, verdict
+from harness.cluster import Cluster
+from harness.commands import PROGRAM, call
+from harness.ports import accepts, free_port
+from harness.waiting import wait_for
 
 KEYS = "keys/security/nodes/balancer"
 Balancer = Callable[[Cluster, int, list[str]], list[str]]
@@ -47,40 +49,35 @@ def haproxy(cluster: Cluster, port: int, servers: list[str]) -> list[str]:
 
 def start(balancer: Balancer, cluster: Cluster, servers: list[str]) -> str:
     """Returns its endpoint."""
-    call(grpc_checks.PROGRAM, "security", "init", cluster.folder / "keys", "--node", "balancer")
-    port = grpc_checks.free_port()
+    call(PROGRAM, "security", "init", cluster.folder / "keys", "--node", "balancer")
+    port = free_port()
     program, *arguments = balancer(cluster, port, servers)
-    cluster.nodes[program] = subprocess.Popen([shutil.which(program) or f"/usr/sbin/{program}", *arguments], cwd=cluster.folder, text=True)
-
-    def is_listening() -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
-    wait_until(is_listening, program)
+    cluster.spawn(shutil.which(program) or f"/usr/sbin/{program}", *arguments)
+    wait_for(lambda: accepts(port), program)
     return f"127.0.0.1:{port}"
 
 
 def features(balancer: Balancer) -> str:
     with grpc_checks.cluster_with_users(is_split=True) as cluster:
-        return call(*java(), "features", start(balancer, cluster, [cluster.endpoint]), *USER)
+        return call(*java(), "features", start(balancer, cluster, [cluster.address]), *USER)
 
 
-def add_broker(cluster: ReplicatedCluster, name: str) -> None:
-    cluster.add(f"{name}-1", f"{name}-2", aclEnable=True, plainAclFile="users.yml", transactionTimeOut=1000, transactionCheckInterval=1000)
+def add_broker(cluster: Cluster, name: str) -> None:
+    start_shipped(cluster, f"{name}-1", f"{name}-2", aclEnable=True, plainAclFile="users.yml", transactionTimeOut=1000,
+                  transactionCheckInterval=1000)
 
 
 @contextlib.contextmanager
-def backlog_behind(balancer: Balancer) -> Iterator[tuple[ReplicatedCluster, Traffic]]:
-    cluster = ReplicatedCluster()
-    with cluster:
+def backlog_behind(balancer: Balancer) -> Iterator[tuple[Cluster, Traffic]]:
+    with Cluster() as cluster:
         (cluster.folder / "users.yml").write_text(grpc_checks.ACCOUNTS)
-        cluster.add(*cluster.NAME_SERVERS)
+        start_shipped(cluster, *NAME_SERVERS)
         add_broker(cluster, "broker-a")
-        cluster.await_master()
+        cluster.await_master(2)
         cluster.cafmq("topic", "create", "orders", "--type", "fifo")
         cluster.cafmq("topic", "create", "payments", "--type", "transaction")
         cluster.cafmq("group", "set", "billing", "--fifo", "on")
-        endpoint = start(balancer, cluster, [f"127.0.0.1:{cluster.ports[port]}" for port in ("9876", "9877", "9878")])
+        endpoint = start(balancer, cluster, [f"127.0.0.1:{cluster.ports[port]}" for port in (9876, 9877, 9878)])
         yield cluster, Traffic(cluster, java("Ordered"), endpoint=endpoint)
 
 
@@ -95,15 +92,14 @@ def restarts(balancer: Balancer) -> str:
     """When a name server returns, the calls of its clients do, too, but their telemetry streams stay at another."""
     with backlog_behind(balancer) as (cluster, traffic):
         result = step(traffic, "progress", "start")
-        for name in cluster.NAME_SERVERS:
+        for name in NAME_SERVERS:
             cluster.nodes[name].terminate()
-            cluster.nodes[name].wait()
             result += step(traffic, "progress", f"{name} stopped")
-            cluster.start(name)
+            cluster.nodes[name].start()
             time.sleep(12)  # nginx avoids a failed server for 10 s
             result += step(traffic, "check", f"transaction check after {name} has returned")
         result += step(traffic, "hold", "a message stays invisible for 40 s")
-        cluster.nodes[f"broker-a-{cluster.await_master()}"].kill()
+        cluster.nodes[f"broker-a-{cluster.await_master(2)}"].kill()
         result += step(traffic, "progress", "master killed") + step(traffic, "check", "transaction check by the new master")
         return result + step(traffic, "finish", "nothing is lost")
 
@@ -117,6 +113,6 @@ def added_broker(balancer: Balancer) -> str:
             queues = map(json.loads, cluster.cafmq("topic", "show", "orders", "--json").splitlines())
             return any(one["brokerName"] == "broker-b" and one["maxOffset"] > 0 for one in queues)
 
-        wait_until(is_used, "messages at the new broker")
+        wait_for(is_used, "messages at the new broker")
         time.sleep(10)  # consumers ask for their assignment every 5 s
         return result + step(traffic, "progress", "broker added") + step(traffic, "finish", "nothing is lost")

@@ -1,31 +1,25 @@
-"""The checks of RocketMQ's official gRPC SDKs, for test/grpc/run and the table of test/clients/run."""
+"""The checks of RocketMQ's official gRPC SDKs, for grpc_test.py and the table of test/clients."""
 
 import contextlib
 import dataclasses
 import json
 import os
 import pathlib
-import re
 import select
-import shutil
-import signal
-import socket
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from harness import port_forwarding, sdks
+from harness.cluster import Cluster
+from harness.commands import PROGRAM, ROOT, call
+from harness.ports import free_port
+from harness.waiting import wait_for
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "proxy"))
-
-import port_forwarding  # noqa: E402
-
-ROOT = HERE.parent.parent
-CACHE = pathlib.Path(os.environ.get("CACHE", pathlib.Path.home() / ".cache/cafmq-clients")) / "grpc"
-PROGRAM = os.environ.get("CAFMQ", str(ROOT / "build/cafmq"))
-NODE_SETTINGS: dict[str, Any] = {}  # of each node
+CACHE = sdks.CACHE / "grpc"
 LIMIT_SECONDS = 300
 USER = ["tester", "right-secret"]
 ACCOUNTS = f"""accounts:
@@ -39,100 +33,26 @@ SIGNED = ["--set", f"accessKey={USER[0]}", "--set", f"secretKey={USER[1]}"]
 # Without a retry, the lite group would lose a message whose suspension counted as an attempt.
 GROUPS = {"push": ["--retries", "1"], "doomed": ["--retries", "0"], "lite": ["--retries", "0", "--lite-parent", "lite"],
           "lite-simple": ["--lite-parent", "lite"]}
-JAVA = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Duser.home={CACHE}"]
-JARS = {"sdk": ["org.apache.rocketmq:rocketmq-client-java:5.2.2", "org.slf4j:slf4j-api:2.0.3"],
-        "proto": ["org.apache.rocketmq:rocketmq-proto:2.1.2", "com.google.protobuf:protobuf-java:3.20.1"]}
 
 
-def call(*command: Any, **options: Any) -> str:
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False, timeout=LIMIT_SECONDS, **options)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, command))} failed:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
-    return done.stdout
-
-
-def fetch_python() -> pathlib.Path:
-    if not (CACHE / "python").is_dir():
-        call(sys.executable, "-m", "pip", "install", "--quiet", "--target", CACHE / "python", "rocketmq-python-client==5.1.2")
-    return CACHE / "python"
-
-
-def fetch_java() -> None:
-    for folder, artifacts in JARS.items():
-        for artifact in artifacts:
-            if not (CACHE / folder / f"{'-'.join(artifact.split(':')[1:])}.jar").exists():
-                call("mvn", "-q", "-B", "dependency:copy", f"-Dartifact={artifact}", f"-DoutputDirectory={CACHE / folder}")
-
-
-def fetch() -> None:
-    """Each SDK is downloaded once."""
-    fetch_java()
-    if not (CACHE / "node/node_modules").is_dir():
-        call("npm", "install", "--silent", "--prefix", CACHE / "node", "rocketmq-client-nodejs@1.0.8")
-    fetch_python()
-    call("go", "mod", "download", cwd=HERE / "go")
-
-
-def java(program: str = "Features", jars: str = "sdk") -> list[str]:
-    call("javac", "-nowarn", "-d", CACHE / "classes", "-cp", f"{CACHE / jars}/*", HERE / f"java/{program}.java")
-    return [*JAVA, "-cp", f"{CACHE}/classes:{CACHE / jars}/*", program]
+def java(program: str = "Features", jars: pathlib.Path | None = None) -> list[str]:
+    return [*sdks.JAVA, *sdks.compile_java(CACHE, jars or sdks.grpc_jars(), HERE / f"java/{program}.java"), program]
 
 
 def go() -> list[str]:
+    call("go", "mod", "download", cwd=HERE / "go")
     call("go", "build", "-buildvcs=false", "-o", CACHE / "go-features", ".", cwd=HERE / "go")
     return ["env", f"HOME={CACHE}", f"user.home={CACHE}", str(CACHE / "go-features")]
 
 
 def node() -> list[str]:
+    if not (CACHE / "node/node_modules").is_dir():
+        call("npm", "install", "--silent", "--prefix", CACHE / "node", "rocketmq-client-nodejs@1.0.8")
     return ["env", f"HOME={CACHE}", f"NODE_PATH={CACHE}/node/node_modules", "node", str(HERE / "node/features.js")]
 
 
 def python(program: str = "features") -> list[str]:
-    return ["env", f"HOME={CACHE}", f"PYTHONPATH={CACHE}/python", sys.executable, str(HERE / f"python/{program}.py")]
-
-
-def free_port() -> int:
-    with socket.socket() as one:
-        one.bind(("127.0.0.1", 0))
-        return int(one.getsockname()[1])
-
-
-def wait_until(condition: Callable[[], bool], what: str) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"timed out: {what}")
-        time.sleep(0.1)
-
-
-class Cluster(contextlib.AbstractContextManager["Cluster"]):
-    """Nodes in a temporary folder."""
-
-    def __init__(self) -> None:
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="cafmq-grpc-"))
-        self.nodes: dict[str, subprocess.Popen[str]] = {}
-        self.endpoint = ""
-
-    def start(self, name: str, config: Any = None) -> None:
-        if config is not None:
-            (self.folder / f"{name}.json").write_text(json.dumps(config | {"node": config.get("node", {}) | NODE_SETTINGS}))
-        with open(self.folder / "nodes.log", "a") as log:
-            child = self.nodes[name] = subprocess.Popen([PROGRAM, "node", "--config", f"{name}.json", "--json"], cwd=self.folder,
-                                                        stdout=subprocess.PIPE, stderr=log, text=True)
-        ready = json.loads(child.stdout.readline() or sys.exit((self.folder / "nodes.log").read_text()))
-        self.endpoint = self.endpoint or ready["nameServer"]
-
-    def cafmq(self, *words: str, **options: Any) -> str:
-        return call(PROGRAM, *words, "-n", self.endpoint, **options)
-
-    def lists_topic(self, topic: str, name_server: str) -> bool:
-        return topic in subprocess.run([PROGRAM, "topic", "list", "-n", name_server], capture_output=True, text=True, check=False).stdout
-
-    def __exit__(self, *_: Any) -> None:
-        for child in self.nodes.values():
-            child.kill()
-            child.wait()
-        shutil.rmtree(self.folder)
+    return ["env", f"HOME={CACHE}", f"PYTHONPATH={sdks.grpc_python()}", sys.executable, str(HERE / f"python/{program}.py")]
 
 
 @contextlib.contextmanager
@@ -145,7 +65,7 @@ def cluster_with_users(is_split: bool = False, tls_mode: str = "PERMISSIVE") -> 
                   "transactionCheckInterval": 1000}
         if is_split:
             cluster.start("names", names)
-            broker["namesrvAddr"] = [cluster.endpoint]
+            broker["namesrvAddr"] = [cluster.address]
         cluster.start("broker", {**({} if is_split else names), "node": {"tlsServerMode": tls_mode}, "broker": broker,
                                  "store": {"storePathRootDir": "store"}})
         for topic, kind in TOPICS.items():
@@ -159,8 +79,9 @@ def cluster_with_users(is_split: bool = False, tls_mode: str = "PERMISSIVE") -> 
 
 def schema() -> str:
     folder = ROOT / "actors/gateway/grpc"
+    jars = sdks.artifact_jars("grpc/proto", "org.apache.rocketmq:rocketmq-proto:2.1.2", "com.google.protobuf:protobuf-java:3.20.1")
     call("protoc", f"--descriptor_set_out={CACHE}/ours.pb", f"--proto_path={folder}", folder / "rocketmq.proto")
-    call(*java("Descriptors", "proto"), CACHE / "official.pb")
+    call(*java("Descriptors", jars), CACHE / "official.pb")
     return call(*python("schema"), CACHE / "ours.pb", CACHE / "official.pb")
 
 
@@ -175,11 +96,11 @@ def verdicts(output: str) -> list[str]:
 def crossing() -> str:
     """From the native and the remoting protocol to gRPC, and back. Bodies of this size are compressed."""
     with cluster_with_users(is_split=True) as cluster:
-        result = call(*python(), "strangers", cluster.endpoint, *USER)
+        result = call(*python(), "strangers", cluster.address, *USER)
         for protocol in ([], SIGNED):
             cluster.cafmq("produce", "in", "--tag", "paid", "--key", "k1", "--property", "region=north", "--message-group", "customer",
-                          *protocol, input="x" * 10_000)
-        result += call(*python(), "crossing", cluster.endpoint, *USER)
+                          *protocol, text="x" * 10_000)
+        result += call(*python(), "crossing", cluster.address, *USER)
         for name, protocol in (("native", []), ("remoting", SIGNED)):
             lines = cluster.cafmq("consume", "out", "--group", name, "--count", "2", "--idle-exit", "30", "--json", *protocol).splitlines()
             got = {(len(one["body"]), one["tags"], one["keys"], one["properties"]["region"], one["properties"]["__SHARDINGKEY"])
@@ -193,7 +114,7 @@ def enforced_tls() -> str:
     result = ""
     for is_split in (False, True):
         with cluster_with_users(is_split, "ENFORCING") as cluster:
-            done = subprocess.run([*node(), "features", cluster.endpoint, *USER], capture_output=True, text=True, check=False,
+            done = subprocess.run([*node(), "features", cluster.address, *USER], capture_output=True, text=True, check=False,
                                   timeout=LIMIT_SECONDS)
             is_refused = done.returncode != 0 and "requires TLS" in done.stderr
             result += verdict("clear text is refused", is_refused, "two processes" if is_split else "one process")
@@ -209,7 +130,7 @@ def verified_tls() -> str:
         cluster.start("node", {"node": {"tlsServerMode": "ENFORCING", **files}, "namesrv": {"listenPort": 0},
                                "broker": {"listenPort": free_port()}})
         cluster.cafmq("topic", "create", "orders")
-        cluster.endpoint = cluster.endpoint.replace("127.0.0.1", "localhost")
+        cluster.address = cluster.address.replace("127.0.0.1", "localhost")
         result = ""
         for prepare in (go, node, python):
             accepted = [can_send(["env", "VERIFY_TLS=1", f"SSL_CERT_FILE={file}", f"GRPC_DEFAULT_SSL_ROOTS_FILE_PATH={file}", *prepare()],
@@ -226,9 +147,9 @@ class Traffic:
         if forwarded_to:
             self.client = port_forwarding.isolated([*command, "failover", port_forwarding.ADDRESS, *USER], forwarded_to)
         else:
-            self.client = subprocess.Popen([*command, "failover", endpoint or cluster.endpoint, *USER], stdin=subprocess.PIPE,
+            self.client = subprocess.Popen([*command, "failover", endpoint or cluster.address, *USER], stdin=subprocess.PIPE,
                                            stdout=subprocess.PIPE, text=True)
-        cluster.nodes["client"] = self.client
+        cluster.adopt(self.client)
         self.next_report()
 
     def next_report(self) -> dict[str, int]:
@@ -241,7 +162,7 @@ class Traffic:
             if byte == b"\n" and line.startswith(b'{"sent"'):
                 return json.loads(line)
             line = b"" if byte == b"\n" else line
-        sys.exit(f"{' '.join(self.client.args)} gave no report")
+        raise AssertionError(f"{' '.join(self.client.args)} gave no report")
 
     def report(self, command: str = "") -> dict[str, int]:
         """Without a command: of the time since the last report, after 500 more messages."""
@@ -254,8 +175,7 @@ def restart(command: list[str]) -> str:
     with cluster_with_users(is_split=True) as cluster:
         traffic = Traffic(cluster, command)
         cluster.nodes["broker"].kill()
-        cluster.nodes["broker"].wait()
-        cluster.start("broker")
+        cluster.nodes["broker"].start()
         report = traffic.report()
         return verdict("restart", report["consumed"] == report["sent"], report)
 
@@ -273,70 +193,50 @@ def balanced() -> str:
         result = ""
         for name in ports:
             cluster.nodes[name].kill()
-            cluster.nodes[name].wait()
             report = traffic.report()
             result += verdict(f"{name} killed", report["consumed"] == report["sent"], report)
-            cluster.start(name)
-            wait_until(lambda: all(cluster.lists_topic("orders", address) for address in addresses), "the broker's registration")
+            cluster.nodes[name].start()
+            wait_for(lambda: all("orders" in cluster.cafmq("topic list -n", one, code=None) for one in addresses), "the registration")
         return result
 
 
-class ReplicatedCluster(Cluster):
-    """Nodes of config/defaults/auto-failover, on free ports."""
+NAME_SERVERS = ("name-server-1", "name-server-2", "name-server-3")
 
-    NAME_SERVERS = ("name-server-1", "name-server-2", "name-server-3")
 
-    def __init__(self) -> None:
-        super().__init__()
-        self.ports: dict[str, int] = {}
-
-    def add(self, *names: str, **broker_settings: Any) -> None:
-        for name in names:
-            text = re.sub(r"\b(808\d|98\d\d|1\d9\d\d)\b", lambda port: str(self.ports.setdefault(port[0], free_port())),
-                          (ROOT / f"config/defaults/auto-failover/{name}.json").read_text())
-            config = json.loads(text)
-            del config["console"]
-            config.get("broker", {}).update(broker_settings)
-            self.start(name, config)
-
-    def replicas(self) -> dict[str, Any]:
-        shown = subprocess.run([PROGRAM, "cluster", "show", "--json", "-n", self.endpoint], capture_output=True, text=True,
-                               check=False).stdout
-        leaders = [one for one in map(json.loads, shown.splitlines()) if one.get("leads") and one["masters"]]
-        return leaders[0]["masters"][0] if leaders else {"inSync": []}
-
-    def await_master(self) -> int:
-        """The id of broker-a's master, when its slave could take over."""
-        wait_until(lambda: len(self.replicas()["inSync"]) == 2, "two replicas in sync")
-        return int(self.replicas()["master"])
+def start_shipped(cluster: Cluster, *names: str, **broker_settings: Any) -> None:
+    """Nodes of config/defaults/auto-failover."""
+    for name in names:
+        settings = cluster.shipped_settings(f"auto-failover/{name}")
+        settings.get("broker", {}).update(broker_settings)
+        cluster.start(name, settings)
 
 
 def failover(command: list[str]) -> str:
     """Pauses are reported, not judged."""
-    cluster = ReplicatedCluster()
-    with cluster:
-        cluster.add(*cluster.NAME_SERVERS, "broker-a-1", "broker-a-2")
-        cluster.await_master()
+    with Cluster() as cluster:
+        start_shipped(cluster, *NAME_SERVERS, "broker-a-1", "broker-a-2")
+        cluster.await_master(2)
         cluster.cafmq("topic", "create", "orders")
         traffic = Traffic(cluster, command)
         result = ""
         for event in ("promote", "kill", "freeze"):
-            master = cluster.await_master()
+            master = cluster.await_master(2)
             name = f"broker-a-{master}"
             if event == "promote":
                 cluster.cafmq("cluster", "promote", "broker-a", str(3 - master))
+            elif event == "kill":
+                cluster.nodes[name].kill()
             else:
-                cluster.nodes[name].send_signal(signal.SIGKILL if event == "kill" else signal.SIGSTOP)
+                cluster.nodes[name].pause()
             report = traffic.report()
             result += verdict(event, report["failed"] == 0 and report["consumed"] == report["sent"], report)
             if event == "kill":
-                cluster.nodes[name].wait()
-                cluster.start(name)
+                cluster.nodes[name].start()
         return result
 
 
 def can_send(command: list[str], cluster: Cluster, secret: str = USER[1]) -> bool:
-    done = subprocess.run([*command, "send", cluster.endpoint, USER[0], secret], capture_output=True, text=True, check=False,
+    done = subprocess.run([*command, "send", cluster.address, USER[0], secret], capture_output=True, text=True, check=False,
                           timeout=LIMIT_SECONDS)
     return "ok send" in verdicts(done.stdout)
 
@@ -362,7 +262,7 @@ LACKING = ["choose the queue", "broadcast", "lite pull", "query", "request and r
 def try_sdk(sdk: Sdk) -> str:
     command = sdk.prepare()
     with cluster_with_users(sdk.is_split) as cluster:
-        result = call(*command, "features", cluster.endpoint, *USER)
+        result = call(*command, "features", cluster.address, *USER)
         accepted = [can_send(command, cluster), can_send(command, cluster, "wrong-secret")]
         result += verdict("users", accepted == [True, False], accepted)
     if sdk.uses_tls:
@@ -372,7 +272,7 @@ def try_sdk(sdk: Sdk) -> str:
 
 
 def column(sdk: Sdk) -> dict[str, str]:
-    """What test/clients/run shows of an SDK."""
+    """What test/clients shows of an SDK."""
     lines = {line.split(" ", 1)[1].split(":")[0]: line for line in verdicts(try_sdk(sdk))}
     result = {}
     for row, checks in ROWS.items():

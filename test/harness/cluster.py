@@ -18,6 +18,9 @@ from harness.node import Node
 from harness.ports import free_port
 from harness.waiting import wait_for
 
+SECRET = "secret"  # the usual password
+SMALL_STORE = {"storePathRootDir": "store", "mappedFileSizeCommitLog": 1 << 26, "maxHashSlotNum": 10_000, "maxIndexNum": 1_000_000}
+
 
 class Cluster(contextlib.ExitStack):
     """Use it in a `with` block, whose end kills all processes and removes the folder. After a failure it prints the logs.
@@ -26,7 +29,7 @@ class Cluster(contextlib.ExitStack):
 
     active: ClassVar[list["Cluster"]] = []  # for the report of a failed test
     keep_in: ClassVar[Path | None] = None  # pytest --logs
-    not_kept = ("index", "consumequeue", "commitlog", "disk*", "nodes")
+    not_kept: ClassVar[tuple[str, ...]] = ("index", "consumequeue", "commitlog", "disk*", "nodes")
 
     def __init__(self, *, program: Path | str = PROGRAM, environment: Mapping[str, str] | None = None, seconds: float = 60,
                  parent: str | None = None) -> None:
@@ -117,9 +120,9 @@ class Cluster(contextlib.ExitStack):
     def secure(self, *options: str) -> None:
         """Runs `security init` on the nodes' files. Later commands have the operator's certificate."""
         run(self.program, "security", "init", "nodes", *options, cwd=self.folder, env=self.environment)
-        self.environment["CAFMQ_CONFIG"] = str(self.security / "operator.json")
+        self.environment = self.environment | {"CAFMQ_CONFIG": str(self.security / "operator.json")}
 
-    def add_user(self, name: str, *policies: str, password: str = "secret") -> None:
+    def add_user(self, name: str, *policies: str, password: str = SECRET) -> None:
         self.run(f"user create {name} --password-file -", text=password)
         for policy in policies:
             self.run(f"acl allow {name} {policy}")
@@ -144,6 +147,9 @@ class Cluster(contextlib.ExitStack):
     def log(self) -> str:
         """The logs of all nodes, one after the other."""
         return "".join(node.log() for node in self.nodes.values())
+
+    def await_log(self, text: str) -> None:
+        wait_for(lambda: text in self.log(), f"the log lacks: {text}", 30)
 
     def log_tails(self) -> str:
         return "\n".join(line[:400] for log in sorted(self.folder.glob("*.log"))

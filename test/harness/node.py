@@ -39,7 +39,8 @@ class Node:
         self.ready: Json = {}  # the event of its last start, with its addresses
         self._arguments = arguments or ["node", "--config", self.file, "--json"]
         self._log = self.folder / f"{name}.log"
-        self._pattern, self._seconds, self._options = ready, seconds, {"stdin": subprocess.DEVNULL} | options
+        self._pattern, self._seconds = ready, seconds
+        self._options: Json = {"stdin": subprocess.DEVNULL} | options
         self._process: subprocess.Popen[bytes] | None = None
 
     def configure(self, settings: Json) -> "Node":

@@ -4,6 +4,7 @@ import socket
 from collections.abc import Sequence
 
 LOOPBACK = "127.0.0.1"
+NAMES, PROXY, BROKER, CONSOLE = 9876, 8080, 10911, 9880  # the usual ports, for tests in a private network
 ATTEMPTS_MAX = 200
 _given: set[int] = set()  # the kernel may offer a port again before its server has taken it
 

@@ -20,3 +20,10 @@ def wait_for(condition: Callable[[], T | None], what: str | Callable[[], str], s
     if result := poll(condition, seconds, interval):
         return result
     raise AssertionError(f"timed out after {seconds:g} s: {what() if callable(what) else what}")
+
+
+def await_all(wanted: set[str], found: Callable[[], set[str]], what: str) -> None:
+    def missing() -> str:
+        lost = sorted(wanted - found())
+        return f"{len(lost)} of {len(wanted)} {what} are missing, such as {lost[:3]}"
+    wait_for(lambda: wanted <= found(), missing, interval=0.2)

@@ -1,4 +1,4 @@
-"""version_test.py PROGRAM VERSION: a build knows its commit, and a node reports it."""
+"""A build knows its commit, and a node reports it. The program must be in its build directory."""
 
 import json
 import os
@@ -6,13 +6,14 @@ import pty
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from harness.cluster import Cluster
+from harness.commands import PROGRAM, ROOT
+
 SCRIPT = "cmake/write_commit.cmake"
 TIMEOUT_SECONDS = 60
 
@@ -69,7 +70,8 @@ class CommitOfSources(unittest.TestCase):
 
 class Reports(unittest.TestCase):
     def setUp(self) -> None:
-        self.program, self.version = Path(sys.argv[1]), sys.argv[2]
+        self.program = Path(PROGRAM)
+        self.version = re.findall(r"project\(cafmq VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
         self.commit = re.findall(r'return "(.*)"', (self.program.parent / "generated/commit.cpp").read_text())[0]
 
     def test_scripts_get_the_bare_version(self) -> None:
@@ -83,13 +85,7 @@ class Reports(unittest.TestCase):
         self.assertEqual(os.read(screen, 100).decode().strip(), f"{self.version} (commit {self.commit})")
 
     def test_a_node_reports_both(self) -> None:
-        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="cafmq-version-"))
-        ports = [f"--set={role}.listenPort=0" for role in ("namesrv", "broker", "console")]
-        node = self.enterContext(subprocess.Popen([str(self.program), "standalone", "--data", folder, "--json", *ports],
-                                                  stdout=subprocess.PIPE))
-        self.addCleanup(node.kill)
-        assert node.stdout
-        ready = json.loads(node.stdout.readline())
+        ready = self.enterContext(Cluster()).standalone().ready
         self.assertEqual((ready["version"], ready["commit"]), (self.version, self.commit))
 
         def get(path: str) -> str:
@@ -100,7 +96,3 @@ class Reports(unittest.TestCase):
         labels = re.findall(r"^cafmq_build_info\{(.*)\} 1$", get("/metrics"), re.M)[0].split(",")
         self.assertLessEqual({f'version="{self.version}"', f'commit="{self.commit}"'}, set(labels))
         self.assertEqual(json.loads(get("/api/cluster"))["commit"], self.commit)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])

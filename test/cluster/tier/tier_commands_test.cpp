@@ -1,4 +1,4 @@
-// A tier in a folder, and compacted topics, through the commands. test/tier/run uses S3.
+// A tier in a folder, and compacted topics, through the commands. test/tier uses S3.
 
 #include <algorithm>
 #include <doctest/doctest.h>

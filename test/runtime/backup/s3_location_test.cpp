@@ -1,4 +1,4 @@
-// Without a network. test/backup/run uses a real server.
+// Without a network. test/backup uses a real server.
 
 #include <deque>
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-// Without a network. test/tier/run uses a real S3 server.
+// Without a network. test/tier uses a real S3 server.
 
 #include <doctest/doctest.h>
 #include <filesystem>
