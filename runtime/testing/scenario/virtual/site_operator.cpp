@@ -10,8 +10,12 @@ std::vector<std::string> site_operator::name_servers() const {
   return is_standby_site_ ? std::vector<std::string>{standby_name_server} : story_.name_servers;
 }
 
-void site_operator::promote(bool is_standby_site, bool is_forced) {
-  if (!awaited_.empty()) return static_cast<void>(next_.emplace(is_standby_site, is_forced));
+void site_operator::promote(bool is_standby_site, bool is_forced, std::function<void()> ended) {
+  if (!awaited_.empty()) {
+    next_.emplace_back([=, this] { promote(is_standby_site, is_forced, ended); });
+    return;
+  }
+  ended_ = std::move(ended);
   is_standby_site_ = is_standby_site;
   is_forced_ = is_forced;
   quiet_looks_ = 0;
@@ -59,8 +63,11 @@ void site_operator::give_orders(const std::vector<site_listing>& listings) {
   // Name servers forget all reports when time is skipped.
   quiet_looks_ = awaited_.empty() ? quiet_looks_ + 1 : 0;
   if (awaited_.empty() && quiet_looks_ < 5) awaited_ = "the operator checks the move again";
-  if (const auto next = awaited_.empty() ? std::exchange(next_, {}) : std::nullopt)
-    promote(next->first, next->second);
+  if (!awaited_.empty()) return;
+  ended_();
+  if (next_.empty()) return;
+  next_.front()();
+  next_.pop_front();
 }
 
 } // namespace cafmq::scenario

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "runtime/testing/scenario/story.hpp"
@@ -17,8 +17,8 @@ public:
   site_operator(simulation::simulated_cluster& cluster, const story& of)
       : cluster_(cluster), story_(of) {}
 
-  /// It begins when the move before it is finished.
-  void promote(bool is_standby_site, bool is_forced);
+  /// It begins when the move before it is finished, and calls `ended` at its own end.
+  void promote(bool is_standby_site, bool is_forced, std::function<void()> ended);
 
   /// What the move still waits for; empty: there is none under way.
   const std::string& awaited() const { return awaited_; }
@@ -38,8 +38,9 @@ private:
   std::size_t looks_ = 0;
   int quiet_looks_ = 0;
   std::string awaited_;
-  std::optional<std::pair<bool, bool>> next_; ///< the arguments of `promote`
-  site_listing other_;                        ///< of the last look
+  std::function<void()> ended_;
+  std::deque<std::function<void()>> next_; ///< moves that wait for this one
+  site_listing other_;                     ///< of the last look
 };
 
 } // namespace cafmq::scenario

@@ -153,7 +153,11 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
     case deed::recall: recall(name); return {};
     case deed::promote_site:
     case deed::force_site:
-      sites_.promote(is_in_standby_site(story_, name), what.what == deed::force_site);
+      sites_.promote(
+        is_in_standby_site(story_, name), what.what == deed::force_site,
+        [this, name, index = step_] {
+          tell({{}, happening::said, name, {}, {}, "the move of the site is complete", index});
+        });
       return {};
     case deed::force_master:
       if (!master_of(broker_name_of(story_, name)).empty())
